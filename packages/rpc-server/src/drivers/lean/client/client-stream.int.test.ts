@@ -166,6 +166,13 @@ describe("ClientStream without a server", () => {
   it.each([
     ["no HTTP/2", Buffer.from("HTTP/1.1 400 Bad Request\r\n\r\n")],
     ["DATA before SETTINGS", Buffer.from([0, 0, 0, 0, 1, 0, 0, 0, 1])],
+  ])("takes one that sends %s for unavailable, so that callers try another way", async (_what, bytes) => {
+    const talk = new Talk(await listen((socket) => socket.write(bytes)));
+    await until(() => talk.status !== undefined);
+    expect(talk.status?.code).toBe(14);
+  });
+
+  it.each([
     ["a push", Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 4, 5, 4, 0, 0, 0, 1, 0, 0, 0, 2])],
     ["a header block that does not decode", Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 1, 1, 4, 0, 0, 0, 1, 0x80])],
   ])("ends at one that sends %s", async (_what, bytes) => {
