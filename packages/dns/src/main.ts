@@ -4,7 +4,6 @@ import { readFile } from "node:fs/promises";
 import { componentAgent } from "@lenj/base";
 import { createApiClient, InformerFactory, loadKubeconfig } from "@lenj/client";
 import { type ComponentContext, type RunningComponent, runComponent, serveHealth } from "@lenj/component-base";
-import { Counter } from "prom-client";
 import { AnswerCache } from "./core/answer-cache.js";
 import { answerQuestion, rotateAddresses } from "./core/answers.js";
 import { ReadyAnswers } from "./core/ready-answers.js";
@@ -13,6 +12,7 @@ import { createClusterView } from "./drivers/cluster-view.js";
 import { DNSServer, type Query } from "./drivers/dns-server.js";
 import { Forwarder, type Upstream } from "./drivers/forwarder.js";
 import { answerFromOutside } from "./drivers/outside-answers.js";
+import { createTally } from "./drivers/tally.js";
 import {
   type DNSOptions,
   describeLoops,
@@ -35,18 +35,8 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const view = createClusterView(informers, () => {
     serial = Math.max(serial + 1, Math.floor(clock.wallMs() / 1_000));
   });
-  const requests = new Counter({
-    name: "coredns_dns_requests_total",
-    help: "Counter of DNS requests made per zone, protocol and family.",
-    labelNames: ["type"],
-    registers: [metrics],
-  });
-  const responses = new Counter({
-    name: "coredns_dns_responses_total",
-    help: "Counter of response status codes.",
-    labelNames: ["rcode"],
-    registers: [metrics],
-  });
+  const countRequest = createTally(metrics, "coredns_dns_requests_total", "type", "DNS requests, by the type of their question.");
+  const countResponse = createTally(metrics, "coredns_dns_responses_total", "rcode", "DNS responses, by their code.");
   const listen = parseBindAddress(options.listenAddress) ?? { address: "0.0.0.0", port: 53 };
   const upstreams = await readUpstreams(options);
   const forwarder = upstreams.length === 0 ? undefined : new Forwarder(upstreams, new AnswerCache(() => clock.monotonicMs()));
@@ -69,17 +59,17 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
     ...listen,
     isRecursionAvailable: forwarder !== undefined,
     answer: async (query) => {
-      requests.inc({ type: query.type });
+      countRequest(query.type);
       const reply = await answer(query);
-      responses.inc({ rcode: Buffer.isBuffer(reply) ? rcodeOf(reply) : reply.rcode });
+      countResponse(Buffer.isBuffer(reply) ? rcodeOf(reply) : reply.rcode);
       return reply;
     },
     ready: {
       find: (message) => {
         const known = ready.find(message, serial);
         if (known === undefined) return undefined;
-        requests.inc({ type: known.type });
-        responses.inc({ rcode: known.rcode });
+        countRequest(known.type);
+        countResponse(known.rcode);
         return known.bytes;
       },
       keep: ({ message, type }, reply, bytes) => {

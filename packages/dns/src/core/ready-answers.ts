@@ -25,9 +25,10 @@ export class ReadyAnswers {
     if (version !== this.#version || message.length > messageBytesMax) return undefined;
     const known = this.#answers.get(keyOf(message));
     if (known === undefined) return undefined;
-    const bytes = Buffer.from(known.bytes);
-    message.copy(bytes, 0, 0, numberBytes);
-    return { ...known, bytes };
+    const bytes = Buffer.allocUnsafe(known.bytes.length);
+    bytes.set(known.bytes);
+    bytes.writeUInt16BE(message.readUInt16BE(0));
+    return { type: known.type, rcode: known.rcode, bytes };
   }
 
   keep(message: Buffer, version: number, type: string, reply: Reply, bytes: Buffer): void {

@@ -3,6 +3,7 @@
 // D1. A packet that cannot be read is dropped (UDP) or ends its connection (TCP); it never reaches the answering function.
 // D2. At most `pendingMax` questions wait for their answer at once; more are dropped, and asked again by their resolvers.
 import { createSocket, type Socket as UDPSocket } from "node:dgram";
+import { lookup } from "node:dns/promises";
 import { createServer, type Server, type Socket } from "node:net";
 import packet, { type DecodedPacket } from "dns-packet";
 import { encodeReply, type Reply, refuseQuery, type Transport } from "../core/respond.js";
@@ -38,7 +39,8 @@ const pendingMax = 4_096;
 
 export class DNSServer {
   readonly #sockets = new Set<Socket>();
-  readonly #udp: UDPSocket = createSocket("udp4");
+  /** Peers are addresses already; by default each answer would go through a resolver, and wait for the next tick. */
+  readonly #udp: UDPSocket = createSocket({ type: "udp4", lookup: (address, _family, found) => found(null, address, 4) });
   readonly #tcp: Server = createServer((socket) => this.#serveConnection(socket));
   #pending = 0;
 
@@ -52,12 +54,13 @@ export class DNSServer {
   }
 
   async #listen(): Promise<void> {
-    const { address, port } = this.options;
+    const { port } = this.options;
+    const { address } = await lookup(this.options.address, 4);
     this.#tcp.maxConnections = tcpConnectionsMax;
     this.#udp.on("message", (message, peer) => {
       const ready = this.options.ready?.find(message);
       if (ready !== undefined) {
-        this.#udp.send(ready, peer.port, peer.address, () => {});
+        this.#udp.send(ready, peer.port, peer.address);
         return;
       }
       void this.#respond(message, "udp").then((reply) => {
