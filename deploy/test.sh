@@ -10,7 +10,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 export PATH="$PATH:/usr/sbin:/sbin"
 
 if [ "${1:-}" != inside ]; then
-  for program in dockerd docker-compose kubectl nft ip tc curl chromium unshare; do
+  for program in dockerd "${LENJ_COMPOSE:-docker-compose}" kubectl nft ip tc curl chromium unshare; do
     command -v "$program" > /dev/null || { echo "test.sh: the program $program is missing" >&2; exit 1; }
   done
   work=$(mktemp -d /tmp/lenj-compose-XXXXXX)
@@ -56,9 +56,9 @@ until "$docker" version > /dev/null 2>&1; do
 done
 say "engine $("$docker" version --format '{{.Server.Version}}') answers"
 
-# What the manual types as `docker compose` is done by the older program, which Debian has.
+# What the manual types as `docker compose` is done by the program that LENJ_COMPOSE names, or the older one, which Debian has.
 docker() { if [ "$1" = compose ]; then shift; compose "$@"; else command docker "$@"; fi; }
-compose() { docker-compose --file "$here/docker-compose.yml" --project-directory "$here" "$@"; }
+compose() { "${LENJ_COMPOSE:-docker-compose}" --file "$here/docker-compose.yml" --project-directory "$here" "$@"; }
 failed() {
   echo "--- what the containers said last" >&2
   compose ps >&2 || true
@@ -75,8 +75,9 @@ say "image built: $("$docker" image inspect lenj:local --format '{{.Size}}' | aw
 
 export LENJ_HOST_DIR="$work/host" LENJ_PORT=16443 LENJ_GRPC_PORT=16444
 mkdir "$LENJ_HOST_DIR"
-compose up --detach --no-build > "$work/compose.log" 2>&1 || { cat "$work/compose.log" >&2; failed; }
-say "containers started"
+wait=$(compose up --help | grep -o -e '--wait ' || true)
+compose up --detach --no-build $wait > "$work/compose.log" 2>&1 || { cat "$work/compose.log" >&2; failed; }
+say "containers started by $(compose version | head -n 1) $wait"
 privileged=$("$docker" ps --quiet | xargs "$docker" inspect --format '{{.HostConfig.Privileged}}' | sort -u)
 [ "$privileged" = false ] || { echo "a container is privileged" >&2; failed; }
 
@@ -143,19 +144,13 @@ expect "store-2 *store-3" lenj status
 expect "all cuts healed" lenj heal
 say "status, kill and partition by lenj"
 
-# A slow link, where the kernel can make one; elsewhere lenj says what is missing.
+# Bad links.
 address_of() { lenj status -o json | node -e 'let text = ""; process.stdin.on("data", (part) => (text += part)).on("end", () => console.log(JSON.parse(text).nodes.find(({ name }) => name === process.argv[1]).address))' "$1"; }
 milliseconds_to() { curl --silent --insecure --output "$work/out" --write-out '%{time_connect}' "https://$1:10250/healthz" | awk '{ print int($1 * 1000) }'; }
-if ip link add lenj-try type veth peer name lenj-tried && tc qdisc add dev lenj-try root netem delay 1ms 2> "$work/out"; then
-  expect "has a link 60 ms slower" lenj link node-1 --delay 60ms
-  slow=$(milliseconds_to "$(address_of node-1)")
-  [ "$slow" -ge 120 ] || { echo "a link that is 60 ms slower both ways answers after $slow ms" >&2; failed; }
-  say "a slow link: $slow ms"
-else
-  lenj link node-1 --delay 60ms > "$work/out" 2>&1 && failed
-  grep -q "the kernel of its engine has no sch_netem" "$work/out" || { cat "$work/out" >&2; failed; }
-  say "no slow links with this kernel, and lenj says so"
-fi
+expect "has a link 60 ms slower" lenj link node-1 --delay 60ms
+slow=$(milliseconds_to "$(address_of node-1)")
+[ "$slow" -ge 120 ] || { echo "a link that is 60 ms slower both ways answers after $slow ms" >&2; failed; }
+say "a slow link: $slow ms"
 expect "has its whole link again" lenj link node-1
 expect "losing 10 %, at 1 Mbit/s" lenj link node-1 --loss 10% --rate 1mbit
 expect "node-1 *losing 10 %" lenj status
@@ -189,6 +184,8 @@ cat "$work/out"
 say "an experiment passed"
 
 # Pulling a node's plug: the container is killed and started again; its kubelet comes back with the pods it had.
+# What makes its link slow goes with it.
+expect "has a link 5 ms slower" lenj link node-2 --delay 5ms
 expect "node-2 powered off" lenj power off node-2
 expect "node-2 started" lenj power on node-2
 eventually "two Ready nodes after node-2 was killed" both_ready
@@ -197,10 +194,10 @@ eventually "an answer after node-2 was killed" from_pod "$address"
 say "node-2 killed and back"
 
 expect "apiserver" docker compose ps
-expect "node_1" docker compose up -d --scale node=1
+expect "lenj.node.1" docker compose up -d --scale node=1
 three_ready() { [ "$(kubectl get nodes --no-headers | grep -cw Ready)" = 3 ]; }
 eventually "a third node" three_ready
-third=$("$docker" inspect --format '{{.Config.Hostname}}' lenj_node_1)
+third=$("$docker" inspect --format '{{.Config.Hostname}}' "$(compose ps -q node)")
 kubectl run third --image=lenj.local/web:1 --overrides="{\"spec\":{\"nodeName\":\"$third\"}}" || failed
 kubectl wait --for=condition=Ready pod/third --timeout=300s || failed
 eventually "an answer on the third node" kubectl exec third -- wget -qO- -T 5 "http://$address/"

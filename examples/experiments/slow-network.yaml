@@ -13,6 +13,7 @@ faults:
     for: 10s
   - at: 20s
     slow: store/leader
+    delay: 30ms
     loss: 10%
     for: 10s
 expect:

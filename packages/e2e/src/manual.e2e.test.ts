@@ -90,8 +90,8 @@ describeLab("the manual", () => {
     );
     expect(await reader.type("lenj power on node-2")).toBe("node-2 powered on\n");
     expect(await reader.type("lenj partition store-1 store-2")).toBe("store-1 cut off from store-2\n");
-    expect(await reader.type("lenj link node-1 --loss 10% --rate 1mbit")).toContain("losing 10 %, at 1 Mbit/s");
-    expect(await reader.type("lenj status")).toMatch(/^store-1 +store-2$[\s\S]*^node-1 +losing 10 %/m);
+    expect(await reader.type("lenj link node-1 --delay 50ms --loss 10% --rate 1mbit")).toContain("50 ms slower, losing 10 %, at 1 Mbit/s");
+    expect(await reader.type("lenj status")).toMatch(/^store-1 +store-2$[\s\S]*^node-1 +50 ms slower, losing 10 %/m);
     expect(await reader.type("lenj link node-1")).toBe("node-1 has its whole link again\n");
     expect(await reader.type("lenj heal")).toBe("lab all cuts healed\n");
     expect(await reader.type("lenj disk store-1 --delay 200ms")).toBe("store-1 has a disk that takes 200 ms longer\n");

@@ -62,6 +62,17 @@ program
     (await import("./drivers/containers/entrance.js")).serveEntrance({ kubeconfigs: `${state}/kubeconfigs` }),
   );
 
+program
+  .command("delay")
+  .description("hold up what leaves an interface, without the kernel's netem, until SIGTERM; prints a line once it does")
+  .argument("<device>", "the interface")
+  .argument("<microseconds>", "for how long", parseCount)
+  .action(async (device: string, microseconds: number) => {
+    const line = await (await import("./drivers/delay-line.js")).startDelayLine(device, microseconds / 1_000);
+    process.once("SIGTERM", () => void line.close());
+    process.stdout.write(`${device} is slow\n`);
+  });
+
 interface CredentialsOptions {
   readonly state: string;
   readonly kubeconfig?: string;

@@ -69,6 +69,9 @@ export const PR_CAP_AMBIENT_CLEAR_ALL = 4;
 export const SECCOMP_MODE_FILTER = 2;
 export const CAPABILITY_VERSION_3 = 0x20080522;
 
+export const TUNSETIFF = 0x400454ca;
+export const IFF_TAP = 0x2;
+export const IFF_NO_PI = 0x1000;
 export const TIOCSCTTY = 0x540e;
 export const TIOCSWINSZ = 0x5414;
 export const TIOCSPTLCK = 0x40045431;
@@ -77,14 +80,21 @@ export const TIOCGPTPEER = 0x5441;
 export const POLLIN = 1;
 
 export const CLOCK_REALTIME = 0;
+export const CLOCK_MONOTONIC = 1;
+export const TIMER_ABSTIME = 1;
 export const WNOHANG = 1;
 export const WAIT_ALL_CHILDREN = 0x40000000;
 
+export const AF_UNIX = 1;
 export const AF_INET = 2;
 export const AF_INET6 = 10;
 export const AF_NETLINK = 16;
 export const SOCK_STREAM = 1;
 export const SOCK_RAW = 3;
+export const SOCK_SEQPACKET = 5;
+export const SOL_SOCKET = 1;
+export const SO_SNDBUF = 7;
+export const SO_SNDBUFFORCE = 32;
 export const SOCK_CLOEXEC = O_CLOEXEC;
 export const NETLINK_ROUTE = 0;
 export const NETLINK_NETFILTER = 12;

@@ -13,7 +13,7 @@ export function formatLossRules(lossPercentByInterface: ReadonlyMap<string, numb
 
 /**
  * Arguments of `tc` for one end of a link; undefined: nothing to shape there. Only a delay needs the kernel's netem, which not every kernel
- * has; loss is left to the bridge's rules then.
+ * has (delay-line.ts is for those); loss is left to the bridge's rules.
  */
 export function planShaping(device: string, { delayMs, rateBits }: LinkQuality): string[] | undefined {
   if (delayMs === undefined && rateBits === undefined) return undefined;
@@ -23,6 +23,9 @@ export function planShaping(device: string, { delayMs, rateBits }: LinkQuality):
       : ["netem", "delay", `${delayMs}ms`, ...(rateBits === undefined ? [] : ["rate", `${rateBits}bit`])];
   return ["qdisc", "replace", "dev", device, "root", ...discipline];
 }
+
+/** Whether `tc` failed because the kernel lacks what it was asked for. */
+export const isUnknownDiscipline = (error: unknown): boolean => /qdisc kind is unknown/.test(String(error));
 
 /** "100 ms slower, losing 5 %, at 1 Mbit/s" */
 export function describeLink({ delayMs, lossPercent, rateBits }: LinkQuality): string {

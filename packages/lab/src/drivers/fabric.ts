@@ -8,9 +8,10 @@
 // F3. A slow link belongs to its host: it is as slow after the host was off and on again.
 import type { LinkQuality } from "../core/experiment/experiment.js";
 import { type HostFlow, parseFlows } from "../core/host-flows.js";
-import { formatLossRules, planShaping } from "../core/link-plan.js";
+import { formatLossRules, isUnknownDiscipline, planShaping } from "../core/link-plan.js";
 import type { Host } from "../core/topology.js";
 import { addressIPv6Of, fabric } from "../core/topology.js";
+import { type DelayLine, startDelayLine } from "./delay-line.js";
 import { run, tryRun } from "./run.js";
 
 /** Pairs of hosts beyond these are not counted. */
@@ -22,10 +23,20 @@ export interface FabricOptions {
   readonly hasOutside?: boolean;
 }
 
+interface LinkEnd {
+  readonly device: string;
+  /** Undefined: the bridge's. */
+  readonly namespace?: string;
+}
+
+/** Arguments of `tc`, for the namespace of that end. */
+const at = ({ namespace }: LinkEnd, args: readonly string[]): string[] => [...(namespace === undefined ? [] : ["-n", namespace]), ...args];
+
 export class Fabric {
   readonly #interfaces = new Map<string, string>();
   readonly #attached = new Set<string>();
   readonly #links = new Map<string, LinkQuality>();
+  readonly #delayLines = new Map<string, DelayLine[]>();
 
   private constructor(
     readonly hasIPv6: boolean,
@@ -116,6 +127,7 @@ export class Fabric {
   async detach(name: string): Promise<void> {
     if (!this.#interfaces.has(name)) return;
     this.#attached.delete(name);
+    await this.#closeDelayLines(name);
     await tryRun("ip", ["link", "del", this.#interface(name)]);
     await tryRun("ip", ["netns", "del", name]);
   }
@@ -144,8 +156,8 @@ export class Fabric {
 
   /** Makes a host's link slow, lossy or narrow, both ways; undefined: as good as it was. */
   async setLink(name: string, quality: LinkQuality | undefined): Promise<void> {
-    const link = this.#interface(name);
-    for (const side of this.#ends(name, link)) await tryRun(side.program, [...side.args, "qdisc", "del", "dev", side.device, "root"]);
+    for (const end of this.#ends(name)) await tryRun("tc", at(end, ["qdisc", "del", "dev", end.device, "root"]));
+    await this.#closeDelayLines(name);
     this.#links.delete(name);
     if (quality !== undefined) {
       if (this.#attached.has(name)) await this.#shape(name, quality);
@@ -163,25 +175,33 @@ export class Fabric {
   }
 
   async #shape(name: string, quality: LinkQuality): Promise<void> {
-    for (const side of this.#ends(name, this.#interface(name))) {
-      const args = planShaping(side.device, quality);
-      if (args === undefined) return;
-      try {
-        await run(side.program, [...side.args, ...args]);
-      } catch (error) {
-        if (!/qdisc kind is unknown/.test(String(error))) throw error;
-        const module = quality.delayMs === undefined ? "sch_tbf" : "sch_netem";
-        throw new Error(`Cannot shape the link of ${name}: this machine's kernel has no ${module}`, { cause: error });
-      }
+    for (const end of this.#ends(name)) await this.#shapeEnd(name, end, quality);
+  }
+
+  async #shapeEnd(name: string, end: LinkEnd, quality: LinkQuality): Promise<void> {
+    const args = planShaping(end.device, quality);
+    if (args === undefined) return;
+    try {
+      await run("tc", at(end, args));
+    } catch (cause) {
+      if (!isUnknownDiscipline(cause)) throw cause;
+      const { delayMs, ...rest } = quality;
+      if (delayMs === undefined) throw new Error(`Cannot shape the link of ${name}: this machine's kernel has no sch_tbf`, { cause });
+      await this.#shapeEnd(name, end, rest);
+      const line = await startDelayLine(end.device, delayMs, end.namespace);
+      this.#delayLines.set(name, [...(this.#delayLines.get(name) ?? []), line]);
     }
   }
 
+  async #closeDelayLines(name: string): Promise<void> {
+    const lines = this.#delayLines.get(name) ?? [];
+    this.#delayLines.delete(name);
+    await Promise.all(lines.map((line) => line.close()));
+  }
+
   /** Where packets to a host and from it leave for its link. */
-  #ends(name: string, link: string): { program: string; args: string[]; device: string }[] {
-    return [
-      { program: "tc", args: [], device: link },
-      { program: "tc", args: ["-n", name], device: "eth0" },
-    ];
+  #ends(name: string): LinkEnd[] {
+    return [{ device: this.#interface(name) }, { device: "eth0", namespace: name }];
   }
 
   /** Lets the control plane reach the pods of a node (webhooks, proxying). */

@@ -68,7 +68,7 @@ export function addFaults(program: Command, context: ProgramContext): void {
   program
     .command("link <host>")
     .description("make a host's network slow, lossy or narrow, both ways; without an option: as good as it was")
-    .option("--delay <duration>", "added to every packet (needs the kernel's netem)", parseMilliseconds)
+    .option("--delay <duration>", "added to every packet", parseMilliseconds)
     .option("--loss <percentage>", "packets that are lost", parsePercent)
     .option("--rate <bits>", "at most so many a second, such as 1mbit", parseBits)
     .option("--for <duration>", "restore it after so long", parseMilliseconds)

@@ -1,10 +1,6 @@
 // Asks the kernel for the connections that it keeps track of, and has it forget some.
-//
-// Not:   files on disk: program and launcher have no name any more when they run.
-import { spawn } from "node:child_process";
-import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { type Architecture, type AssembledProgram, encodeLauncher, formatErrno } from "@lenj/syscalls";
+import { type AssembledProgram, formatErrno } from "@lenj/syscalls";
+import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
 import { decodeFlows, encodeFlowRequest, encodeForget, type Flow } from "../core/conntrack.js";
 import { assembleListing, assembleRequests } from "../core/conntrack-program.js";
 import type { IPFamily } from "../core/ip-family.js";
@@ -32,21 +28,10 @@ export async function forgetFlows(family: IPFamily, flows: readonly Flow[]): Pro
   }
 }
 
-function architecture(): Architecture {
-  if (process.arch !== "x64" && process.arch !== "arm64") throw new Error(`no launcher for ${process.arch}`);
-  return process.arch;
-}
-
 /** `onOutput` gets what was not read yet, and says how much it read, or that no more is wanted. */
 function runProgram(program: AssembledProgram, onOutput: (bytes: Uint8Array) => number | "done"): Promise<void> {
   return new Promise((resolve, reject) => {
-    const files = openNameless([encodeLauncher(architecture()), program.image]);
-    const child = spawn("/proc/self/fd/3", ["/proc/self/fd/4"], {
-      stdio: ["ignore", "pipe", "ignore", ...files],
-      env: {},
-      timeout: answerMs,
-    });
-    for (const file of files) closeSync(file);
+    const child = spawnProgram(program, { timeoutMs: answerMs });
     let held = Buffer.alloc(0);
     let isDone = false;
     child.stdout?.on("data", (chunk: Buffer) => {
@@ -69,17 +54,4 @@ function runProgram(program: AssembledProgram, onOutput: (bytes: Uint8Array) => 
       else reject(new Error(`the kernel's connection tracking cannot be reached (exit code ${code ?? signal})`));
     });
   });
-}
-
-/** Open files that no folder lists. */
-function openNameless(contents: readonly Uint8Array[]): number[] {
-  const folder = mkdtempSync(`${tmpdir()}/lenj-proxy-`);
-  try {
-    return contents.map((content, place) => {
-      writeFileSync(`${folder}/${place}`, content, { mode: 0o700 });
-      return openSync(`${folder}/${place}`, "r");
-    });
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
 }

@@ -48,13 +48,15 @@ function linkRules({ lossPercent, rateBits }: LinkQuality): string[] {
   return bad.flatMap((rule) => [`arrives iifname "eth0" ${rule}`, `leaves oifname "eth0" ${rule}`]);
 }
 
-/**
- * Arguments of `tc` in the host's own network. Only what leaves a host can be held up there: it waits for both ways, so that an answer takes
- * as long as on a link that is slow both ways.
- */
-export function delayArguments(host: string, { links }: NetworkFaults): string[] {
-  const delayMs = links.find((link) => link.host === host)?.delayMs;
-  const slow = delayMs === undefined ? undefined : planShaping("eth0", { delayMs: 2 * delayMs });
+/** Only what leaves a host can be held up in its own network: it waits for both ways, so that answers take as long as on a slow link. */
+export function leavingDelayMs(host: string, { links }: NetworkFaults): number {
+  return 2 * (links.find((link) => link.host === host)?.delayMs ?? 0);
+}
+
+/** Arguments of `tc` in the host's own network. */
+export function delayArguments(host: string, faults: NetworkFaults): string[] {
+  const delayMs = leavingDelayMs(host, faults);
+  const slow = delayMs === 0 ? undefined : planShaping("eth0", { delayMs });
   return slow ?? ["qdisc", "replace", "dev", "eth0", "root", "noqueue"];
 }
 

@@ -1,13 +1,12 @@
 // The way into the Services of a lab of containers: one more container beside them, with a proxy and a server that opens tunnels.
 //
 // Owns:  that container. It ends when its standard input does, so it goes with whoever started it, however that one ends.
-import { type ChildProcess, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { networkInterfaces } from "node:os";
-import { createInterface } from "node:readline";
 import { type Container, serviceOf } from "../../core/containers/status.js";
 import { fabric, type LabPaths } from "../../core/topology.js";
 import { Gateway } from "../gateway.js";
@@ -15,6 +14,7 @@ import { ownProgram } from "../own-programs.js";
 import { tryRun } from "../run.js";
 import { SupervisedProcess } from "../supervised-process.js";
 import { type Entrance, openTunnel } from "../tunnels.js";
+import { firstLine } from "./engine.js";
 
 const secretName = "LENJ_ENTRANCE_SECRET";
 const secretHeader = "proxy-authorization";
@@ -39,7 +39,7 @@ export async function openEntrance(containers: readonly Container[]): Promise<En
     { stdio: ["pipe", "pipe", "pipe"], detached: true, env: { ...process.env, [secretName]: secret } },
   );
   const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
-  const [host = "", port = ""] = (await firstLine(child)).split(":");
+  const [host = "", port = ""] = (await firstLine(child, "Cannot reach the lab's Services")).split(":");
   return {
     server: { host, port, headers: { [secretHeader]: secret } },
     close: () => {
@@ -47,19 +47,6 @@ export async function openEntrance(containers: readonly Container[]): Promise<En
       return ended;
     },
   };
-}
-
-function firstLine(child: ChildProcess): Promise<string> {
-  return new Promise((resolve, reject) => {
-    let complaint = "";
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
-      complaint += text;
-    });
-    if (child.stdout !== null) createInterface({ input: child.stdout }).once("line", resolve);
-    child.stdin?.on("error", () => {}); // It ended first, and says why.
-    child.once("error", reject);
-    child.once("close", () => reject(new Error(`Cannot reach the lab's Services: ${complaint.trim()}`)));
-  });
 }
 
 /** Inside the container: says where it listens, and resolves when standard input has ended. */

@@ -1,10 +1,13 @@
 // What is wrong on purpose with the network between containers.
 //
 // Owns:  the rules in the containers' networks, and the file that remembers them. Rules end with a container's life, and so do its faults.
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { delayArguments, type NetworkFaults, networkRules } from "../../core/containers/network-rules.js";
+import { delayArguments, leavingDelayMs, type NetworkFaults, networkRules } from "../../core/containers/network-rules.js";
 import { addressOf, type Container, lasting, nameOf } from "../../core/containers/status.js";
-import type { ContainerEngine } from "./engine.js";
+import { isUnknownDiscipline } from "../../core/link-plan.js";
+import { type ContainerEngine, firstLine } from "./engine.js";
 
 export class ContainerNetwork {
   readonly #file: string;
@@ -39,20 +42,21 @@ export class ContainerNetwork {
     const changed = new Set([...hostsOf(before), ...hostsOf(faults)]);
     for (const container of containers.filter((one) => changed.has(nameOf(one)) && one.State.Status === "running")) {
       const name = nameOf(container);
-      const [delayBefore, delay] = [delayArguments(name, before), delayArguments(name, faults)];
-      if (delayBefore.join() !== delay.join()) await this.#delay(container, delay);
+      if (leavingDelayMs(name, before) !== leavingDelayMs(name, faults)) await this.#delay(container, faults);
       const rulesOf = (some: NetworkFaults): string => networkRules(name, some, (other) => addresses.get(other) || undefined);
       if (rulesOf(before) !== rulesOf(faults)) await this.#inNetworkOf(container, "nft", rulesOf(faults));
     }
     this.#write(faults);
   }
 
-  async #delay(container: Container, args: readonly string[]): Promise<void> {
+  async #delay(container: Container, faults: NetworkFaults): Promise<void> {
+    const line = (await this.engine.docker("ps", "--quiet", `--filter=label=${delayLabelOf(container)}`)).trim();
+    if (line !== "") await this.engine.docker("stop", line);
     try {
-      await this.#inNetworkOf(container, "tc", ...args);
+      await this.#inNetworkOf(container, "tc", ...delayArguments(nameOf(container), faults));
     } catch (error) {
-      if (!/qdisc kind is unknown/.test(String(error))) throw error;
-      throw new Error(`Cannot slow the link of ${nameOf(container)}: the kernel of its engine has no sch_netem`, { cause: error });
+      if (!isUnknownDiscipline(error)) throw error;
+      await startDelayContainer(container, leavingDelayMs(nameOf(container), faults));
     }
   }
 
@@ -65,4 +69,17 @@ export class ContainerNetwork {
   #write(faults: NetworkFaults): void {
     writeFileSync(this.#file, JSON.stringify(faults));
   }
+}
+
+const delayLabelOf = ({ Id }: Container): string => `dev.lenj.delays=${Id}`;
+
+/** For kernels without netem. It outlives this command, and ends with its host, among whose processes it runs. */
+async function startDelayContainer(host: Container, delayMs: number): Promise<void> {
+  const client = spawn("docker", [
+    ...["run", "--rm", "--sig-proxy=false", `--name=lenj-delay-${randomBytes(4).toString("hex")}`, `--label=${delayLabelOf(host)}`],
+    ...[`--network=container:${host.Id}`, `--pid=container:${host.Id}`, "--cap-add=NET_ADMIN", "--device=/dev/net/tun"],
+    ...[host.Config.Image, "packages/lab/dist/deploy.js", "delay", "eth0", String(Math.round(delayMs * 1_000))],
+  ]);
+  await firstLine(client, `Cannot slow the link of ${nameOf(host)}`);
+  client.kill("SIGKILL");
 }

@@ -1,0 +1,45 @@
+// Starts a program of system calls as a child process.
+//
+// Not:   files on disk: program and launcher have no name any more when they run.
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { encodeLauncher } from "../elf.js";
+import type { AssembledProgram } from "../program.js";
+import type { Architecture } from "../syscall-table.js";
+
+export interface SpawnOptions {
+  /** A command that becomes the program, such as nsenter with its arguments. */
+  readonly through?: readonly string[];
+  readonly timeoutMs?: number;
+}
+
+/** This machine's. Throws where there is no launcher for it. */
+export function architecture(): Architecture {
+  if (process.arch !== "x64" && process.arch !== "arm64") throw new Error(`no launcher for ${process.arch}`);
+  return process.arch;
+}
+
+/** Its standard output is a pipe. */
+export function spawnProgram(program: AssembledProgram, { through = [], timeoutMs }: SpawnOptions = {}): ChildProcess {
+  const files = openNameless([encodeLauncher(architecture()), program.image]);
+  const [command = "", ...args] = [...through, "/proc/self/fd/3", "/proc/self/fd/4"];
+  try {
+    return spawn(command, args, { stdio: ["ignore", "pipe", "ignore", ...files], timeout: timeoutMs });
+  } finally {
+    for (const file of files) closeSync(file);
+  }
+}
+
+/** Open files that no folder lists. */
+function openNameless(contents: readonly Uint8Array[]): number[] {
+  const folder = mkdtempSync(`${tmpdir()}/lenj-program-`);
+  try {
+    return contents.map((content, place) => {
+      writeFileSync(`${folder}/${place}`, content, { mode: 0o700 });
+      return openSync(`${folder}/${place}`, "r");
+    });
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
