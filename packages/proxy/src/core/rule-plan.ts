@@ -5,33 +5,16 @@
 
 import { formatEndpoint, wordsOf } from "./ip-family.js";
 import { isInRange } from "./ip-ranges.js";
+import { type Part, RuleLedger } from "./rule-ledger.js";
 import type { Endpoint, ServicePort } from "./service-map.js";
-import { type MapName, mapNames, masqueradeMark, type RulePlanOptions, type RuleSet } from "./service-table.js";
+import { type MapName, masqueradeMark, type RulePlanOptions, type RuleSet } from "./service-table.js";
 
 export { emptyRuleSet, formatFullSync, formatIncrement, type RulePlanOptions, type RuleSet, tableName } from "./service-table.js";
 
-/** The part of the rules that one service port makes. */
-interface Part {
-  readonly chains: readonly (readonly [string, readonly string[]])[];
-  readonly affinitySets: readonly (readonly [string, number])[];
-  readonly elements: readonly (readonly [MapName, string])[];
-}
+export const planPart = (port: ServicePort, options: RulePlanOptions): Part => new Planner(options).plan(port);
 
-/** Parts made before, with the same options. */
-export type KnownParts = WeakMap<ServicePort, Part>;
-
-export function planRules(ports: readonly ServicePort[], options: RulePlanOptions, known: KnownParts = new WeakMap()): RuleSet {
-  const chains = new Map<string, readonly string[]>();
-  const affinitySets = new Map<string, number>();
-  const elements = new Map(mapNames.map((name) => [name, new Set<string>()]));
-  for (const port of ports) {
-    const part = known.get(port) ?? new Planner(options).plan(port);
-    known.set(port, part);
-    for (const [name, rules] of part.chains) chains.set(name, rules);
-    for (const [name, seconds] of part.affinitySets) affinitySets.set(name, seconds);
-    for (const [map, element] of part.elements) elements.get(map)?.add(element);
-  }
-  return { chains, affinitySets, elements };
+export function planRules(ports: readonly ServicePort[], options: RulePlanOptions): RuleSet {
+  return new RuleLedger().replace(new Map([["all", ports.map((port) => planPart(port, options))]])).after;
 }
 
 class Planner {

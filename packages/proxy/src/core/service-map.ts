@@ -55,26 +55,24 @@ interface Candidate extends Endpoint, Hinted {
 
 const serviceNameLabel = "kubernetes.io/service-name";
 
-/** What was found of a Service the last time, and from what: of thousands one changes, and the others need no looking at. */
-export type KnownPorts = WeakMap<
-  corev1.Service,
-  { readonly slices: readonly discoveryv1.EndpointSlice[]; readonly ports: readonly ServicePort[] }
->;
+export const serviceKeyOf = ({ metadata }: corev1.Service): string => `${metadata?.namespace ?? ""}/${metadata?.name ?? ""}`;
 
-/** Every service port that needs rules for a family of addresses, ordered by name. `known` is of the same node and family. */
+/** The key of the Service that a slice belongs to; one that no Service has where it names none. */
+export const ownerKeyOf = ({ metadata }: discoveryv1.EndpointSlice): string =>
+  `${metadata?.namespace ?? ""}/${metadata?.labels?.[serviceNameLabel] ?? ""}`;
+
+/** Every service port that needs rules for a family of addresses, ordered by name. */
 export function observeServicePorts(
   services: readonly corev1.Service[],
   slices: readonly discoveryv1.EndpointSlice[],
   node: ProxiedNode | string,
   family: IPFamily = "IPv4",
-  known: KnownPorts = new WeakMap(),
 ): ServicePort[] {
   const own = typeof node === "string" ? { name: node, zone: "" } : node;
   const slicesByService = new Map<string, discoveryv1.EndpointSlice[]>();
   for (const slice of slices) {
-    const service = slice.metadata?.labels?.[serviceNameLabel];
-    if (service === undefined || slice.addressType !== family) continue;
-    const key = `${slice.metadata?.namespace ?? ""}/${service}`;
+    if (slice.addressType !== family) continue;
+    const key = ownerKeyOf(slice);
     const found = slicesByService.get(key);
     if (found === undefined) slicesByService.set(key, [slice]);
     else found.push(slice);
@@ -82,14 +80,9 @@ export function observeServicePorts(
   return services
     .filter((service) => needsRules(service) && clusterIPsOf(service, family).length > 0)
     .flatMap((service) => {
-      const key = `${service.metadata?.namespace ?? ""}/${service.metadata?.name ?? ""}`;
+      const key = serviceKeyOf(service);
       const ofService = slicesByService.get(key) ?? [];
-      const before = known.get(service);
-      if (before?.slices.length === ofService.length && before.slices.every((slice, position) => slice === ofService[position]))
-        return before.ports;
-      const ports = (service.spec?.ports ?? []).map((port) => observeServicePort(key, service, port, ofService, own, family));
-      known.set(service, { slices: ofService, ports });
-      return ports;
+      return (service.spec?.ports ?? []).map((port) => observeServicePort(key, service, port, ofService, own, family));
     })
     .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
 }

@@ -1,36 +1,43 @@
 // The kernel's service rules: what is installed, and moving it to what is wanted.
 //
-// K1. `installed` is what the last successful transaction left; after a failure it is unknown and the next sync is a full one.
+// K1. The kernel has what the ledger says; after a failure that is unknown and the next sync is a full one.
 // K2. Syncs run one at a time.
 import type { Logger } from "@lenj/base";
 import { wordsOf } from "../core/ip-family.js";
 import { formatRemoval } from "../core/nft-table.js";
-import { formatFullSync, formatIncrement, type RulePlanOptions, type RuleSet, tableName } from "../core/rule-plan.js";
+import { RuleLedger } from "../core/rule-ledger.js";
+import { formatFullSync, formatIncrement, planPart, type RulePlanOptions, tableName } from "../core/rule-plan.js";
+import type { ServicePort } from "../core/service-map.js";
 import { feed } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
 
 export class KernelRules {
-  #installed: { rules: RuleSet; options: string } | undefined;
+  readonly #ledger = new RuleLedger();
+  #isInstalled = false;
 
-  constructor(readonly logger: Logger) {}
+  constructor(
+    readonly logger: Logger,
+    readonly options: RulePlanOptions,
+  ) {}
 
-  /** Returns whether anything was changed. Rejects when the kernel refused; nothing is changed then. */
-  async syncRules(rules: RuleSet, options: RulePlanOptions): Promise<boolean> {
-    const optionsKey = JSON.stringify(options);
-    const script =
-      this.#installed?.options === optionsKey
-        ? formatIncrement(this.#installed.rules, rules, options.family)
-        : formatFullSync(rules, options);
-    if (script === "") return false;
-    try {
-      await feed("nft", ["-f", "-"], script);
-    } catch (error) {
-      if (this.#installed === undefined) throw error;
-      this.logger.warn("Partial sync refused, replacing everything", { error });
-      this.#installed = undefined;
-      await feed("nft", ["-f", "-"], formatFullSync(rules, options));
+  /** Takes the ports of the Services that changed, none for one that is gone. Returns whether any rule did. Rejects when the kernel refused. */
+  async syncRules(portsByService: ReadonlyMap<string, readonly ServicePort[]>): Promise<boolean> {
+    const { options } = this;
+    const parts = [...portsByService].map(([service, ports]) => [service, ports.map((port) => planPart(port, options))] as const);
+    const { before, after } = this.#ledger.replace(new Map(parts));
+    if (this.#isInstalled) {
+      const script = formatIncrement(before, after, options.family);
+      if (script === "") return false;
+      try {
+        await feed("nft", ["-f", "-"], script);
+        return true;
+      } catch (error) {
+        this.logger.warn("Partial sync refused, replacing everything", { error });
+        this.#isInstalled = false;
+      }
     }
-    this.#installed = { rules, options: optionsKey };
+    await feed("nft", ["-f", "-"], formatFullSync(this.#ledger.whole(), options));
+    this.#isInstalled = true;
     return true;
   }
 }
