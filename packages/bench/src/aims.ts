@@ -38,16 +38,20 @@ const aims: readonly Aim[] = [
   { row: /^last of \d+ watchers has a write$/, of: "ratio", atMost: 0.33 },
   { row: /^memory of the api-server after that$/, of: "ratio", atMost: 0.5 },
   { row: /^list of \d+ pods, .*: longest pause/, of: "figure", atMost: 20 },
-  { row: /^pods a second, basic$/, of: "ratio", atLeast: 2 },
+  { row: /^pods a second, /, of: "ratio", atLeast: 2 },
+  { row: /^\d+ Deployments .*: (time|writes)$/, of: "ratio", atMost: 1 },
+  { row: /^\d+ objects: (time|memory after the first step)$/, of: "ratio", atMost: 1 },
   { row: /^\d+ pods Ready, on lenj$/, of: "figure", atMost: 4 },
   { row: /^\d+ pods gone, on lenj$/, of: "figure", atMost: 3 },
+  { row: /^processor time of .* for a pod, on lenj$/, of: "figure", atMost: 20 },
   { row: /^all Services work after a start$/, of: "ratio", atMost: 1 },
   { row: /^a changed endpoint is in the kernel$/, of: "figure", atMost: 20 },
   { row: /^DNS answers a second$/, of: "ratio", atLeast: 2 },
-  { row: /^lenj up, the first time$/, of: "figure", atMost: 6 },
-  { row: /^lenj up, with state$/, of: "figure", atMost: 4 },
-  { row: /^idle: share of one processor$/, of: "figure", atMost: 2 },
+  { row: /^lenj up, the first time/, of: "figure", atMost: 6 },
+  { row: /^lenj up, with state/, of: "figure", atMost: 4 },
+  { row: /^idle: share of one processor/, of: "figure", atMost: 2 },
   { row: /^idle: memory of its \d+ processes/, of: "figure", atMost: 350 },
+  { row: /^idle: memory of a cluster in one process/, of: "figure", atMost: 150 },
   { row: /^examples\/deployment.yaml created until/, of: "figure", atMost: 2 },
   { row: /^npm install and build/, of: "figure", atMost: 12 },
 ];
@@ -90,5 +94,5 @@ function lineOf(name: string, { ours, theirs, ratio = ours / (theirs ?? Number.N
 const short = (value: number): string => (value >= 100 ? value.toFixed(0) : value.toPrecision(3));
 
 function line(work: string, ...cells: readonly string[]): string {
-  return `${work.padEnd(72)}${cells.map((cell) => cell.padStart(14)).join("")}`.trimEnd();
+  return `${work.padEnd(78)}${cells.map((cell) => cell.padStart(14)).join("")}`.trimEnd();
 }

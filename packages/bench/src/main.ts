@@ -1,7 +1,9 @@
 #!/usr/bin/env node
 // Benchmarks as ratios against upstream in the same run. Prints tables; judges nothing.
+//   floor   what disk, network and Node.js cost alone
 //   rpc     our gRPC server driver and grpc-js
 //   store   three members of our store and of etcd
+//   slow    the same with slow disks and a slow network
 //   api     our api-server and kube-apiserver
 //   lab     a whole lab: how long people wait for it, what it costs
 //   node    our node and containerd's: pods up and down
@@ -13,16 +15,20 @@ import { stringFlag } from "@lenj/component-base";
 import { describeAims } from "./aims.js";
 import { benchAPI } from "./api/table.js";
 import { benchCluster } from "./cluster/table.js";
+import { benchFloor } from "./floor/table.js";
 import { benchLab } from "./lab/table.js";
 import { benchNetwork } from "./network/table.js";
 import { benchNode } from "./node/table.js";
 import { readFlags } from "./read-flags.js";
 import { benchRpc } from "./rpc.js";
+import { benchSlow } from "./store/slow.js";
 import { benchStore } from "./store/table.js";
 
 const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>> = {
+  floor: benchFloor,
   rpc: benchRpc,
   store: benchStore,
+  slow: benchSlow,
   lab: benchLab,
   api: benchAPI,
   node: benchNode,
@@ -44,21 +50,22 @@ async function benchAll(argv: readonly string[]): Promise<void> {
   if (problems.length > 0) process.exit(2);
   const { etcd, upstream } = values;
   const options: Readonly<Record<string, readonly string[]>> = {
-    store: [`--etcd=${etcd}`],
-    api: upstream === "" ? [] : [`--kube-apiserver=${upstream}/kube-apiserver`],
+    store: [`--etcd=${etcd}`, "--million"],
+    slow: [`--etcd=${etcd}`],
+    api: [`--etcd=${etcd}`, ...(upstream === "" ? [] : [`--kube-apiserver=${upstream}/kube-apiserver`])],
     network: ["kube-proxy", "coredns"].filter((name) => existsSync(`${upstream}/${name}`)).map((name) => `--${name}=${upstream}/${name}`),
     cluster: upstream === "" ? [] : [`--upstream=${upstream}`],
   };
   for (const [name, run] of Object.entries(parts)) {
     console.log(`\n== ${name}\n`);
-    try {
-      await run(options[name] ?? []);
-    } catch (error) {
-      console.log(`${name} is not measured to its end: ${(error as Error).message}`);
-      process.exitCode = 1;
-    }
+    await run(options[name] ?? []).catch((error: Error) => giveUp(name, error));
   }
   console.log(`\n== aims\n\n${describeAims().join("\n")}`);
+}
+
+function giveUp(part: string, error: Error): void {
+  console.log(`${part} is not measured to its end: ${error.message}`);
+  process.exitCode = 1;
 }
 
 const [wanted, ...rest] = process.argv.slice(2);
@@ -66,4 +73,4 @@ if (wanted === undefined || wanted.startsWith("--")) await benchAll(process.argv
 else if (parts[wanted] === undefined) {
   process.stderr.write(`unknown benchmark ${JSON.stringify(wanted)}: must be one of ${Object.keys(parts).join(", ")}\n`);
   process.exit(2);
-} else await parts[wanted](rest);
+} else await parts[wanted](rest).catch((error: Error) => giveUp(wanted, error));

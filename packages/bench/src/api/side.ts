@@ -17,6 +17,8 @@ export interface SideOptions {
   /** kube-apiserver; undefined: our own. */
   readonly program: string | undefined;
   readonly folder: string;
+  /** The program of its store. */
+  readonly etcd: string;
   readonly credentials: Credentials;
 }
 
@@ -83,7 +85,7 @@ export class Side {
     const { folder, credentials, program } = this.options;
     mkdirSync(folder, { recursive: true });
     const [client, peer] = [await freePort(), await freePort()];
-    this.#spawn("etcd", [
+    this.#spawn(this.options.etcd, [
       ...["--name=s", `--data-dir=${folder}/etcd`, `--initial-cluster=s=http://127.0.0.1:${peer}`],
       ...[`--listen-client-urls=http://127.0.0.1:${client}`, `--advertise-client-urls=http://127.0.0.1:${client}`],
       ...[`--listen-peer-urls=http://127.0.0.1:${peer}`, `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`],

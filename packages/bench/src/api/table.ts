@@ -18,6 +18,7 @@ const parts = ["create", "get", "pod", "list", "watch", "long-list"];
 const flags = {
   only: listFlag(`Parts to run, of ${parts.join(", ")}; default: all`, parts),
   "kube-apiserver": stringFlag("Path of upstream's api-server; default: $KUBE_APISERVER; without it ours runs alone"),
+  etcd: stringFlag("The etcd below both: a program's path, or its name", "etcd"),
   requests: intFlag("Requests of a row with small answers, each time", 3_000),
   rounds: intFlag("Times that each row is measured, in turn", 3),
   watchers: intFlag("Watches of one resource", 1_000),
@@ -27,7 +28,7 @@ const flags = {
 type Options = ReturnType<typeof readFlags<typeof flags>>["values"];
 
 const listedPods = 3_000;
-const programs = { etcd: "etcd-server", h2load: "nghttp2-client", setsid: "util-linux" } as const;
+const programs = { h2load: "nghttp2-client", setsid: "util-linux" } as const;
 
 export async function benchAPI(argv: readonly string[]): Promise<void> {
   const { values, problems: mistakes } = readFlags("api", flags, argv);
@@ -37,7 +38,7 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
   const problems = [...mistakes, ...unknown, ...(isMissing ? [`--kube-apiserver: there is no ${upstream}`] : [])];
   for (const problem of problems) process.stderr.write(`${problem}\n`);
   if (problems.length > 0) process.exit(2);
-  for (const [program, debianPackage] of Object.entries(programs))
+  for (const [program, debianPackage] of Object.entries({ [values.etcd]: "etcd-server", ...programs }))
     if (spawnSync(program, ["--version"]).error !== undefined)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
@@ -54,7 +55,7 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
   try {
     const credentials = await createCredentials(folder);
     const start = (name: Side["options"]["name"], program: string | undefined): Promise<Side> =>
-      Side.start({ name, program, folder: `${folder}/${name}`, credentials });
+      Side.start({ name, program, etcd: values.etcd, folder: `${folder}/${name}`, credentials });
     const sides = [await start("lenj", undefined), ...(upstream === undefined ? [] : [await start("upstream", upstream)])];
     printHead(upstream, values);
     await run(sides, values);
@@ -64,9 +65,9 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
   }
 }
 
-function printHead(upstream: string | undefined, { rounds, requests }: Options): void {
+function printHead(upstream: string | undefined, { rounds, requests, etcd: store }: Options): void {
   const version = upstream && spawnSync(upstream, ["--version"], { encoding: "utf8" }).stdout.trim();
-  const etcd = /^etcd Version: (.*)$/m.exec(spawnSync("etcd", ["--version"], { encoding: "utf8" }).stdout)?.[1];
+  const etcd = /^etcd Version: (.*)$/m.exec(spawnSync(store, ["--version"], { encoding: "utf8" }).stdout)?.[1];
   console.log(
     `${upstream ? `Lenj's api-server and kube-apiserver (${version})` : "Lenj's api-server alone: no --kube-apiserver was given"}`,
   );

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
-import { noteRounds } from "../aims.js";
+import { note, noteRounds } from "../aims.js";
 import { ownProgram, usePrograms } from "../own-programs.js";
 import { readFlags } from "../read-flags.js";
 import { ControlPlane, type Program } from "./control-plane.js";
@@ -147,18 +147,32 @@ async function benchManager(
       : [{ name: "upstream", path: values.manager, args: [controllers, "--secure-port=0", ...values.limits] }]),
   ].filter(isWanted(values.sides));
   const isRollouts = part === "rollouts";
-  console.log(
-    `\n${isRollouts ? `${values.deployments} Deployments of 5 pods on pretend nodes` : `${values.objects} objects`}; writes are everybody's`,
-  );
+  const work = isRollouts ? `${values.deployments} Deployments of 5 pods on pretend nodes` : `${values.objects} objects`;
+  console.log(`\n${work}; writes are everybody's`);
+  const steps = new Map(sides.map(({ name }) => [name, [] as Step[]]));
   const columns = ["seconds", "writes", "manager CPU s", "manager MB"];
   console.log(["".padEnd(44), ...columns.map((column) => column.padStart(14))].join(""));
   for (const side of sides) {
     const plane = await ControlPlane.start(`${folder}/${part}-${side.name}`);
-    const meter = new ManagerMeter(plane, side, (step) => printStep(side.name, step));
+    const meter = new ManagerMeter(plane, side, (step) => {
+      printStep(side.name, step);
+      steps.get(side.name)?.push(step);
+    });
     if (isRollouts) await startNodes(plane, values);
     await (isRollouts ? measureRollouts : measureCollection)(meter, values);
     await plane.close();
   }
+  noteSteps(work, steps);
+}
+
+function noteSteps(work: string, bySide: ReadonlyMap<string, readonly Step[]>): void {
+  const noteSum = (what: string, unit: string, read: (step: Step, position: number) => number): void => {
+    const sumOf = (side: string): number => bySide.get(side)?.reduce((sum, step, position) => sum + read(step, position), 0) ?? Number.NaN;
+    note(`${work}: ${what}`, { ours: sumOf("lenj"), theirs: sumOf("upstream"), unit });
+  };
+  noteSum("time", "s", ({ seconds }) => seconds);
+  noteSum("writes", "", ({ writes }) => writes);
+  noteSum("memory after the first step", "MB", ({ residentBytes }, position) => (position === 0 ? residentBytes / 1e6 : 0));
 }
 
 function printStep(side: string, { name, seconds, writes, cpuSeconds, residentBytes }: Step): void {

@@ -13,6 +13,13 @@ export function familyOf(root: number): number[] {
   return family;
 }
 
+/** Those whose command line has `text` in it. */
+export function startedWith(text: string): number[] {
+  return readdirSync("/proc")
+    .map(Number)
+    .filter((pid) => pid > 0 && textOf(pid, "cmdline").includes(text));
+}
+
 /** Each page of memory counted once, however many share it: proportional set size. */
 export function memoryOf(pids: readonly number[]): number {
   return pids.reduce((total, pid) => total + Number(/^Pss:\s+(\d+)/m.exec(textOf(pid, "smaps_rollup"))?.[1] ?? 0) * 1_024, 0);

@@ -1,5 +1,6 @@
 // `npm run bench:lab`: how long people wait for a lab, and what it costs while nobody uses it.
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,9 +13,9 @@ import { note } from "../aims.js";
 import { readFlags } from "../read-flags.js";
 import { median } from "../store/load.js";
 import { usageOf } from "../store/usage.js";
-import { familyOf, memoryOf } from "./processes.js";
+import { familyOf, memoryOf, startedWith } from "./processes.js";
 
-const parts = ["install", "lab"];
+const parts = ["install", "lab", "compact", "one-process"];
 const root = fileURLToPath(new URL("../../../../", import.meta.url));
 const program = `${root}/packages/lab/dist/main.js`;
 const manifest = `${root}/examples/deployment.yaml`;
@@ -40,7 +41,9 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
   );
   try {
     if (values.only.includes("install")) measureInstall(`${folder}/clone`);
-    if (values.only.includes("lab")) await measureLab(`${folder}/lab`, values);
+    if (values.only.includes("lab")) await measureLab(`${folder}/lab`, values, false);
+    if (values.only.includes("compact")) await measureLab(`${folder}/compact`, values, true);
+    if (values.only.includes("one-process")) await measureOneProcess(values.nodes);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -49,35 +52,56 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
 function measureInstall(clone: string): void {
   run("git", ["clone", "--quiet", root, clone]);
   print(
-    "npm install and build from a fresh clone",
-    secondsOf(() => run(process.execPath, [`${clone}/scripts/setup.mjs`])),
+    "npm install and build from a fresh clone, as npm start does",
+    secondsOf(() => run(process.execPath, [`${clone}/scripts/setup.mjs`, "--to-run"])),
     "s",
   );
 }
 
-async function measureLab(state: string, { nodes, rounds, idle }: { nodes: number; rounds: number; idle: number }): Promise<void> {
+async function measureLab(
+  state: string,
+  { nodes, rounds, idle }: { nodes: number; rounds: number; idle: number },
+  isCompact: boolean,
+): Promise<void> {
+  const row = (name: string, value: number, unit: string): void => print(`${name}${isCompact ? ", compact" : ""}`, value, unit);
   const lenj = (...args: string[]): void => run(process.execPath, [program, "--state", state, ...args]);
-  const up = (): number => secondsOf(() => lenj("up", "--nodes", String(nodes), "--no-pull-through"));
+  const up = (): number => secondsOf(() => lenj("up", "--nodes", String(nodes), "--no-pull-through", ...(isCompact ? ["--compact"] : [])));
   try {
-    print("lenj up, the first time", up(), "s");
+    row("lenj up, the first time", up(), "s");
     await sleep(settleMs);
-    const family = familyOf(Number(readFileSync(`${state}/world.pid`, "utf8")));
+    const family = [...familyOf(Number(readFileSync(`${state}/world.pid`, "utf8"))), ...startedWith(`machine-side.js\0${state}\0`)];
     const before = usageOf(family).cpuSeconds;
     await sleep(idle * 1_000);
-    print("idle: share of one processor", ((usageOf(family).cpuSeconds - before) / idle) * 100, "%");
-    print(`idle: memory of its ${family.length} processes (PSS)`, memoryOf(family) / 1e6, "MB");
+    row("idle: share of one processor", ((usageOf(family).cpuSeconds - before) / idle) * 100, "%");
+    row(`idle: memory of its ${family.length} processes (PSS)`, memoryOf(family) / 1e6, "MB");
     const deployed: number[] = [];
     for (let round = 0; round < rounds; round += 1) deployed.push(await deploy(`${state}/kubeconfig`));
-    print("examples/deployment.yaml created until its 3 replicas are available", median(deployed), "s");
+    row("examples/deployment.yaml created until its 3 replicas are available", median(deployed), "s");
     const again: number[] = [];
     for (let round = 0; round < rounds; round += 1) {
       lenj("down");
       again.push(up());
     }
-    print("lenj up, with state", median(again), "s");
+    row("lenj up, with state", median(again), "s");
   } finally {
     lenj("down", "--purge");
   }
+}
+
+/** The cluster of tests, open to kubectl, with the example deployed. Its nodes only pretend to run pods. */
+async function measureOneProcess(nodes: number): Promise<void> {
+  const script = `const { startCluster } = await import(${JSON.stringify(`${root}packages/cluster/dist/index.js`)});
+    const cluster = await startCluster({ nodes: ${nodes}, clock: "real" });
+    await cluster.kubeconfig();
+    await cluster.apply(${JSON.stringify(manifest)});
+    process.stdin.resume().once("end", () => process.exit());`;
+  const child = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: ["pipe", "ignore", "inherit"] });
+  const ended = once(child, "exit");
+  await sleep(settleMs);
+  if (child.pid === undefined || child.exitCode !== null) throw new Error("the cluster in one process has ended");
+  print("idle: memory of a cluster in one process (PSS)", memoryOf([child.pid]) / 1e6, "MB");
+  child.stdin.end();
+  await ended;
 }
 
 /** Leaves nothing behind. */
@@ -114,5 +138,5 @@ function run(command: string, args: readonly string[]): void {
 
 function print(name: string, value: number, unit: string): void {
   note(name, { ours: value, unit });
-  console.log(`${name.padEnd(70)} ${value.toPrecision(3).padStart(8)} ${unit}`);
+  console.log(`${name.padEnd(78)} ${value.toPrecision(3).padStart(8)} ${unit}`);
 }

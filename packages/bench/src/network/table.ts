@@ -26,10 +26,10 @@ export async function benchNetwork(argv: readonly string[]): Promise<void> {
     ...Object.entries({ "kube-proxy": kubeProxy, coredns }).flatMap(([flag, path]) =>
       path === "" || existsSync(path) ? [] : [`--${flag}: there is no ${path}`],
     ),
-    ...(process.getuid?.() === 0 ? [] : ["rules of the kernel need root"]),
   ];
   for (const problem of problems) process.stderr.write(`${problem}\n`);
   if (problems.length > 0) process.exit(2);
+  if (process.getuid?.() !== 0) throw new Error("rules of the kernel need root");
   for (const [program, debianPackage] of Object.entries(needed))
     if (spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);

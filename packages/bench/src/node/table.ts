@@ -29,10 +29,10 @@ export async function benchNode(argv: readonly string[]): Promise<void> {
     ...(values.programs === "" || existsSync(`${values.programs}/kubelet/dist/main.js`)
       ? []
       : [`--programs: there is no kubelet/dist/main.js in ${values.programs}`]),
-    ...(process.getuid?.() === 0 ? [] : ["pods need root"]),
   ];
   for (const problem of problems) process.stderr.write(`${problem}\n`);
   if (problems.length > 0) process.exit(2);
+  if (process.getuid?.() !== 0) throw new Error("pods need root");
   const here = spawnSync("containerd", ["--version"]).status === 0 ? sides : ["lenj"];
   const settings = { programs: values.programs === "" ? "" : resolve(values.programs), pods: values.pods, rounds: values.rounds };
   console.log(
@@ -49,6 +49,8 @@ function printSide(side: string, pods: number, results: readonly NodeResult[]): 
   const figures = [of("readySeconds"), of("goneSeconds"), of("runtimeMs"), of("kubeletMs"), of("otherMs"), of("podBytes") / 1_024];
   note(`${pods} pods Ready, on ${side}`, { ours: of("readySeconds"), unit: "s" });
   note(`${pods} pods gone, on ${side}`, { ours: of("goneSeconds"), unit: "s" });
+  note(`processor time of the runtime for a pod, on ${side}`, { ours: of("runtimeMs"), unit: "ms" });
+  note(`processor time of runtime and kubelet for a pod, on ${side}`, { ours: of("runtimeMs") + of("kubeletMs"), unit: "ms" });
   console.log([side.padEnd(12), ...figures.map((figure) => figure.toPrecision(3).padStart(12))].join(""));
 }
 

@@ -31,6 +31,16 @@ export interface ClusterOptions {
   readonly etcd: string;
   /** TLS between members and towards clients; absent: neither. */
   readonly certificates: Certificates | undefined;
+  /** Added to every fsync of a member. */
+  readonly fsyncDelayMs: number;
+}
+
+/** A command that becomes what follows it, with a tracer aside. No other system call is held up. */
+function slowDisk(delayMs: number): string[] {
+  const calls = "fsync,fdatasync";
+  return delayMs === 0
+    ? []
+    : ["strace", "-Dfqq", "--seccomp-bpf", "-o/dev/null", `--trace=${calls}`, `--inject=${calls}:delay_enter=${delayMs * 1_000}`];
 }
 
 export class BenchCluster {
@@ -77,7 +87,10 @@ export class BenchCluster {
       ...(this.options.certificates === undefined ? [] : certificateFlags(this.options.certificates)),
     ];
     const [program, args] = this.name === "etcd" ? [this.options.etcd, flags] : [process.execPath, [ownProgram("store"), ...flags]];
-    this.#members.set(n, spawn("setsid", ["--wait", program, ...args], { stdio: "ignore", detached: true }));
+    this.#members.set(
+      n,
+      spawn("setsid", ["--wait", ...slowDisk(this.options.fsyncDelayMs), program, ...args], { stdio: "ignore", detached: true }),
+    );
   }
 
   /** Sends a member a signal, and returns a promise for its end. */

@@ -2,10 +2,10 @@
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { boolFlag, intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { boolFlag, durationFlag, intFlag, listFlag, stringFlag } from "@lenj/component-base";
 import { readFlags } from "../read-flags.js";
-import { type Certificates, createCertificates } from "./certificates.js";
-import { BenchCluster } from "./cluster.js";
+import { createCertificates } from "./certificates.js";
+import { BenchCluster, type ClusterOptions } from "./cluster.js";
 import { type Contest, type Part, type PartName, parts, type Settings } from "./parts.js";
 import { printHead } from "./print.js";
 import { fillForWorks } from "./works.js";
@@ -26,6 +26,7 @@ const flags = {
   keys: intFlag("Keys to grow to from 10,000", 100_000),
   "deleted-keys": intFlag("Keys that one request deletes", 170_000),
   etcd: stringFlag("The etcd to compare with: a program's path, or its name", "etcd"),
+  "fsync-delay": durationFlag("Added to every fsync on both sides, by strace", 0),
   million: boolFlag("Grow to a million keys"),
   "check-perf": boolFlag("Also run etcdctl's check perf at s, m and l, a minute each on each side"),
 } as const;
@@ -39,7 +40,11 @@ export async function benchStore(argv: readonly string[]): Promise<void> {
   const problems = [...mistakes, ...unknown.map((name) => `--only: ${name} must be one of ${names.join(", ")}`)];
   for (const problem of problems) process.stderr.write(`${problem}\n`);
   if (problems.length > 0) process.exit(2);
-  for (const [program, debianPackage] of Object.entries({ [values.etcd]: "etcd-server", ...debianPackages }))
+  for (const [program, debianPackage] of Object.entries({
+    [values.etcd]: "etcd-server",
+    ...debianPackages,
+    ...(values.fsyncDelay > 0 && { strace: "strace" }),
+  }))
     if (spawnSync(program, ["--version"]).error !== undefined)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
   const settings: Settings = { ...values, keys: values.million ? million : values.keys };
@@ -59,7 +64,9 @@ export async function benchStore(argv: readonly string[]): Promise<void> {
     printHead(about(settings, values));
     const run = async (these: readonly string[], isFilled: boolean): Promise<void> => {
       if (these.length > 0)
-        await withClusters({ folder, etcd: values.etcd, certificates, isFilled }, (both) => runParts(these, { ...both, settings }));
+        await withClusters({ folder, etcd: values.etcd, certificates, isFilled, fsyncDelayMs: values.fsyncDelay }, (both) =>
+          runParts(these, { ...both, settings }),
+        );
     };
     const isAlone = (name: string): boolean => part(name as PartName).isAlone === true;
     await run(
@@ -92,22 +99,19 @@ async function runParts(these: readonly string[], contest: Contest): Promise<voi
   for (const name of these) await part(name as PartName).run(contest);
 }
 
-interface ClustersOptions {
-  readonly folder: string;
-  readonly etcd: string;
-  readonly certificates: Certificates | undefined;
+interface ClustersOptions extends Omit<ClusterOptions, "name"> {
   readonly isFilled: boolean;
 }
 
 async function withClusters(
-  { folder, etcd: program, certificates, isFilled }: ClustersOptions,
+  { folder, isFilled, ...options }: ClustersOptions,
   run: (clusters: { readonly lenj: BenchCluster; readonly etcd: BenchCluster }) => Promise<void>,
 ): Promise<void> {
   const clusters: BenchCluster[] = [];
   const dataFolder = mkdtempSync(`${folder}/data-`);
   try {
     for (const name of ["lenj", "etcd"] as const)
-      clusters.push(await BenchCluster.start({ name, folder: `${dataFolder}/${name}`, etcd: program, certificates }));
+      clusters.push(await BenchCluster.start({ name, folder: `${dataFolder}/${name}`, ...options }));
     const [lenj, etcd] = clusters as [BenchCluster, BenchCluster];
     if (isFilled) for (const cluster of clusters) await fillForWorks(cluster);
     await run({ lenj, etcd });
