@@ -2,35 +2,82 @@
 // Plain JavaScript, because it runs before a compiler is installed.
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { sourcesOf, translate } from "./translate.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const installStamp = `${root}node_modules/.lenj-installed`;
+const translatedStamp = `${root}dist/translated`;
+const say = (text) => process.stdout.write(`[setup] ${text}\n`);
+const secondsSince = (startedMs) => ((performance.now() - startedMs) / 1000).toFixed(1);
+const packageFolders = () =>
+  readdirSync(`${root}packages`)
+    .map((name) => `packages/${name}`)
+    // Others are left over from another commit.
+    .filter((folder) => existsSync(`${root}${folder}/package.json`));
+
+export const isInstalled = () => existsSync(installStamp);
 
 /** Does all of it; ends the process with the exit code of the step that failed. */
-export function setUp({ quiet = false } = {}) {
-  const say = (text) => {
-    if (!quiet) process.stdout.write(`[setup] ${text}\n`);
-  };
+export function setUp() {
+  install();
+  const startedMs = performance.now();
+  if (!isCompiled()) say("generating and compiling (half a minute the first time, seconds later)");
+  step(`${root}node_modules/.bin/tsc`, ["-b", "scripts"]);
+  step(process.execPath, [`${root}scripts/dist/generate.js`]);
+  step(`${root}node_modules/.bin/tsc`, ["-b"]);
+  makePrograms();
+  say(`generated and compiled (${secondsSince(startedMs)} s)`);
+}
+
+/** As much as a lab needs: no tests, no declarations, no check of types. A checkout that was compiled once goes on that way. */
+export async function setUpToRun() {
+  if (isCompiled()) return setUp();
+  install();
+  if (existsSync(translatedStamp) && readFileSync(translatedStamp, "utf8") === stateOfSources()) return;
+  const startedMs = performance.now();
+  say("generating and translating (some seconds)");
+  await translateAll();
+  rmSync(`${root}dist/programs/made`, { force: true });
+  makePrograms();
+  writeFileSync(translatedStamp, stateOfSources());
+  say(`generated and translated (${secondsSince(startedMs)} s)`);
+}
+
+export async function translateAll() {
+  await translate("scripts");
+  step(process.execPath, [`${root}scripts/dist/generate.js`]);
+  await Promise.all(packageFolders().map(translate));
+}
+
+const isCompiled = () => existsSync(`${root}packages/base/dist/.tsbuildinfo`);
+
+/** Changes with any file that programs are made of. */
+function stateOfSources() {
+  const protos = readdirSync(`${root}proto`, { recursive: true }).map((name) => `${root}proto/${name}`);
+  const files = [installStamp, `${root}buf.gen.yaml`, ...protos, ...["scripts", ...packageFolders()].flatMap(sourcesOf)];
+  return createHash("sha256")
+    .update(files.map((file) => `${file} ${statSync(file).mtimeMs}`).join())
+    .digest("hex");
+}
+
+function makePrograms() {
+  step(process.execPath, [`${root}scripts/dist/bundle-programs.js`]);
+  linkPrograms();
+}
+
+function install() {
   const wanted = createHash("sha256").update(outsidePackages()).update(process.version).digest("hex");
   if (!existsSync(installStamp) || readFileSync(installStamp, "utf8") !== wanted) {
     // What is there stays where it fits: a changed dependency takes seconds then, and not minutes.
     const isFirst = !existsSync(installStamp);
-    say(`installing dependencies${isFirst ? " with npm ci (a minute or two)" : ""}`);
+    say(`installing dependencies${isFirst ? " with npm ci (up to a minute)" : ""}`);
     step("npm", [...(isFirst ? ["ci"] : ["install", "--no-save"]), "--no-audit", "--no-fund", "--loglevel=error"]);
     writeFileSync(installStamp, wanted);
   }
   linkPackages();
-  const startedMs = performance.now();
-  if (!existsSync(`${root}packages/lab/dist/main.js`)) say("generating and compiling (a minute or two the first time, seconds later)");
-  step(`${root}node_modules/.bin/tsc`, ["-b", "scripts"]);
-  step(process.execPath, [`${root}scripts/dist/generate.js`]);
-  step(`${root}node_modules/.bin/tsc`, ["-b"]);
-  step(process.execPath, [`${root}scripts/dist/bundle-programs.js`]);
-  linkPrograms();
-  say(`generated and compiled (${((performance.now() - startedMs) / 1000).toFixed(1)} s)`);
 }
 
 /** What npm has to install: everything in the lockfile but our own packages, which are linked. */
@@ -79,4 +126,7 @@ export function step(command, args, options = {}) {
   if (result.status !== 0) process.exit(result.status ?? 1);
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) setUp();
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  if (process.argv.includes("--to-run")) await setUpToRun();
+  else setUp();
+}
