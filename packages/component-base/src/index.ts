@@ -1,4 +1,12 @@
-export { type ComponentContext, type ComponentDefinition, type RunningComponent, runComponent } from "./drivers/component.js";
+export {
+  type ComponentContext,
+  type ComponentDefinition,
+  type PreparedComponent,
+  prepareComponent,
+  type RunningComponent,
+  runComponent,
+  runTogether,
+} from "./drivers/component.js";
 export {
   answerHealth,
   type HealthCheck,

@@ -22,7 +22,7 @@ export const starters: readonly string[] = inLab(["envtest/etcd", "envtest/kube-
 
 /** Those that only a lab starts. */
 export const labPrograms: readonly string[] = [
-  ...inLab(["supervise", "balance", "machine-side", "machines", "press", "deploy"]),
+  ...inLab(["supervise", "together", "balance", "machine-side", "machines", "press", "deploy"]),
   "packages/kubelet/dist/drivers/pretend/main.js",
   mainOf("node-autoscaler"),
 ];

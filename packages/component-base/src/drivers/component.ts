@@ -58,23 +58,43 @@ const closeTimeoutMs = 30_000;
  * A second signal ends it at once.
  */
 export async function runComponent<F extends FlagSpecs>(definition: ComponentDefinition<F>): Promise<void> {
+  await runTogether([prepareComponent(definition)]);
+}
+
+/** Runs a component until a signal, or until `othersEnded`; resolves with its exit code. */
+export type PreparedComponent = (othersEnded: Promise<void>) => Promise<number>;
+
+/** As `runComponent`, for several in one process: when one ends, all do. None starts unless all could be prepared. */
+export async function runTogether(components: readonly (PreparedComponent | undefined)[]): Promise<void> {
+  if (!components.every((run) => run !== undefined)) return;
+  let onEnded = (): void => {};
+  const oneEnded = new Promise<void>((resolve) => {
+    onEnded = resolve;
+  });
+  const codes = await Promise.all(components.map((run) => run(oneEnded).finally(onEnded)));
+  // Components own their resources; what is left then is idle keep-alive sockets of libraries.
+  process.exit(Math.max(...codes));
+}
+
+/** Reads its flags. Undefined when there is nothing to run: help, the version or what is wrong has been printed. */
+export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefinition<F>): PreparedComponent | undefined {
   const specs = { ...commonFlags, ...definition.flags };
   const parsed = parseFlags(specs, definition.commandLine ?? process.argv.slice(2));
   if (parsed.help) {
     process.stdout.write(formatUsage(definition.name, definition.description, specs));
-    return;
+    return undefined;
   }
   const common = parsed.values as FlagValues<typeof commonFlags>;
   if (common.version) {
     process.stdout.write(`${definition.name} v0.1.0\n`);
-    return;
+    return undefined;
   }
   const options = parsed.values as unknown as FlagValues<F>;
   const problems = [...parsed.problems, ...commonProblems(common), ...validationProblems(definition, options, parsed)];
   if (problems.length > 0) {
     process.stderr.write(`${problems.map((problem) => `Error: ${problem}`).join("\n")}\n`);
     process.exitCode = 2;
-    return;
+    return undefined;
   }
   const logging = definition.logging?.(options) ?? {};
   const logger = createLogger({
@@ -86,9 +106,7 @@ export async function runComponent<F extends FlagSpecs>(definition: ComponentDef
   redirectConsole(logger);
   const speed = parseClockSpeed(common.clockSpeed);
   const clock = speed === undefined ? new SystemClock() : new FastClock(new SystemClock(), speed);
-  process.exitCode = await runUntilStopped(definition, options, { logger, clock });
-  // Components own their resources; what is left then is idle keep-alive sockets of libraries.
-  process.exit();
+  return (othersEnded) => runUntilStopped(definition, options, { logger, clock, othersEnded });
 }
 
 /** What validation finds beside the flags that could not even be read, whose values are not what was meant. */
@@ -116,7 +134,7 @@ function commonProblems(common: FlagValues<typeof commonFlags>): string[] {
 async function runUntilStopped<F extends FlagSpecs>(
   definition: ComponentDefinition<F>,
   options: FlagValues<F>,
-  { logger, clock }: { readonly logger: Logger; readonly clock: Clock },
+  { logger, clock, othersEnded }: { readonly logger: Logger; readonly clock: Clock; readonly othersEnded: Promise<void> },
 ): Promise<number> {
   const stop = new AbortController();
   const stopped = new Promise<"signal">((resolve) => {
@@ -128,6 +146,12 @@ async function runUntilStopped<F extends FlagSpecs>(
     };
     process.on("SIGTERM", onSignal);
     process.on("SIGINT", onSignal);
+    void othersEnded.then(() => {
+      if (stop.signal.aborted) return;
+      logger.warn("Stopping: another component of this process has ended");
+      stop.abort(new Error("Another component has ended"));
+      resolve("signal");
+    });
   });
   const crashed = new Promise<Error>((resolve) => {
     process.on("uncaughtException", (error: Error) => resolve(error));
@@ -143,10 +167,16 @@ async function runUntilStopped<F extends FlagSpecs>(
   };
   let running: RunningComponent;
   try {
-    running = await Promise.race([definition.start(options, context), crashed.then((error) => Promise.reject(error))]);
+    running = await Promise.race([
+      definition.start(options, context),
+      crashed.then((error) => Promise.reject(error)),
+      // It may be waiting for the one that has ended.
+      othersEnded.then(() => Promise.reject(stop.signal.reason)),
+    ]);
   } catch (error) {
     if (stop.signal.aborted) return 0;
     logger.error("Failed to start", { error });
+    stop.abort(error);
     return 1;
   }
   logger.info("Started");
@@ -163,6 +193,7 @@ async function runUntilStopped<F extends FlagSpecs>(
   }
   const closed = await closeInTime(running, logger);
   logger.info("Stopped");
+  stop.abort();
   return isOrderly && closed ? 0 : 1;
 }
 

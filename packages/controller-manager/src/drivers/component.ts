@@ -1,21 +1,20 @@
-#!/usr/bin/env node
-// The controller-manager: every control loop of the cluster in one process, of which one of several is active.
+// The controller-manager on a machine: from its flags to its parts at work.
 import { hostname } from "node:os";
 import { componentAgent, kubernetesVersion, TaskGroup } from "@lenj/base";
 import { createApiClient, createDiscoveryClient, createTokenClients, loadKubeconfig } from "@lenj/client";
 import {
   type ComponentContext,
+  type ComponentDefinition,
   type RunningComponent,
   readTLSFiles,
   registerBuildInfo,
-  runComponent,
   serveHealth,
 } from "@lenj/component-base";
 import { createQueueMetrics, type LeaderElectorOptions, LeadersClient, runAsLeader } from "@lenj/controller-runtime";
-import { type ControllerManagerPorts, createControllerManager } from "./assembly.js";
-import { openVolumeFolders } from "./drivers/volume-folders.js";
-import { AccountToken } from "./identity/account-token.js";
-import { type ControllerManagerOptions, configOf, flags, validateOptions } from "./options.js";
+import { type ControllerManagerPorts, createControllerManager } from "../assembly.js";
+import { AccountToken } from "../identity/account-token.js";
+import { type ControllerManagerOptions, configOf, flags, validateOptions } from "../options.js";
+import { openVolumeFolders } from "./volume-folders.js";
 
 async function start(options: ControllerManagerOptions, component: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = component;
@@ -109,10 +108,10 @@ async function servingCertificate(options: ControllerManagerOptions, nowMs: numb
   });
 }
 
-await runComponent({
+export const component: ComponentDefinition<typeof flags> = {
   name: "lenj-controller-manager",
   description: "Runs the control loops that bring the cluster to its desired state.",
   flags,
   validate: validateOptions,
   start,
-});
+};

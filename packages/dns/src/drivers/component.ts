@@ -1,18 +1,12 @@
-#!/usr/bin/env node
+// The DNS server on a machine: from its flags to its parts at work.
 import { readFile } from "node:fs/promises";
-// Cluster DNS: names of Services and pods, from the api-server's objects.
 import { componentAgent } from "@lenj/base";
 import { createApiClient, InformerFactory, loadKubeconfig } from "@lenj/client";
-import { type ComponentContext, type RunningComponent, runComponent, serveHealth } from "@lenj/component-base";
-import { AnswerCache } from "./core/answer-cache.js";
-import { answerQuestion, rotateAddresses } from "./core/answers.js";
-import { ReadyAnswers } from "./core/ready-answers.js";
-import type { Reply } from "./core/respond.js";
-import { createClusterView } from "./drivers/cluster-view.js";
-import { DNSServer, type Query } from "./drivers/dns-server.js";
-import { Forwarder, type Upstream } from "./drivers/forwarder.js";
-import { answerFromOutside } from "./drivers/outside-answers.js";
-import { createTally } from "./drivers/tally.js";
+import { type ComponentContext, type ComponentDefinition, type RunningComponent, serveHealth } from "@lenj/component-base";
+import { AnswerCache } from "../core/answer-cache.js";
+import { answerQuestion, rotateAddresses } from "../core/answers.js";
+import { ReadyAnswers } from "../core/ready-answers.js";
+import type { Reply } from "../core/respond.js";
 import {
   type DNSOptions,
   describeLoops,
@@ -21,7 +15,12 @@ import {
   parseResolvConf,
   parseUpstreams,
   validateDNSOptions,
-} from "./options.js";
+} from "../options.js";
+import { createClusterView } from "./cluster-view.js";
+import { DNSServer, type Query } from "./dns-server.js";
+import { Forwarder, type Upstream } from "./forwarder.js";
+import { answerFromOutside } from "./outside-answers.js";
+import { createTally } from "./tally.js";
 
 async function start(options: DNSOptions, context: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = context;
@@ -109,10 +108,10 @@ async function readUpstreams(options: DNSOptions): Promise<readonly Upstream[]> 
 const rcodeNames = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"];
 const rcodeOf = (message: Buffer): string => rcodeNames[message.readUInt8(3) & 0xf] ?? "other";
 
-await runComponent({
+export const component: ComponentDefinition<typeof dnsFlags> = {
   name: "lenj-dns",
   description: "Lenj DNS answers the names of a cluster's Services and pods.",
   flags: dnsFlags,
   validate: validateDNSOptions,
   start,
-});
+};

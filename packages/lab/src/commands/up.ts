@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, rmSync } from "node:fs";
 import type { Server } from "node:net";
 import { SystemClock } from "@lenj/base";
 import type { IPFamily } from "../arguments.js";
+import { groupByProcess } from "../core/compact.js";
 import { formatPublishedPort, type PublishedPort, publishedListener } from "../core/published-port.js";
 import { describeProblems, requiredPrograms, rootlessLimits } from "../core/requirements.js";
 import type { ContainerRuntime, LabConfig } from "../core/topology.js";
@@ -31,6 +32,8 @@ export interface UpOptions {
   readonly storeReplicas?: number;
   readonly apiservers?: number;
   readonly dnsReplicas?: number;
+  /** Whether components share processes. */
+  readonly compact?: boolean;
   readonly port?: number;
   readonly containerRuntime?: ContainerRuntime;
   readonly nodeMemoryBytes?: number;
@@ -88,7 +91,9 @@ export async function up(options: UpOptions): Promise<void> {
     rememberLab(lab.config.id, lab.paths.state);
     refreshKubeconfig(lab);
     say(existing === undefined ? "cluster CA and certificates made" : "state of an earlier start found");
-    say(`starting ${planTopology(lab.config, lab.paths).processes.length} processes (half a minute, more on a busy machine)`);
+    say(
+      `starting ${groupByProcess(planTopology(lab.config, lab.paths).processes).length} processes (some seconds, more on a busy machine)`,
+    );
     if (lab.config.hasOutside === true) writeResolvConf(lab.paths);
     await enterWorld(lab, listeners);
     if (lab.config.hasOutside === true) await openOutside(lab);
@@ -132,6 +137,7 @@ function differencesOf(options: UpOptions, config: LabConfig): string[] {
     ...(differs(options.clock, config.clock?.rate ?? 1)
       ? [config.clock === undefined ? "the machine's clock" : `--clock x${config.clock.rate}`]
       : []),
+    ...(differs(options.compact, config.isCompact ?? false) ? ["another --compact"] : []),
     ...(differs(options.outside, config.hasOutside ?? false) ? ["another --outside"] : []),
     ...(differs(options.pullThrough, config.pullThrough ?? true) ? ["another --pull-through"] : []),
     ...(differs(options.evictionAfterSeconds, config.evictionAfterSeconds) ? ["another --eviction-after"] : []),
@@ -168,7 +174,8 @@ async function openListeners(
 ): Promise<{ lab: Lab; listeners: { name: string; server: Server }[] }> {
   mkdirSync(options.state, { recursive: true, mode: 0o700 });
   const last = existing?.config;
-  const storeReplicas = last?.storeReplicas ?? options.storeReplicas ?? 3;
+  const isCompact = options.compact ?? last?.isCompact ?? false;
+  const storeReplicas = last?.storeReplicas ?? options.storeReplicas ?? (isCompact ? 1 : 3);
   if (last !== undefined && options.storeReplicas !== undefined && options.storeReplicas !== last.storeReplicas) {
     throw new Error(
       `This lab was made with ${last.storeReplicas} store replicas; \`lenj down --purge\` first to make one with ${options.storeReplicas}`,
@@ -231,6 +238,7 @@ async function openListeners(
       ...(pullThrough ? {} : { pullThrough }),
       ...(hasOutside ? { hasOutside } : {}),
       ...(nodeGroups.length === 0 ? {} : { nodeGroups }),
+      ...(isCompact ? { isCompact } : {}),
       ...(hasIPv6 ? { hasIPv6 } : {}),
       ...(last?.joinAddress === undefined ? {} : { joinAddress: last.joinAddress }),
     };

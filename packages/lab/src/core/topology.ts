@@ -4,6 +4,7 @@
 
 import { type ClockSpeed, formatClockSpeed } from "@lenj/base";
 import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
+import { compacted } from "./compact.js";
 import type { MachineLink } from "./machines/link.js";
 import type { PublishedPort } from "./published-port.js";
 
@@ -47,6 +48,8 @@ export interface LabConfig {
   readonly hasIPv6?: true;
   /** Pods and nodes reach what the machine reaches. */
   readonly hasOutside?: true;
+  /** Components share processes. */
+  readonly isCompact?: true;
   /** Where other machines find this lab, to join it. */
   readonly joinAddress?: { readonly address: string; readonly port: number };
   /** It is no lab of its own: this machine has one node of another machine's. */
@@ -84,6 +87,8 @@ export interface Host {
   readonly kind: "control-plane" | "node" | "machine";
   /** It answers at all of these addresses, too. */
   readonly range?: string;
+  /** Addresses of the hosts whose place it takes. */
+  readonly aliases?: readonly string[];
 }
 
 export interface ProcessSpec {
@@ -94,6 +99,8 @@ export interface ProcessSpec {
   readonly args: readonly string[];
   /** Absent: a program of ours, run by node. */
   readonly program?: string;
+  /** With the others of its host that do. */
+  readonly sharesProcess?: true;
   /** Plain-HTTP health endpoint on the fabric, or inside the node, as host:port. */
   readonly health: string;
 }
@@ -224,7 +231,8 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...(config.pretendNodes === undefined ? [] : [pretendProcess(config.pretendNodes, paths)]),
     ...(config.nodeGroups === undefined ? [] : [autoscalerProcess(config.nodeGroups, paths)]),
   ];
-  return { hosts, processes: withClock(processes, config) };
+  const topology = { hosts, processes: withClock(processes, config) };
+  return config.isCompact === true ? compacted(topology) : topology;
 }
 
 function withClock(processes: readonly ProcessSpec[], config: Pick<LabConfig, "clock">): ProcessSpec[] {

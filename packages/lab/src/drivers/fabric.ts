@@ -102,7 +102,7 @@ export class Fabric {
     await run("ip", ["-n", host.name, "-batch", "-"], {
       input: [
         "link set lo up",
-        `addr add ${host.address}/${fabric.prefixLength} dev eth0`,
+        ...[host.address, ...(host.aliases ?? [])].map((address) => `addr add ${address}/${fabric.prefixLength} dev eth0`),
         "link set eth0 up",
         ...(host.range === undefined ? [] : [`route add local ${host.range} dev lo`]),
         // Locally made packets need a route before the service rules rewrite their destination.

@@ -22,6 +22,8 @@ const appearPollMs = 5;
 export interface ProcessOptions {
   readonly spec: Pick<ProcessSpec, "name">;
   readonly logFile: string;
+  /** Those that it opens itself. */
+  readonly otherLogFiles?: readonly string[];
   /** The command that runs the process where it belongs; asked anew at every start. Throws while its node is off. */
   readonly command: () => { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean };
   /** Told of every start and end, in words. */
@@ -204,9 +206,10 @@ export class SupervisedProcess {
   }
 
   #openLog(): number {
-    const { logFile } = this.options;
+    const { logFile, otherLogFiles = [] } = this.options;
     mkdirSync(dirname(logFile), { recursive: true });
-    if ((statSync(logFile, { throwIfNoEntry: false })?.size ?? 0) > logBytesMax) renameSync(logFile, `${logFile}.1`);
+    for (const file of [logFile, ...otherLogFiles])
+      if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > logBytesMax) renameSync(file, `${file}.1`);
     this.#logOffset = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
     return openSync(logFile, "a");
   }

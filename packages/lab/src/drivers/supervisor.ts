@@ -7,6 +7,7 @@
 
 import { mkdirSync } from "node:fs";
 import type { Server } from "node:net";
+import { groupByProcess } from "../core/compact.js";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../core/control.js";
 import type { LinkQuality } from "../core/experiment/experiment.js";
 import type { HostFlow } from "../core/host-flows.js";
@@ -35,7 +36,7 @@ import { Fabric } from "./fabric.js";
 import { Gateway } from "./gateway.js";
 import { Hardships } from "./hardships.js";
 import { ingressArgs, ingressProcess } from "./ingress.js";
-import { ownProgram } from "./own-programs.js";
+import { ownProgram, programFile } from "./own-programs.js";
 import { relay } from "./relay.js";
 import { run } from "./run.js";
 import { StoreReplacement } from "./store-replacement.js";
@@ -73,7 +74,7 @@ export class Supervisor {
     this.#config = config;
     this.#replacement = new StoreReplacement(config, paths);
     this.#topology = planTopology(config, paths);
-    for (const spec of this.#topology.processes) this.#processes.set(spec.name, this.#supervised(spec));
+    this.#supervise(this.#topology.processes);
     this.hardships = new Hardships({
       pidOf: (name) => this.process(name).pid(),
       commandOn: (node, program, args) => ({
@@ -197,10 +198,10 @@ export class Supervisor {
         await this.heal(host.name, undefined);
         await this.setLink(host.name, undefined);
         if (this.#capsules.has(host.name)) await this.#powerOff(host.name);
-        for (const process of this.#processesOf(host.name)) this.#processes.delete(process.options.spec.name);
+        for (const spec of this.#topology.processes) if (spec.host === host.name) this.#processes.delete(spec.name);
       }
       const added = next.hosts.filter((host) => !isIn(this.#topology.hosts, host));
-      for (const spec of next.processes) if (!this.#processes.has(spec.name)) this.#processes.set(spec.name, this.#supervised(spec));
+      this.#supervise(next.processes.filter(({ name }) => !this.#processes.has(name)));
       [this.#topology, this.#config] = [next, config];
       for (const { name } of added) await this.#powerOn(name);
     });
@@ -322,7 +323,7 @@ export class Supervisor {
     ];
     for (const kinds of order) {
       const specs = this.#topology.processes.filter((spec) => kinds.includes(spec.kind));
-      await Promise.all(specs.map((spec) => this.process(spec.name).stop(stopGraceMs)));
+      await Promise.all(groupByProcess(specs).map(([spec]) => this.process(spec.name).stop(stopGraceMs)));
     }
     await Promise.all([...this.#capsules.values()].map((capsule) => capsule.kill()));
     this.#capsules.clear();
@@ -342,16 +343,23 @@ export class Supervisor {
     this.#capsules.set(host.name, capsule);
   }
 
-  #supervised(spec: ProcessSpec): SupervisedProcess {
-    return new SupervisedProcess({
-      spec,
-      logFile: logFileOf(this.paths, spec.name),
-      command: () => this.#command(spec),
-      onEvent: (text) => {
-        this.events.add(spec.name, text);
-        if (text === "started") void this.hardships.onStarted(spec.name);
-      },
-    });
+  #supervise(specs: readonly ProcessSpec[]): void {
+    for (const group of groupByProcess(specs)) {
+      const [spec, ...others] = group;
+      const process = new SupervisedProcess({
+        spec,
+        logFile: logFileOf(this.paths, spec.name),
+        otherLogFiles: others.map(({ name }) => logFileOf(this.paths, name)),
+        command: () => this.#command(spec, others),
+        onEvent: (text) => {
+          for (const { name } of group) {
+            this.events.add(name, text);
+            if (text === "started") void this.hardships.onStarted(name);
+          }
+        },
+      });
+      for (const { name } of group) this.#processes.set(name, process);
+    }
   }
 
   /** On no host, but where the hosts meet. */
@@ -365,16 +373,20 @@ export class Supervisor {
     });
   }
 
-  #command(spec: ProcessSpec): { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean } {
+  /** Our program for these components, with its arguments. */
+  #programOf(spec: ProcessSpec, others: readonly ProcessSpec[]): string[] {
+    const argsOf = (one: ProcessSpec): readonly string[] => withSkew(this.#replacement.argsOf(one), this.hardships.skewsMs.get(one.name));
+    if (others.length === 0) return [ownProgram(spec.kind), ...argsOf(spec)];
+    const lodgers = [spec, ...others].map((one) => ({ kind: one.kind, args: argsOf(one), logFile: logFileOf(this.paths, one.name) }));
+    return [programFile("lab/dist/together.js"), JSON.stringify(lodgers)];
+  }
+
+  #command(
+    spec: ProcessSpec,
+    others: readonly ProcessSpec[],
+  ): { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean } {
     const program = spec.program ?? process.execPath;
-    const args =
-      spec.program === undefined
-        ? [
-            ...nodeFlagsOf(spec.kind),
-            ownProgram(spec.kind),
-            ...withSkew(this.#replacement.argsOf(spec), this.hardships.skewsMs.get(spec.name)),
-          ]
-        : [...spec.args];
+    const args = spec.program === undefined ? [...nodeFlagsOf(spec.kind), ...this.#programOf(spec, others)] : [...spec.args];
     const env = processEnvironment();
     const host = this.#host(spec.host);
     if (host.kind === "control-plane") {
@@ -390,7 +402,7 @@ export class Supervisor {
   }
 
   #processesOf(node: string): SupervisedProcess[] {
-    return this.#topology.processes.filter((spec) => spec.host === node).map((spec) => this.process(spec.name));
+    return groupByProcess(this.#topology.processes.filter((spec) => spec.host === node)).map(([spec]) => this.process(spec.name));
   }
 
   #host(name: string): Host {

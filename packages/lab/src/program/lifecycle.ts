@@ -28,6 +28,11 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .option("--store-replicas <number>", "store replicas: 1, 3 or 5 (default 3)", parseReplicas)
     .option("--apiservers <number>", "api-servers side by side, up to 5 (default 1)", parseAPIServers)
     .option("--dns-replicas <number>", "cluster DNS servers side by side, up to 3 (default 1)", parseDNSReplicas)
+    .option(
+      "--compact",
+      "less memory: components share processes and fail together, and a new lab has one store replica; kept for later starts",
+    )
+    .option("--no-compact", "a process for each component (the default)")
     .option("--port <port>", "port of the api-server on 127.0.0.1 (default: 6443 if free)", parseCount)
     .option("--container-runtime <name>", "embedded or containerd (default embedded)", parseRuntime)
     .option("--node-memory <bytes>", "memory of each node, such as 2Gi (default: the machine's)", parseBytes)

@@ -1,12 +1,11 @@
-#!/usr/bin/env node
-// The proxy: makes Services and other nodes' pods reachable from one node, and holds its pods to NetworkPolicies, by rules and routes of its kernel.
+// The proxy on a machine: from its flags to its parts at work.
 import { componentAgent, TaskGroup } from "@lenj/base";
 import { createApiClient, InformerFactory, loadKubeconfig } from "@lenj/client";
-import { type ComponentContext, type RunningComponent, runComponent, serveHealth } from "@lenj/component-base";
-import { removeServiceRules } from "./drivers/kernel-rules.js";
-import { PolicyKeeper } from "./drivers/policy-keeper.js";
-import { SyncLoop } from "./drivers/sync-loop.js";
-import { type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "./options.js";
+import { type ComponentContext, type ComponentDefinition, type RunningComponent, serveHealth } from "@lenj/component-base";
+import { type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "../options.js";
+import { removeServiceRules } from "./kernel-rules.js";
+import { PolicyKeeper } from "./policy-keeper.js";
+import { SyncLoop } from "./sync-loop.js";
 
 async function start(options: ProxyOptions, context: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = context;
@@ -62,10 +61,10 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
   };
 }
 
-await runComponent({
+export const component: ComponentDefinition<typeof proxyFlags> = {
   name: "lenj-proxy",
   description: "The Lenj proxy makes Services reachable from a node.",
   flags: proxyFlags,
   validate: validateProxyOptions,
   start,
-});
+};

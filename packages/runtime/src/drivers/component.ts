@@ -1,10 +1,9 @@
-#!/usr/bin/env node
-// The embedded container runtime: a CRI server for one node.
-import { type ComponentContext, type RunningComponent, runComponent, serveHealth } from "@lenj/component-base";
-import { serveCRI } from "./drivers/cri-server.js";
-import { Runtime } from "./drivers/runtime.js";
-import { StreamingServer } from "./drivers/streaming/streaming-server.js";
-import { type RuntimeProcessOptions, runtimeFlags, socketPath, validateRuntimeOptions } from "./options.js";
+// The runtime on a machine: from its flags to its parts at work.
+import { type ComponentContext, type ComponentDefinition, type RunningComponent, serveHealth } from "@lenj/component-base";
+import { type RuntimeProcessOptions, runtimeFlags, socketPath, validateRuntimeOptions } from "../options.js";
+import { serveCRI } from "./cri-server.js";
+import { Runtime } from "./runtime.js";
+import { StreamingServer } from "./streaming/streaming-server.js";
 
 async function start(options: RuntimeProcessOptions, context: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, health, metrics } = context;
@@ -35,10 +34,10 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
   };
 }
 
-await runComponent({
+export const component: ComponentDefinition<typeof runtimeFlags> = {
   name: "lenj-runtime",
   description: "The Lenj runtime runs containers for a kubelet, behind the CRI.",
   flags: runtimeFlags,
   validate: validateRuntimeOptions,
   start,
-});
+};

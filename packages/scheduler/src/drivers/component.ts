@@ -1,22 +1,21 @@
-#!/usr/bin/env node
-// The scheduler: gives every pod without a node the best node that takes it.
+// The scheduler on a machine: from its flags to its parts at work.
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { componentAgent, kubernetesVersion, TaskGroup } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import {
   type ComponentContext,
+  type ComponentDefinition,
   type RunningComponent,
   registerBuildInfo,
-  runComponent,
   serveHealth,
   serverIdentity,
 } from "@lenj/component-base";
 import { type LeaderElectorOptions, LeadersClient, runAsLeader } from "@lenj/controller-runtime";
-import { createScheduler } from "./assembly.js";
-import { createExtenderTransport } from "./drivers/extender-http.js";
-import { configure, type SchedulerOptions, schedulerFlags, validateSchedulerOptions } from "./options.js";
-import { Extender } from "./scheduling/extender.js";
+import { createScheduler } from "../assembly.js";
+import { configure, type SchedulerOptions, schedulerFlags, validateSchedulerOptions } from "../options.js";
+import { Extender } from "../scheduling/extender.js";
+import { createExtenderTransport } from "./extender-http.js";
 
 async function start(flags: SchedulerOptions, context: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = context;
@@ -79,10 +78,10 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
   };
 }
 
-await runComponent({
+export const component: ComponentDefinition<typeof schedulerFlags> = {
   name: "lenj-scheduler",
   description: "The Lenj scheduler assigns pods to nodes.",
   flags: schedulerFlags,
   validate: validateSchedulerOptions,
   start,
-});
+};

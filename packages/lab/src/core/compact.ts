@@ -1,0 +1,41 @@
+// A lab in fewer processes (`lenj up --compact`): the agents of a node share one, and so do controller-manager, scheduler and DNS. Pure.
+//
+// C1. Components keep their names, addresses and flags, so a lab may be compact at one start and not at the next.
+import type { ProcessSpec, Topology } from "./topology.js";
+
+const lodgerKinds = ["controller-manager", "scheduler", "dns", "runtime", "kubelet", "proxy"] as const;
+export type LodgerKind = (typeof lodgerKinds)[number];
+
+/** One of several components in a process. */
+export interface Lodger {
+  readonly kind: LodgerKind;
+  readonly args: readonly string[];
+  readonly logFile: string;
+}
+
+const sharedHost = "controller-manager-1";
+/** Further DNS replicas are there to fail on their own. */
+const movedHosts = ["scheduler-1", "dns-1"];
+
+export function compacted({ hosts, processes }: Topology): Topology {
+  const aliases = hosts.filter(({ name }) => movedHosts.includes(name)).map(({ address }) => address);
+  const canShare = ({ kind, program }: ProcessSpec): boolean => program === undefined && lodgerKinds.some((one) => one === kind);
+  return {
+    hosts: hosts.filter(({ name }) => !movedHosts.includes(name)).map((host) => (host.name === sharedHost ? { ...host, aliases } : host)),
+    processes: processes.map((spec) =>
+      canShare(spec) ? { ...spec, host: movedHosts.includes(spec.host) ? sharedHost : spec.host, sharesProcess: true } : spec,
+    ),
+  };
+}
+
+/** The components of each process. */
+export function groupByProcess(specs: readonly ProcessSpec[]): [ProcessSpec, ...ProcessSpec[]][] {
+  const groups = new Map<string, [ProcessSpec, ...ProcessSpec[]]>();
+  for (const spec of specs) {
+    const key = spec.sharesProcess === true ? spec.host : spec.name;
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [spec]);
+    else group.push(spec);
+  }
+  return [...groups.values()];
+}
