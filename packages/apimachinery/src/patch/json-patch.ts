@@ -1,10 +1,14 @@
-// JSON patch, RFC 6902, with the error texts of the library upstream uses.
+// JSON patch, RFC 6902, with the error texts of the library upstream uses, and with its liberties, on which clients count:
+// `replace` sets a member that is not there, and a negative index counts from the end.
 import { semanticEqual } from "../meta/equality.js";
 import { cloneJSON, isJSONObject, type JSONValue } from "../meta/json.js";
+import { stringifyExactJSON } from "../schema/exact-json.js";
 import { setKey } from "../schema/values.js";
 import { PatchError } from "./patch-error.js";
 
 export const jsonPatchOperationsMax = 10_000;
+/** What the copies of one patch may add up to: each of them can double the document. */
+const copiedBytesMax = 3 * 1024 * 1024;
 
 interface Operation {
   readonly op: string;
@@ -18,7 +22,15 @@ interface Operation {
 export function applyJSONPatch(document: JSONValue, patch: JSONValue): JSONValue {
   const operations = decodeOperations(patch);
   let result = cloneJSON(document);
-  for (const operation of operations) result = applyOperation(result, operation);
+  let copiedBytes = 0;
+  for (const operation of operations) {
+    if (operation.op === "copy") copiedBytes += stringifyExactJSON(read(result, operation.from, "copy")).length;
+    if (copiedBytes > copiedBytesMax)
+      throw inapplicable(
+        `Unable to complete the copy, the accumulated size increase of copy is ${copiedBytes}, exceeding the limit ${copiedBytesMax}`,
+      );
+    result = applyOperation(result, operation);
+  }
   return result;
 }
 
@@ -80,7 +92,7 @@ function locate(document: JSONValue, path: string): { container: JSONValue[] | R
 }
 
 function child(node: JSONValue | undefined, key: string): JSONValue | undefined {
-  if (Array.isArray(node)) return /^(0|[1-9][0-9]*)$/.test(key) ? node[Number(key)] : undefined;
+  if (Array.isArray(node)) return /^(0|-?[1-9][0-9]*)$/.test(key) ? node.at(Number(key)) : undefined;
   return isJSONObject(node) && Object.hasOwn(node, key) ? node[key] : undefined;
 }
 
@@ -98,7 +110,7 @@ function add(document: JSONValue, path: string, value: JSONValue): JSONValue {
   } else if (key === "-") {
     container.push(value);
   } else {
-    const position = Number(key);
+    const position = Number(key) < 0 ? container.length + 1 + Number(key) : Number(key);
     if (!/^-?[0-9]+$/.test(key)) throw inapplicable(`error in add for path: '${path}': value was not a proper array index: '${key}'`);
     if (position < 0 || position > container.length)
       throw inapplicable(`error in add for path: '${path}': Unable to access invalid index: ${key}: invalid index referenced`);
@@ -128,9 +140,9 @@ function replace(document: JSONValue, path: string, value: JSONValue): JSONValue
   const place = locate(document, path);
   if (place === undefined) throw inapplicable(`replace operation does not apply: doc is missing path: ${path}: missing value`);
   const { container, key } = place;
-  if (child(container, key) === undefined)
+  if (Array.isArray(container) && child(container, key) === undefined)
     throw inapplicable(`replace operation does not apply: doc is missing key: ${path}: missing value`);
-  if (Array.isArray(container)) container[Number(key)] = value;
+  if (Array.isArray(container)) container.splice(Number(key), 1, value);
   else setKey(container, key, value);
   return document;
 }

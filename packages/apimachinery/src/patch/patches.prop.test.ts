@@ -91,7 +91,7 @@ describe("applyJSONPatch()", () => {
   const twin = (document: JSONValue, { op, path, from = "", value = null }: Operation): JSONValue => {
     const [to, source] = [path.split("/").slice(1), from.split("/").slice(1)];
     const present = get(document, op === "move" || op === "copy" ? source : to);
-    if (op === "add") return edit(document, to, insert(value));
+    if (op === "add" || (op === "replace" && !Array.isArray(get(document, to.slice(0, -1))))) return edit(document, to, insert(value));
     if (present === absent) throw new Error("nothing there");
     if (op === "remove") return edit(document, to, takeOut);
     if (op === "replace")

@@ -153,11 +153,27 @@ describe("applyJSONPatch()", () => {
   it.each([
     [[{ op: "test", path: "/a", value: 2 }], "testing value /a failed: test failed"],
     [[{ op: "remove", path: "/x" }], "error in remove for path: '/x': Unable to remove nonexistent key: x: missing value"],
-    [[{ op: "replace", path: "/x", value: 1 }], "replace operation does not apply: doc is missing key: /x: missing value"],
+    [[{ op: "replace", path: "/x/y", value: 1 }], "replace operation does not apply: doc is missing path: /x/y: missing value"],
     [[{ op: "add", path: "/x/y", value: 1 }], 'add operation does not apply: doc is missing path: "/x/y": missing value'],
     [[{ op: "jump", path: "/x" }], "Unexpected kind: jump"],
   ] as [JSONValue, string][])("refuses %j", (patch, message) => {
     expect(() => applyJSONPatch({ a: 1 }, patch)).toThrow(message);
+  });
+
+  it("replaces a member that is not there, and counts negative indices from the end", () => {
+    const patch: JSONValue = [
+      { op: "replace", path: "/b", value: 1 },
+      { op: "remove", path: "/a/-1" },
+      { op: "replace", path: "/a/-2", value: 7 },
+      { op: "add", path: "/a/-1", value: 9 },
+    ];
+    expect(applyJSONPatch({ a: [1, 2, 3] }, patch)).toEqual({ a: [7, 2, 9], b: 1 });
+    expect(() => applyJSONPatch({ a: [1] }, [{ op: "replace", path: "/a/-2", value: 0 }])).toThrow("missing key");
+  });
+
+  it("ends a patch that doubles the document again and again", () => {
+    const patch = Array.from({ length: 60 }, () => ({ op: "copy", from: "/a", path: "/a/-" }));
+    expect(() => applyJSONPatch({ a: ["x".repeat(100)] }, patch)).toThrow("exceeding the limit 3145728");
   });
 
   it("answers 422 in upstream's fixed words", () => {
