@@ -213,7 +213,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     clock,
     authenticator: auth.authenticator,
     authorizer: auth.authorizer,
-    flowControl: createFlowControl(settings, { reader, clock }),
+    flowControl: createFlowControl(settings, { reader, clock, metrics }),
     requestTimeoutMs: settings.requestTimeoutMs,
     allowAnonymous: auth.anonymous?.enabled ?? settings.allowAnonymous,
     ...(auth.anonymous?.paths !== undefined && { anonymousPaths: auth.anonymous.paths }),
@@ -318,11 +318,11 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
 
 const noWebhooks = { call: () => Promise.reject(new Error("this server calls no webhooks")), close: () => {} };
 
-function createFlowControl(settings: APIServerSettings, { reader, clock }: { reader: ObjectReader; clock: Clock }): FlowControl {
+function createFlowControl(settings: APIServerSettings, ports: { reader: ObjectReader; clock: Clock; metrics: Registry }): FlowControl {
   const { maxRequestsInFlight: readOnly, maxMutatingRequestsInFlight: mutating, requestTimeoutMs } = settings;
   // No limit on one of them is no limit on the whole.
   if (settings.isFair !== true || readOnly === 0 || mutating === 0) return maxInFlight({ readOnly, mutating });
-  return fairFlowControl({ reader, clock, seatsMax: readOnly + mutating, waitMsMax: requestTimeoutMs / 4 });
+  return fairFlowControl({ ...ports, seatsMax: readOnly + mutating, waitMsMax: requestTimeoutMs / 4 });
 }
 
 function registerHealth(

@@ -6,15 +6,16 @@ import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { AdmissionDependencies, AdmissionPlugin } from "./ports.js";
 
 const finalizers: Readonly<Record<string, string>> = {
-  persistentvolumeclaims: "kubernetes.io/pvc-protection",
-  persistentvolumes: "kubernetes.io/pv-protection",
+  "/persistentvolumeclaims": "kubernetes.io/pvc-protection",
+  "/persistentvolumes": "kubernetes.io/pv-protection",
+  "storage.k8s.io/volumeattributesclasses": "kubernetes.io/vac-protection",
 };
 
 export const storageObjectInUseProtection: AdmissionPlugin = {
   name: "StorageObjectInUseProtection",
   handles: (operation) => operation === "CREATE",
   admit: ({ resource, subresource, object }) => {
-    const finalizer = resource.group === "" && subresource === "" ? finalizers[resource.resource] : undefined;
+    const finalizer = subresource === "" ? finalizers[`${resource.group}/${resource.resource}`] : undefined;
     if (finalizer === undefined || object === undefined) return;
     const known = object.metadata?.finalizers ?? [];
     if (!known.includes(finalizer)) object.metadata = { ...object.metadata, finalizers: [...known, finalizer] };

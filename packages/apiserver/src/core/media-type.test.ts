@@ -14,7 +14,7 @@ describe("negotiate()", () => {
     ["application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io,application/json;q=0.5", "json PartialObjectMetadataList"],
     [
       "application/vnd.kubernetes.protobuf;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json",
-      "json PartialObjectMetadata",
+      "protobuf PartialObjectMetadata",
     ],
     ["application/json;as=Other;v=v1;g=meta.k8s.io,application/json", "json object"],
     ["application/json;q=0.1, application/yaml", "yaml object"],

@@ -82,11 +82,12 @@ export function negotiate(accept: string | undefined, offer: Offer): Representat
     const transform = transformOf(range, offer);
     if (transform === undefined) continue;
     if (encoding !== "protobuf") {
-      // A client that prefers protobuf Tables or metadata and falls back to plain JSON must not lose the transform.
       if (fallback !== undefined && fallback.transform.as !== transform.as) return fallback;
       return { encoding, transform };
     }
     if (transform.as === "Table") continue;
+    // Metadata alone is in no cache; and client-go's objects differ by the form that they came in.
+    if (transform.as !== "object") return fallback ?? { encoding, transform };
     fallback ??= { encoding, transform };
   }
   return fallback;

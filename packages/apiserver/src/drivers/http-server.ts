@@ -31,6 +31,9 @@ export interface HTTPServerOptions {
   readonly logger?: Logger;
 }
 
+/** As upstream: the whole command of `kubectl exec` stands in the URL. */
+const headerBytesMax = 1024 * 1024;
+
 export class HTTPServer {
   readonly #server: TLSServer;
   readonly #http1: HTTP1Server;
@@ -41,7 +44,7 @@ export class HTTPServer {
 
   private constructor({ tls, onRequest, onUpgrade, logger = silentLogger }: HTTPServerOptions) {
     this.#http2 = createWebDriver({ logger, concurrentStreamsMax });
-    this.#http1 = createHTTP1Server({ keepAliveTimeout: idleMsMax }, (request, response) => {
+    this.#http1 = createHTTP1Server({ keepAliveTimeout: idleMsMax, maxHeaderSize: headerBytesMax }, (request, response) => {
       const exchange = new HTTPExchange(request, response);
       // Clients of HTTP/2 are told by GOAWAY.
       if (this.#isStopping) response.setHeader("connection", "close");

@@ -46,8 +46,7 @@ export async function createObject(
   wipeSystemMetadata(meta);
   ensureNamespace(meta, declaration, context);
   if (declaration.scope === "Namespaced" && call.namespace === "") throw newBadRequest("an empty namespace may not be set during creation");
-  if (meta.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");
-  delete meta.resourceVersion;
+  if (!meta.resourceVersion) delete meta.resourceVersion;
   const admitted = await admitWrite(machine, call, {
     operation: "CREATE",
     object,
@@ -85,6 +84,8 @@ async function createOnce(
   try {
     for (const warning of beforeCreate(declaration, object, context)) call.warnings.add(warning);
     await admitted.validate(object);
+    // Upstream finds it in its storage, so whatever else is wrong is said first.
+    if (object.metadata?.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");
     const store = storeOf(resource);
     const key = store.keyOf(call.namespace, object.metadata?.name ?? "");
     if (context.dryRun) return new CachedObject(key, 0, object);

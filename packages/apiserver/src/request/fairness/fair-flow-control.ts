@@ -5,9 +5,11 @@
 // Source: k8s.io/apiserver pkg/util/flowcontrol/apf_controller.go.
 import type { Clock } from "@lenj/base";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
+import type { Registry } from "prom-client";
 import type { KubeObject, ObjectReader } from "../../auth/ports.js";
 import type { FlowControl, Seat } from "../flow-control.js";
 import { bySchemaPrecedence, type FlowSchema, flowOf, matchesSchema } from "./classify.js";
+import { showLevels } from "./level-metrics.js";
 import { type LevelLimits, PriorityLevel } from "./priority-level.js";
 import { SeatPool } from "./seat-pool.js";
 
@@ -16,6 +18,7 @@ type LevelConfiguration = KubeObject & flowcontrolv1.PriorityLevelConfiguration;
 export interface FairFlowControlOptions {
   readonly reader: ObjectReader;
   readonly clock: Clock;
+  readonly metrics?: Registry;
   /** Of all levels together. */
   readonly seatsMax: number;
   readonly waitMsMax: number;
@@ -30,6 +33,7 @@ export function fairFlowControl(options: FairFlowControlOptions): FlowControl {
   const pool = new SeatPool();
   const open = (limits: LevelLimits): PriorityLevel => new PriorityLevel(limits, { ...options, pool });
   const levels = new Map<string, PriorityLevel>([[lastResort, open({ seats: seatsMax, queuing: undefined })]]);
+  if (options.metrics !== undefined) showLevels(options.metrics, levels);
   const known = new Map<string, FlowSchema>();
   let schemas: readonly FlowSchema[] = [];
   const share = (): void => {

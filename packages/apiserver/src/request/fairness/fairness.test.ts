@@ -1,6 +1,7 @@
 import { builtinResources } from "@lenj/api";
 import { ManualClock } from "@lenj/base/testing";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
+import { Registry } from "prom-client";
 import type { AuthorizerAttributes, KubeObject } from "../../auth/ports.js";
 import { flowControlHook } from "../../bootstrap/flow-control-objects.js";
 import { MemoryReader } from "../../testing/memory-reader.js";
@@ -100,7 +101,8 @@ describe("fairFlowControl()", () => {
 
   it("sorts by precedence and gives each level its share of the seats", async () => {
     const reader = new MemoryReader();
-    const control = fairFlowControl({ reader, clock: new ManualClock(), seatsMax: 4, waitMsMax: 1 });
+    const metrics = new Registry();
+    const control = fairFlowControl({ reader, metrics, clock: new ManualClock(), seatsMax: 4, waitMsMax: 1 });
     const level = (name: string, shares: number): KubeObject =>
       ({
         ...uid(name),
@@ -122,6 +124,8 @@ describe("fairFlowControl()", () => {
     for (let i = 0; i < 3; i += 1)
       expect((await control.admit(request("ann"), signal)).headers).toHaveProperty("x-kubernetes-pf-flowschema-uid", "uid of vip");
     expect(() => control.admit(request("ann"), signal)).toThrow("Too many requests");
+    for (const name of ["nominal_limit_seats", "current_executing_requests"])
+      expect(await metrics.metrics()).toContain(`apiserver_flowcontrol_${name}{priority_level="high"} 3`);
     seat.release();
     await control.admit(request("eve"), signal);
   });

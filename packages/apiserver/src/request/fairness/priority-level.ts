@@ -40,6 +40,10 @@ export class PriorityLevel implements SeatHolder {
     return this.#queues.size > 0;
   }
 
+  get waitingCount(): number {
+    return [...this.#queues.values()].reduce((sum, queue) => sum + queue.length, 0);
+  }
+
   get inUse(): number {
     return this.#inUse;
   }

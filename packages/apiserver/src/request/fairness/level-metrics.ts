@@ -1,0 +1,20 @@
+// How the priority levels are doing, under upstream's names; read off them at each scrape.
+import { Gauge, type Registry } from "prom-client";
+import type { PriorityLevel } from "./priority-level.js";
+
+const series: readonly (readonly [name: string, help: string, read: (level: PriorityLevel) => number])[] = [
+  ["nominal_limit_seats", "Seats that are a priority level's own.", ({ limits }) => limits.seats ?? 0],
+  ["current_executing_requests", "Requests that have a seat.", ({ inUse }) => inUse],
+  ["current_inqueue_requests", "Requests that wait for a seat.", ({ waitingCount }) => waitingCount],
+];
+
+export function showLevels(registry: Registry, levels: ReadonlyMap<string, PriorityLevel>): void {
+  for (const [name, help, read] of series)
+    new Gauge({
+      ...{ name: `apiserver_flowcontrol_${name}`, help, labelNames: ["priority_level"], registers: [registry] },
+      collect() {
+        this.reset();
+        for (const [label, level] of levels) this.set({ priority_level: label }, read(level));
+      },
+    });
+}
