@@ -1,12 +1,17 @@
 // Cuts the raft log once enough was applied since the last time, never past what the backend holds durably.
-import type { Snapshot } from "@lenj/raft";
+import type { Entry, Snapshot } from "@lenj/raft";
 import type { ReplicaConfig, ReplicaParts } from "./replica.js";
 
 /** Entries that the log keeps for an archive that is behind; past that it is cut, and the archive may get a gap. */
 const archiveLagMax = 100_000;
+/** The log is in memory, and entries may have a megabyte each: it is cut after so many bytes, too, and no more are kept for followers. */
+const bytesMax = 32 * 1024 * 1024;
 
 export class LogTruncation {
   #lastAt: number;
+  /** Of the entries after `#lastAt`, as far as they are counted. */
+  #bytes = 0;
+  #countedAt = 0;
 
   constructor(
     private readonly config: Pick<ReplicaConfig, "snapshotCount" | "catchUpEntries">,
@@ -19,18 +24,35 @@ export class LogTruncation {
   maybeTruncate(): void {
     const durable = this.parts.backend.durableIndex;
     const { memoryLog, log, state } = this.parts;
-    if (durable - this.#lastAt < this.config.snapshotCount || durable > memoryLog.lastIndex()) return;
+    if (durable > memoryLog.lastIndex()) return;
+    for (const { data } of this.#entriesBetween(this.#countedAt, durable)) this.#bytes += data.length;
+    this.#countedAt = durable;
+    if (durable - this.#lastAt < this.config.snapshotCount && this.#bytes < bytesMax) return;
     const term = memoryLog.term(durable);
     if (term === undefined) return;
     this.#lastAt = durable;
+    this.#bytes = 0;
     const snapshot: Snapshot = { metadata: { index: durable, term, confState: state.members.confState() }, data: new Uint8Array(0) };
     memoryLog.createSnapshot(snapshot);
-    const cutAt = Math.max(memoryLog.firstIndex() - 1, Math.min(durable - this.config.catchUpEntries, this.#archivedThrough(durable)));
+    const cutAt = Math.max(memoryLog.firstIndex() - 1, Math.min(this.#spareThrough(durable), this.#archivedThrough(durable)));
     const cutTerm = memoryLog.term(cutAt);
     if (cutTerm === undefined || cutAt < memoryLog.firstIndex()) return;
     memoryLog.compact(cutAt);
     log.compactLater(cutAt, cutTerm);
     this.parts.logger.info("Truncated log", { throughIndex: cutAt, snapshotIndex: durable });
+  }
+
+  /** What comes after it is kept for followers that lag a little. */
+  #spareThrough(durable: number): number {
+    const byCount = durable - this.config.catchUpEntries;
+    let bytes = 0;
+    return this.#entriesBetween(byCount, durable).findLast(({ data }) => (bytes += data.length) > bytesMax)?.index ?? byCount;
+  }
+
+  #entriesBetween(after: number, through: number): readonly Entry[] {
+    const { memoryLog } = this.parts;
+    const first = Math.max(after + 1, memoryLog.firstIndex());
+    return first > through ? [] : memoryLog.entries(first, through + 1, Number.POSITIVE_INFINITY);
   }
 
   /** Entries that are not archived yet stay in the log, unless the archive is hopelessly behind. */
