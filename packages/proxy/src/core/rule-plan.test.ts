@@ -39,6 +39,12 @@ describe("observeServicePorts()", () => {
     expect(draining[0]?.clusterEndpoints.map((endpoint) => endpoint.ip)).toEqual(["10.244.1.3"]);
   });
 
+  it("leaves out slices that are labelled as headless", () => {
+    const headless = slice([{ ip: "10.244.1.2" }]);
+    Object.assign(headless.metadata?.labels ?? {}, { "service.kubernetes.io/headless": "" });
+    expect(observeServicePorts([service()], [headless], "node-1")).toMatchObject([{ clusterEndpoints: [] }]);
+  });
+
   it("tells the families of a Service's addresses and endpoints apart", () => {
     const dual = service({ clusterIPs: ["10.96.0.7", "fd00:96::7"] });
     const slices = [slice([{ ip: "10.244.1.2" }]), { ...slice([{ ip: "fd00::1:2" }]), addressType: "IPv6" as const }];

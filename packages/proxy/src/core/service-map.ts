@@ -71,7 +71,7 @@ export function observeServicePorts(
   const own = typeof node === "string" ? { name: node, zone: "" } : node;
   const slicesByService = new Map<string, discoveryv1.EndpointSlice[]>();
   for (const slice of slices) {
-    if (slice.addressType !== family) continue;
+    if (slice.addressType !== family || slice.metadata?.labels?.["service.kubernetes.io/headless"] !== undefined) continue;
     const key = ownerKeyOf(slice);
     const found = slicesByService.get(key);
     if (found === undefined) slicesByService.set(key, [slice]);
