@@ -14,6 +14,9 @@ import { LaunchError } from "../launcher.js";
 import { pipe } from "../layout.js";
 import type { Runtime } from "../runtime.js";
 
+/** A client whose input has ended, where the container's stays open, is let go as containerd does; but it hears an answer that comes so soon. */
+const lastAnswerMs = 1_000;
+
 /** The process dies when its client goes away. */
 export async function serveExec(runtime: Runtime, request: ExecRequest, client: CommandStreams): Promise<void> {
   const program = runtime.exec(request.containerId, { argv: request.cmd, terminal: request.tty, stdin: request.stdin });
@@ -73,10 +76,13 @@ export async function serveAttach(runtime: Runtime, request: AttachRequest, clie
     // The container has ended.
   };
   const closesInput = record.config.stdinOnce && !record.config.tty;
+  let onInputOver = (): void => {};
+  const inputOver = new Promise<void>((resolve) => (onInputOver = resolve));
   if (input !== undefined) {
     client.stdin?.pipe(input);
     input.once("finish", () => {
       if (closesInput) void sendControl(closeStdinMessage).catch(ignoreEnded);
+      else setTimeout(onInputOver, lastAnswerMs).unref();
     });
   } else client.stdin?.resume();
   if (client.resize !== undefined)
@@ -93,7 +99,12 @@ export async function serveAttach(runtime: Runtime, request: AttachRequest, clie
     to.write(chunk);
     if (to.writableLength > attachedBacklogBytesMax) onBehind();
   });
-  const reason = await Promise.race([output.drained.then(() => "drained"), gone.then(() => "gone"), behind.then(() => "behind")]);
+  const reason = await Promise.race([
+    inputOver,
+    output.drained.then(() => "drained"),
+    gone.then(() => "gone"),
+    behind.then(() => "behind"),
+  ]);
   stop();
   input?.end();
   await client.finish(
