@@ -34,7 +34,10 @@ mount_cgroups() {
 mount -o remount,rw,bind /proc/sys
 mount_cgroups
 mount -t tmpfs -o mode=755 tmpfs /run
-mkdir -p /run/lenj /run/netns
+mkdir -p /run/lenj /run/netns /var/lib/lenj/kubelet /var/lib/kubelet
+# Storage drivers look for the kubelet here, and what they mount has to reach it.
+mount --bind /var/lib/lenj/kubelet /var/lib/kubelet
+mount --make-rshared /
 echo 0 > /proc/sys/net/ipv4/conf/all/rp_filter
 
 name=$(hostname)
@@ -69,7 +72,7 @@ keep packages/kubelet/dist/main.js \
   --kubeconfig="/credentials/kubeconfigs/$name" \
   --hostname-override="$name" \
   --node-ip="$address" \
-  --root-dir=/var/lib/lenj/kubelet \
+  --root-dir=/var/lib/kubelet \
   --container-runtime-endpoint=unix:///run/lenj/runtime.sock \
   --client-ca-file=/credentials/pki/ca.crt \
   --tls-cert-file="/credentials/pki/$name.crt" \

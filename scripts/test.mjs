@@ -22,6 +22,7 @@ const debianPackages = {
   "/usr/lib/cni/bridge": "containernetworking-plugins",
   dockerd: "docker.io",
   "docker-compose": "docker-compose",
+  "mkfs.ext4": "e2fsprogs",
   curl: "curl",
   strace: "strace",
   script: "bsdutils",

@@ -4,12 +4,15 @@ import { existsSync } from "node:fs";
 import { chmod, mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { diskFileOf } from "@lenj/api/volume-matching";
 import type { VolumeFolders } from "../controllers/volume-folders/controller.js";
 
 const run = promisify(execFile);
 
 export function openVolumeFolders(root: string): VolumeFolders {
+  const diskOf = (name: string): string => diskFileOf(join(root, name));
   return {
+    hasDisk: (name) => existsSync(diskOf(name)),
     create: async (name) => {
       const path = join(root, name);
       await mkdir(path, { recursive: true });
@@ -25,9 +28,16 @@ export function openVolumeFolders(root: string): VolumeFolders {
       await rm(partial, { recursive: true, force: true });
       // Keeps owners, rights and links, which Node.js does not, and shares blocks where the disk can.
       await run("cp", ["-a", "--", join(root, from), partial]);
+      if (existsSync(diskOf(from))) {
+        // What pods wrote may be in memory yet, on a mount that only their node sees.
+        await run("sync");
+        await run("cp", ["-a", "--", diskOf(from), diskOf(name)]);
+      }
       await rename(partial, path);
       return path;
     },
-    remove: (name) => rm(join(root, name), { recursive: true, force: true }),
+    remove: async (name) => {
+      for (const path of [diskOf(name), `${diskOf(name)}.new`, join(root, name)]) await rm(path, { recursive: true, force: true });
+    },
   };
 }

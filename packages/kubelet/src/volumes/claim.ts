@@ -1,4 +1,5 @@
-// Claims: whatever the bound persistent volume is. A path of this node, or a storage driver's volume.
+// Claims: whatever the bound persistent volume is. A path or a disk of this node, or a storage driver's volume.
+import { limitCapacity } from "@lenj/api/volume-matching";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podName, podNamespace } from "../core/pod/identity.js";
@@ -6,14 +7,21 @@ import { wholeUnits } from "../core/resources/amount.js";
 import { type CSISource, persistentSource } from "../core/volumes/csi/source.js";
 import type { APIObjects, ReadyVolume } from "../pods/pod-ports.js";
 import type { CSIVolumes } from "./csi/csi-volumes.js";
+import type { FileSystems } from "./file-systems.js";
 import type { VolumePlugin, VolumeRequest } from "./plugin.js";
 
 export interface ClaimPorts {
   readonly objects: APIObjects;
   /** Makes and checks a path of the node as its type says. Resolves with whether it is a block device. */
   preparePath(path: string, type: string | undefined): Promise<boolean>;
-  /** Undefined: no storage driver runs here, and what they made is taken for there. */
-  readonly csi?: { readonly volumes: CSIVolumes; readonly client: ApiClient };
+  /** Undefined: nothing is mounted here, and what would be is taken for there. */
+  readonly machine?: Machine;
+}
+
+interface Machine {
+  readonly csi: CSIVolumes;
+  readonly fileSystems: FileSystems;
+  readonly client: ApiClient;
 }
 
 export function claimPlugin(ports: ClaimPorts): VolumePlugin {
@@ -24,16 +32,21 @@ export function claimPlugin(ports: ClaimPorts): VolumePlugin {
       const name = JSON.stringify(volume.metadata?.name);
       const isReadOnly = request.volume.persistentVolumeClaim?.readOnly === true;
       const source = persistentSource(volume, isReadOnly);
-      if (source !== undefined) return ports.csi === undefined ? { path: request.folder } : setUpDriven(ports.csi, request, claim, source);
+      if (source !== undefined)
+        return ports.machine === undefined ? { path: request.folder } : setUpDriven(ports.machine, request, claim, source);
       const { hostPath, local, volumeMode, mountOptions = [] } = volume.spec ?? {};
       const place = hostPath ?? local;
       if (place === undefined) throw new Error(`no volume plugin matched for persistent volume ${name}`);
-      if (mountOptions.length > 0) throw new Error("mount options are not supported for this volume type");
       const wantsDevice = volumeMode === "Block";
-      const isDevice = await ports.preparePath(
-        place.path,
-        hostPath === undefined ? (wantsDevice ? "BlockDevice" : "Directory") : hostPath.type,
-      );
+      const isDisk = local !== undefined && !wantsDevice && (await ports.preparePath(place.path, undefined));
+      const localType = wantsDevice || isDisk ? "BlockDevice" : "Directory";
+      const isDevice = await ports.preparePath(place.path, hostPath === undefined ? localType : hostPath.type);
+      const isLimited = !isDevice && !wantsDevice && volume.metadata?.annotations?.[limitCapacity] === "true";
+      if (ports.machine !== undefined && (isDisk || isLimited)) {
+        await setUpFileSystem(ports.machine, request, claim, volume, { path: place.path, isDevice });
+        return { path: request.folder, isReadOnly, isAlive: true };
+      }
+      if (mountOptions.length > 0) throw new Error("mount options are not supported for this volume type");
       if (wantsDevice && !isDevice) throw new Error(`persistent volume ${name} has volumeMode Block, but ${place.path} is no block device`);
       return { path: place.path, isReadOnly, isDevice: wantsDevice };
     },
@@ -59,23 +72,62 @@ async function readBound(
 
 /** A volume that has grown gets its file system grown, and the claim told. */
 async function setUpDriven(
-  { volumes, client }: NonNullable<ClaimPorts["csi"]>,
+  { csi: volumes, client }: Machine,
   { facts: { pod }, signal }: VolumeRequest,
   claim: corev1.PersistentVolumeClaim,
   source: CSISource,
 ): Promise<ReadyVolume> {
   const ready = await volumes.setUp(source, pod, signal);
   const sizeBytes = wholeUnits(source.capacity);
-  const { capacity, conditions = [] } = claim.status ?? {};
-  if (source.isReadOnly || sizeBytes <= wholeUnits(capacity?.["storage"])) return ready;
-  if (!(await volumes.expand(source, pod, sizeBytes, signal))) return ready;
-  const { namespace = "", name = "", resourceVersion } = claim.metadata ?? {};
-  const status = {
-    capacity: { storage: source.capacity },
-    conditions: conditions.filter(({ type }) => type !== "FileSystemResizePending" && type !== "Resizing"),
-    allocatedResourceStatuses: null,
+  if (source.isReadOnly || sizeBytes <= wholeUnits(claim.status?.capacity?.["storage"])) return ready;
+  if (await volumes.expand(source, pod, sizeBytes, signal)) await tellGrown(client, claim, source.capacity, signal);
+  return ready;
+}
+
+async function setUpFileSystem(
+  { fileSystems, client }: Machine,
+  { facts: { pod }, folder, signal }: VolumeRequest,
+  claim: corev1.PersistentVolumeClaim,
+  { spec }: corev1.PersistentVolume,
+  place: { readonly path: string; readonly isDevice: boolean },
+): Promise<void> {
+  const capacity = spec?.capacity?.["storage"];
+  const { fsGroup: id, fsGroupChangePolicy } = pod.spec?.securityContext ?? {};
+  const group = id === undefined ? undefined : { id, always: fsGroupChangePolicy !== "OnRootMismatch" };
+  const volume = {
+    ...place,
+    fsType: spec?.local?.fsType || "ext4",
+    sizeBytes: wholeUnits(capacity),
+    mountOptions: spec?.mountOptions ?? [],
+    group,
   };
+  const isToGrow = volume.sizeBytes > wholeUnits(claim.status?.capacity?.["storage"]);
+  // What cannot grow now is still of use; its claim says why it waits.
+  const problem = isToGrow ? await fileSystems.grow(volume).catch((error: Error) => error.message) : undefined;
+  await fileSystems.mount(volume, folder);
+  if (typeof problem === "string") await tellPending(client, claim, problem, signal);
+  else if (isToGrow) await tellGrown(client, claim, capacity, signal);
+}
+
+async function tellPending(client: ApiClient, claim: corev1.PersistentVolumeClaim, problem: string, signal: AbortSignal): Promise<void> {
+  const { conditions = [] } = claim.status ?? {};
+  if (conditions.some(({ type }) => type === "FileSystemResizePending")) return;
+  const message = `It grows when all pods that use it have ended and one starts: ${problem}`;
+  await patchStatus(client, claim, { conditions: [...conditions, { type: "FileSystemResizePending", status: "True", message }] }, signal);
+}
+
+function tellGrown(
+  client: ApiClient,
+  claim: corev1.PersistentVolumeClaim,
+  storage: string | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const conditions = (claim.status?.conditions ?? []).filter(({ type }) => type !== "FileSystemResizePending" && type !== "Resizing");
+  return patchStatus(client, claim, { capacity: { storage }, conditions, allocatedResourceStatuses: null }, signal);
+}
+
+async function patchStatus(client: ApiClient, claim: corev1.PersistentVolumeClaim, status: object, signal: AbortSignal): Promise<void> {
+  const { namespace = "", name = "", resourceVersion } = claim.metadata ?? {};
   const patch = { type: "merge" as const, body: { metadata: { resourceVersion }, status } };
   await client.patch(resources.persistentVolumeClaims, { namespace, name }, patch, { subresource: "status", signal });
-  return ready;
 }

@@ -11,14 +11,14 @@ const find = (name: string, changed: Partial<LabConfig> = {}): ProcessSpec =>
   planTopology({ ...config, ...changed }, paths).processes.find((process) => process.name === name) as ProcessSpec;
 
 describe("the plan of a lab", () => {
-  // Logs of pods go to /var/log, which each node has for itself (capsule-init.sh).
+  // Logs of pods go to /var/log, which each node has for itself, as it has /var/lib/kubelet (capsule-init.sh).
   it("keeps everything that a node writes in the lab's folder, or in a /run of the node's own", () => {
     const folders = ["runtime", "kubelet"]
       .flatMap((kind) => find(`node-1/${kind}`).args)
       .filter((arg) => /^--(root|state|[a-z-]*dir|[a-z-]*root)=/.test(arg))
       .map((arg) => arg.split("=")[1]);
     expect(folders.length).toBeGreaterThanOrEqual(4);
-    expect(folders.filter((folder) => !/^\/(lab|run)\//.test(folder ?? ""))).toEqual([]);
+    expect(folders.filter((folder) => !/^\/(lab|run)\/|^\/var\/lib\/kubelet$/.test(folder ?? ""))).toEqual([]);
   });
 
   it("has pods leave a dead node after the time that was asked for, and else says nothing of it", () => {

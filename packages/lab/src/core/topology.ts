@@ -474,7 +474,7 @@ function nodeProcesses({ name, address }: Pick<Host, "name" | "address">, config
       `--kubeconfig=${paths.kubeconfigs}/${name}`,
       `--hostname-override=${name}`,
       `--node-ip=${[address, ...(config.hasIPv6 === true ? [addressIPv6Of(address)] : [])].join()}`,
-      `--root-dir=${folder}/kubelet`,
+      "--root-dir=/var/lib/kubelet",
       `--container-runtime-endpoint=${config.containerRuntime === "embedded" ? runtimeSocket : containerdSocket}`,
       `--client-ca-file=${paths.pki}/ca.crt`,
       `--tls-cert-file=${paths.pki}/${name}.crt`,

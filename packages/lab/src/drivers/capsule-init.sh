@@ -20,11 +20,17 @@ case "$2" in
   for controller in $(cat /sys/fs/cgroup/cgroup.controllers); do echo "+$controller" > /sys/fs/cgroup/cgroup.subtree_control || true; done ;;
 esac
 mount -t tmpfs -o mode=755 tmpfs /run
-mkdir -p /run/lenj/volumes /run/netns "$3/../volumes" "$3/log"
+mkdir -p /run/lenj/volumes /run/lenj/machine-lib /run/netns "$3/../volumes" "$3/log" "$3/kubelet"
 # Volumes are at the same place in every lab, so that a lab made from a snapshot finds its own.
 mount --bind "$3/../volumes" /run/lenj/volumes
 # Log agents look here for the logs of the node's pods, and for nobody else's.
 mount --bind "$3/log" /var/log
+# See node-lib.ts.
+mount --rbind /var/lib /run/lenj/machine-lib
+mount --bind "$3/lib" /var/lib
+mount --bind "$3/kubelet" /var/lib/kubelet
+# Mounts travel between the node and containers that ask for it. None reaches the machine: this namespace began as a private copy.
+mount --make-rshared /
 echo 1 > /proc/sys/net/ipv4/ip_forward
 # What the machine learned of the network before the node was powered on does not apply.
 echo 0 > /proc/sys/net/ipv4/conf/all/rp_filter || true

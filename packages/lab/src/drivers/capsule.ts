@@ -5,11 +5,12 @@
 // C1. Killing the init ends every process and mount of the node at once, as pulling the plug does.
 // C2. What the node had in its folder on disk stays for the next power on.
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Host } from "../core/topology.js";
 import { type CgroupLayout, createNodeCgroup, type NodeLimits, removeCgroups } from "./cgroups.js";
+import { prepareNodeLib } from "./node-lib.js";
 
 const initScript = fileURLToPath(new URL("../../src/drivers/capsule-init.sh", import.meta.url));
 const readyTimeoutMs = 10_000;
@@ -39,7 +40,7 @@ export class Capsule {
   /** Powers the node on; resolves when its mounts are in place. The host's network namespace must exist. */
   static async start(options: CapsuleOptions): Promise<Capsule> {
     const { host, folder, cgroups } = options;
-    mkdirSync(folder, { recursive: true });
+    prepareNodeLib(`${folder}/lib`);
     const readyFile = `${folder}/.ready`;
     rmSync(readyFile, { force: true });
     const joinFiles = cgroups === undefined ? [] : createNodeCgroup(cgroups, options.labID, host.name, options.limits);

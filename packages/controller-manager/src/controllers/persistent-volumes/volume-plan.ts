@@ -35,7 +35,9 @@ export function planVolume({ object: volume, claim }: ObservedVolume): Plan {
     return { actions: [{ verb: "update", resource: resources.persistentVolumes, object: changed(volume, change), because }] };
   }
   const policy = spec.persistentVolumeReclaimPolicy ?? "Retain";
-  if (status?.phase === "Failed" || policy === "Retain" || isProvisioned) return status?.phase === "Failed" ? {} : inPhase("Released");
+  // A storage driver deletes its volumes, whoever made them.
+  const hasDeleter = isProvisioned || (policy === "Delete" && spec.csi !== undefined);
+  if (status?.phase === "Failed" || policy === "Retain" || hasDeleter) return status?.phase === "Failed" ? {} : inPhase("Released");
   const [reason, message] =
     policy === "Delete"
       ? [

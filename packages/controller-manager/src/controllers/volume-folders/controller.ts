@@ -14,6 +14,8 @@ export interface VolumeFolders {
   create(name: string): Promise<string>;
   /** Makes the folder with all that another one holds, if it is not there; resolves with its path. */
   copy(from: string, name: string): Promise<string>;
+  /** Whether its data is on a file system of its own, which is copied and removed with it. */
+  hasDisk?(name: string): boolean;
   /** With all that is in it. */
   remove(name: string): Promise<void>;
 }
@@ -44,7 +46,8 @@ export function createVolumeFolderProvisioner(context: ControllerContext): Contr
       const source = await findSource(object, { client: context.client, claims, volumes, signal });
       if (source === undefined) return { object, storageClass, volume, path: (await volumeFolders?.create(made)) ?? "" };
       if ("problem" in source) return { object, storageClass, volume, path: "", problem: source.problem };
-      return { object, storageClass, volume, path: (await volumeFolders?.copy(source.folder, made)) ?? "" };
+      const path = (await volumeFolders?.copy(source.folder, made)) ?? "";
+      return { object, storageClass, volume, path, hasDisk: volumeFolders?.hasDisk?.(made) === true };
     },
     plan: planFolderClaim,
   });

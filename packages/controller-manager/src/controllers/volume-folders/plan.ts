@@ -1,6 +1,6 @@
 // Volumes that are folders which every node sees: made for claims, grown as claims grow, deleted with them. Pure.
 // It does what external provisioners do, by the same annotations and events. Source: sig-storage-lib-external-provisioner.
-import { selectedNode, storageClassOf, storageProvisioner } from "@lenj/api/volume-matching";
+import { limitCapacity, selectedNode, storageClassOf, storageProvisioner } from "@lenj/api/volume-matching";
 import { Quantity } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import type { Plan } from "@lenj/controller-runtime";
@@ -19,6 +19,8 @@ export interface ObservedFolderClaim {
   readonly volume: corev1.PersistentVolume | undefined;
   /** Where the volume's folder is. */
   readonly path: string;
+  /** It is a copy of a volume whose capacity is a limit. */
+  readonly hasDisk?: boolean;
   /** Why there is none yet: what it is to begin with cannot be had. */
   readonly problem?: string;
 }
@@ -39,7 +41,7 @@ export function isToProvision(claim: corev1.PersistentVolumeClaim, storageClass:
   );
 }
 
-export function planFolderClaim({ object: claim, storageClass, volume, path, problem }: ObservedFolderClaim): Plan {
+export function planFolderClaim({ object: claim, storageClass, volume, path, hasDisk, problem }: ObservedFolderClaim): Plan {
   if (claim.spec?.volumeName) return volume === undefined ? {} : planGrowth(claim, storageClass, volume);
   if (volume !== undefined) return {};
   const { namespace, name, uid } = claim.metadata ?? {};
@@ -56,10 +58,11 @@ export function planFolderClaim({ object: claim, storageClass, volume, path, pro
       ...(problem !== undefined && { problem }),
     };
   const volumeName = volumeNameOf(claim);
+  const isLimited = hasDisk === true || storageClass.parameters?.["limitCapacity"] === "true";
   const object: corev1.PersistentVolume = {
     apiVersion: "v1",
     kind: "PersistentVolume",
-    metadata: { name: volumeName, annotations: { [provisionedBy]: FOLDER_PROVISIONER } },
+    metadata: { name: volumeName, annotations: { [provisionedBy]: FOLDER_PROVISIONER, ...(isLimited && { [limitCapacity]: "true" }) } },
     spec: {
       capacity: { storage: claim.spec?.resources?.requests?.["storage"] ?? "0" },
       accessModes: claim.spec?.accessModes,
@@ -105,11 +108,11 @@ export function findRefusal({ spec }: corev1.PersistentVolumeClaim, storageClass
   if (spec?.volumeAttributesClassName) return onlyCSI("volumeAttributesClassName");
   if (mountOptions.length > 0)
     return `Mount options are not supported by the provisioner but StorageClass ${JSON.stringify(storageClass.metadata?.name)} has mount options [${mountOptions.join(" ")}]`;
-  const [option] = Object.keys(parameters);
+  const [option] = Object.entries(parameters).find(([name, value]) => name !== "limitCapacity" || !["true", "false"].includes(value)) ?? [];
   return option === undefined ? undefined : `invalid option ${JSON.stringify(option)} for volume plugin ${FOLDER_PROVISIONER}`;
 }
 
-/** A folder has no size: it is as large as the claim says. */
+/** A folder has no size: it is as large as the claim says. Where that is a limit, the kubelet tells the claim when it has grown. */
 function planGrowth(claim: corev1.PersistentVolumeClaim, storageClass: storagev1.StorageClass, volume: corev1.PersistentVolume): Plan {
   const wanted = claim.spec?.resources?.requests?.["storage"] ?? "0";
   const isSmaller = (size: string | undefined): boolean => Quantity.parse(size ?? "0").compare(Quantity.parse(wanted)) < 0;
@@ -117,28 +120,17 @@ function planGrowth(claim: corev1.PersistentVolumeClaim, storageClass: storagev1
   if (claim.status?.phase !== "Bound" || storageClass.allowVolumeExpansion !== true || !isSmaller(claim.status.capacity?.["storage"]))
     return {};
   const because = `the claim asks for ${wanted} now`;
-  return {
-    actions: [
-      ...(isSmaller(volume.spec?.capacity?.["storage"])
-        ? [
-            {
-              verb: "update" as const,
-              resource: resources.persistentVolumes,
-              object: changed(volume, { spec: { capacity } }),
-              because,
-            },
-          ]
-        : []),
-      {
-        verb: "update",
-        resource: resources.persistentVolumeClaims,
-        subresource: "status",
-        object: changed(claim, { status: { capacity } }),
-        because,
-        report: { done: { reason: "VolumeResizeSuccessful", message: "Resize volume succeeded" } },
-      },
-    ],
-  };
+  const grow = { verb: "update", resource: resources.persistentVolumes, object: changed(volume, { spec: { capacity } }), because } as const;
+  const tell = {
+    verb: "update",
+    resource: resources.persistentVolumeClaims,
+    subresource: "status",
+    object: changed(claim, { status: { capacity } }),
+    because,
+    report: { done: { reason: "VolumeResizeSuccessful", message: "Resize volume succeeded" } },
+  } as const;
+  const isLimited = volume.metadata?.annotations?.[limitCapacity] === "true";
+  return { actions: [...(isSmaller(volume.spec?.capacity?.["storage"]) ? [grow] : []), ...(isLimited ? [] : [tell])] };
 }
 
 /** The folder is gone, so the volume may go. */

@@ -17,6 +17,14 @@ export function criErrorCode(error: unknown): number | undefined {
   return typeof code === "number" ? code : undefined;
 }
 
+/** Whether the other side has said that it did not do it. After any other error it may have, or may yet. */
+export function isRefusal(error: unknown): boolean {
+  const code = criErrorCode(error);
+  return (
+    code !== undefined && !["Canceled", "DeadlineExceeded", "Unavailable", "ResourceExhausted", "Aborted"].includes(codeNames[code] ?? "")
+  );
+}
+
 /** "rpc error: code = NotFound desc = ..." as Go clients word it: what people see in Events. */
 export function describeCRIError(error: unknown): string {
   const code = criErrorCode(error);

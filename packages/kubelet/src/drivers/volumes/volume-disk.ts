@@ -10,6 +10,7 @@ import type { CSIVolumes } from "../../volumes/csi/csi-volumes.js";
 import { inlinePlugin } from "../../volumes/csi/inline-plugin.js";
 import type { ContentSources } from "../../volumes/payload-sources.js";
 import type { VolumePlace } from "../../volumes/plugin.js";
+import { fileSystems } from "./file-systems.js";
 import { MemoryFolders } from "./memory-folders.js";
 import { unmountBelow } from "./mounts.js";
 import { contentPlugin } from "./plugins/content.js";
@@ -34,7 +35,7 @@ export function openVolumeDisk(
       "downward-api": onDisk,
       projected: inMemory,
       csi: inlinePlugin(csi),
-      claim: claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, csi: { volumes: csi, client } }),
+      claim: claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, machine: { csi, fileSystems, client } }),
     },
     folderOf: (uid) => join(pods, uid, "volumes"),
     makeParent: async (path) => void (await mkdir(dirname(path), { recursive: true })),

@@ -15,7 +15,11 @@ const source = persistentSource(
   false,
 ) as NonNullable<ReturnType<typeof persistentSource>>;
 
-function start(spec: storagev1.CSIDriverSpec): { volumes: CSIVolumes; story: string[]; requests: object[]; leave(): void } {
+function start(
+  spec: storagev1.CSIDriverSpec,
+  failsOnce = new Set<string>(),
+  code = 14,
+): { volumes: CSIVolumes; story: string[]; requests: object[]; leave(): void } {
   const story: string[] = [];
   const requests: object[] = [];
   const finished = new Set<string>();
@@ -24,6 +28,7 @@ function start(spec: storagev1.CSIDriverSpec): { volumes: CSIVolumes; story: str
   const step = (name: string) => async (request: object) => {
     story.push(name);
     requests.push(request);
+    if (failsOnce.delete(name)) throw Object.assign(new Error("not now"), { code });
   };
   const driver = {
     abilities: async () => new Set(["STAGE_UNSTAGE_VOLUME"]),
@@ -104,4 +109,29 @@ it("keeps what its driver has to take down until the driver is back", async () =
   leave();
   await expect(volumes.tearDown("a", signal)).rejects.toThrow("no disk");
   expect(story).toEqual(["stage", "publish"]);
+});
+
+it("unstages what may have been staged, and tries that again when it fails", async () => {
+  const { volumes, story } = start({ attachRequired: false }, new Set(["stage", "unstage"]));
+  await expect(volumes.setUp(source, named("a"), signal)).rejects.toThrow("not now");
+  await expect(volumes.tearDown("a", signal)).rejects.toThrow("not now");
+  await volumes.tearDown("a", signal);
+  expect(story.filter((step) => step.endsWith("stage"))).toEqual(["stage", "unstage", "unstage"]);
+});
+
+it("undoes nothing that the driver refused", async () => {
+  const notFound = 5;
+  const { volumes, story } = start({ attachRequired: false }, new Set(["stage"]), notFound);
+  await expect(volumes.setUp(source, named("a"), signal)).rejects.toThrow("NotFound");
+  await volumes.tearDown("a", signal);
+  expect(story).toEqual(["stage"]);
+});
+
+it("lets go of a volume when the last pod that waited for its attachment is gone", async () => {
+  const { volumes } = start({});
+  for (const uid of ["a", "b"]) await expect(volumes.setUp(source, named(uid), AbortSignal.abort())).rejects.toThrow();
+  await volumes.tearDown("a", signal);
+  expect(volumes.inUse).toHaveLength(1);
+  await volumes.tearDown("b", signal);
+  expect(volumes.inUse).toEqual([]);
 });

@@ -12,7 +12,7 @@ import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { csi } from "@lenj/proto/plugins";
 import type { Draft } from "../../core/cri/draft.js";
-import { describeCRIError } from "../../core/cri/errors.js";
+import { describeCRIError, isRefusal } from "../../core/cri/errors.js";
 import { podUID } from "../../core/pod/identity.js";
 import type { FileSystemUsage } from "../../core/usage/usage.js";
 import { accessModeNumber, type CSISource, isToOwn, lifecycleProblem, volumeContext } from "../../core/volumes/csi/source.js";
@@ -52,6 +52,8 @@ interface Use extends Opened {
 export class CSIVolumes {
   readonly #lock = new KeyedLock();
   readonly #inUse = new Set<string>();
+  /** Pod UID → volumes that were taken into use for it, though nothing of them may be on the disk yet. */
+  readonly #wanted = new Map<string, Set<string>>();
   /** By this kubelet. What one before it staged is staged again, which changes nothing but after a reboot. */
   readonly #staged = new Set<string>();
   /** Called when the set of volumes in use changed. */
@@ -80,11 +82,12 @@ export class CSIVolumes {
     const isThere = await disk.isSetUp(target);
     if (isThere && driver?.spec?.requiresRepublish !== true) return ready;
     const isAttached = !source.isInline && needsAttaching(driver);
+    if (isAttached) this.#use(source, pod);
     // Not in turn with others: it may take minutes.
     const publishContext = isAttached ? await this.#waitForAttachment(source, signal) : {};
     return this.#inTurn(source, async () => {
-      if (isAttached) this.#use(source);
       const use = { ...(await this.#open(source, pod, signal)), driver, publishContext };
+      await disk.preparePublishing(source, podUID(pod));
       if (!isThere) await this.#stage(use);
       await this.#publish(use);
       if (isThere) return ready;
@@ -130,7 +133,12 @@ export class CSIVolumes {
 
   /** Takes down everything of a pod. Rejects as long as a driver that has to do it is away. */
   async tearDown(uid: string, signal: AbortSignal): Promise<void> {
-    for (const volume of await this.options.disk.published(uid)) await this.#inTurn(volume, () => this.#takeDown(volume, signal));
+    const own = await this.options.disk.published(uid);
+    for (const volume of own) await this.#inTurn(volume, () => this.#takeDown(volume, signal));
+    if (!this.#wanted.delete(uid) && own.length === 0) return;
+    const published = (await this.options.disk.published()).map(({ driver, volumeHandle }) => attachedVolumeName(volumeHandle, driver));
+    const needed = new Set([...published, ...[...this.#wanted.values()].flatMap((names) => [...names])]);
+    for (const name of this.#inUse) if (!needed.has(name) && this.#inUse.delete(name)) this.onChange();
   }
 
   #driver({ driver }: CSISource, signal: AbortSignal): Promise<storagev1.CSIDriver | undefined> {
@@ -153,7 +161,7 @@ export class CSIVolumes {
     return { source, pod, client, abilities, target: this.options.disk.targetPath(source, podUID(pod)), capability, signal };
   }
 
-  async #stage({ source, client, abilities, capability, publishContext, signal }: Use): Promise<void> {
+  async #stage({ source, pod, target, client, abilities, capability, publishContext, signal }: Use): Promise<void> {
     const name = attachedVolumeName(source.volumeHandle, source.driver);
     if (source.isInline || !abilities.has("STAGE_UNSTAGE_VOLUME") || this.#staged.has(name)) return;
     const secrets = await this.#secret(source.secrets.stage, "NodeStageSecretRef", signal);
@@ -167,7 +175,11 @@ export class CSIVolumes {
         },
         signal,
       )
-      .catch(rethrow);
+      .catch(async (error: unknown) => {
+        // Nothing is to be undone then, and a driver that does not know the volume would keep the pod from going.
+        if (isRefusal(error)) await this.options.disk.forgetPublished({ ...source, uid: podUID(pod), target });
+        rethrow(error);
+      });
     this.#staged.add(name);
   }
 
@@ -175,7 +187,6 @@ export class CSIVolumes {
     const secrets = await this.#secret(source.secrets.publish, "NodePublishSecretRef", signal);
     const tokens = await this.#tokens(driver, pod, signal);
     const tellsSecretly = driver?.spec?.serviceAccountTokenInSecrets === true;
-    await this.options.disk.preparePublishing(source, podUID(pod));
     await client
       .publish(
         {
@@ -198,22 +209,24 @@ export class CSIVolumes {
     const { driver, volumeHandle: volumeId, target } = volume;
     const client = drivers.get(driver);
     await client.unpublish({ volumeId, targetPath: target }, signal).catch(rethrow);
-    await disk.forgetPublished(volume);
-    const others = (await disk.published()).filter((other) => other.driver === driver && other.volumeHandle === volumeId);
-    if (others.length > 0) return;
-    this.#staged.delete(attachedVolumeName(volumeId, driver));
-    if (await disk.hasStaged(volume))
+    const isLast = !(await disk.published()).some(
+      (other) => other.driver === driver && other.volumeHandle === volumeId && other.target !== target,
+    );
+    if (isLast) this.#staged.delete(attachedVolumeName(volumeId, driver));
+    if (isLast && (await disk.hasStaged(volume)))
       await client.unstage({ volumeId, stagingTargetPath: disk.stagingPath(volume) }, signal).catch(rethrow);
-    await disk.forgetStaged(volume);
-    if (this.#inUse.delete(attachedVolumeName(volumeId, driver))) this.onChange();
+    // Only now: by this record a step that failed is tried again.
+    await disk.forgetPublished(volume);
+    if (isLast) await disk.forgetStaged(volume);
   }
 
   #stagingPath(source: CSISource, abilities: ReadonlySet<CSIAbility>): string {
     return !source.isInline && abilities.has("STAGE_UNSTAGE_VOLUME") ? this.options.disk.stagingPath(source) : "";
   }
 
-  #use({ driver, volumeHandle }: CSISource): void {
+  #use({ driver, volumeHandle }: CSISource, pod: corev1.Pod): void {
     const name = attachedVolumeName(volumeHandle, driver);
+    this.#wanted.set(podUID(pod), (this.#wanted.get(podUID(pod)) ?? new Set<string>()).add(name));
     if (this.#inUse.has(name)) return;
     this.#inUse.add(name);
     this.onChange();
@@ -222,7 +235,6 @@ export class CSIVolumes {
   /** Resolves with what the one who attached it tells the node. */
   async #waitForAttachment(source: CSISource, signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
     const { driver, volumeHandle } = source;
-    this.#use(source);
     const { client, clock, nodeName } = this.options;
     const name = attachmentName(volumeHandle, driver, nodeName);
     const deadlineMs = clock.monotonicMs() + csiTimeoutMs;

@@ -9,6 +9,10 @@ export const bindCompleted = "pv.kubernetes.io/bind-completed";
 /** On a claim: where its first pod is to run. The scheduler writes it, provisioners read it. */
 export const selectedNode = "volume.kubernetes.io/selected-node";
 export const storageProvisioner = "volume.kubernetes.io/storage-provisioner";
+/** On a volume that is a folder, "true": its data is on a file system as large as its capacity, in the file `diskFileOf` its path. */
+export const limitCapacity = "lenj.dev/limit-capacity";
+/** Beside the folder, where no pod can write what the kernel will mount. */
+export const diskFileOf = (folder: string): string => `${folder.replace(/\/+$/, "")}.disk`;
 const betaClass = "volume.beta.kubernetes.io/storage-class";
 
 /** "": no class; that is a value of its own. */

@@ -33,8 +33,7 @@ export function contentPlugin(from: ContentSources, memory?: MemoryFolders): Vol
 // A token belongs to the one user that all containers run as, if they do; else files get the pod's group.
 function ownership(volume: corev1.Volume, pod: corev1.Pod): Ownership {
   const gid = pod.spec?.securityContext?.fsGroup;
-  if (gid !== undefined) return { gid };
   const hasToken = (volume.projected?.sources ?? []).some((source) => source.serviceAccountToken !== undefined);
   const uid = hasToken ? commonRunAsUser(pod) : undefined;
-  return uid === undefined ? {} : { uid };
+  return { uid, gid };
 }
