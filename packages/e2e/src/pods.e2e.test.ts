@@ -33,6 +33,7 @@ spec:
   containers:
   - name: c
     image: lenj.local/web:1
+    stdin: true
     volumeMounts: [{name: f, mountPath: /etc/app.conf, subPath: app.conf}]
   volumes: [{name: f, configMap: {name: one-file}}]`,
       "-n",
@@ -40,6 +41,10 @@ spec:
     );
     await lab.must(["-n", namespace, "wait", "--for=condition=Ready", "pod/one-file", "--timeout=60s"]);
     expect(await lab.must(["-n", namespace, "exec", "one-file", "--", "cat", "/etc/app.conf"])).toBe("colour=blue");
+    // It comes back at the end of its input, though the container goes on.
+    await lab.must(["-n", namespace, "attach", "-i", "one-file"], { input: "bye\n" });
+    const long = "a".repeat(50_000);
+    expect(await lab.must(["-n", namespace, "exec", "one-file", "--", "echo", long])).toBe(`${long}\n`);
     await lab.must(["-n", namespace, "delete", "pod", "one-file", "--timeout=60s"]);
   }, 120_000);
 

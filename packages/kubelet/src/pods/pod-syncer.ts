@@ -14,10 +14,10 @@ import { restartingAllContainers, type WaitingReason } from "../core/pod/contain
 import { findPodContainer, podContainers } from "../core/pod/containers.js";
 import { formatPod, podIdentity, podKey, podUID } from "../core/pod/identity.js";
 import { backoffKey, type ContainerFindings, type PodPlan, planPod, type ResetStep } from "../core/pod/plan.js";
-import { planResize, type ResizeProblem, withApplied } from "../core/pod/resize.js";
+import { isResized, noteApplied, planResize, type ResizeProblem, restartsToResize, wholePod, withApplied } from "../core/pod/resize.js";
 import { probeGraceSeconds } from "../core/pod/termination.js";
 import type { UserRange } from "../core/pod/user-range.js";
-import type { PodRuntimeState } from "../core/runtime-state.js";
+import { latestContainer, type PodRuntimeState } from "../core/runtime-state.js";
 import { VolumeError } from "../core/volumes/volume-error.js";
 import { startContainer } from "./container-starter.js";
 import type { PodPorts, ReadyVolume } from "./pod-ports.js";
@@ -48,6 +48,9 @@ export interface SyncOutcome {
 
 /** Retry of a failed start that has no time of its own. Upstream: backOffPeriod. */
 const retryMs = 10_000;
+
+/** A pod that begins anew is in a hurry: its own grace period does not count, as upstream. */
+const resetGraceSeconds = 0;
 
 /** The kernel takes no longer name. */
 const hostnameLettersMax = 64;
@@ -91,8 +94,9 @@ export class PodSyncer {
   async #resize({ pod, runtime, applied, signal }: SyncInput): Promise<ResizeProblem | undefined> {
     const { cri, cgroups, settings } = this.ports;
     const steps = planResize(pod, runtime, applied);
+    if (!applied.has(wholePod)) applied.set(wholePod, pod.spec?.resources ?? {});
     await cgroups?.ensurePod(pod, settings.podPidsMax, withApplied(pod, applied));
-    if (steps.length === 0) return undefined;
+    if (!isResized(pod, applied)) return undefined;
     for (const { containerID, container } of steps) {
       try {
         await cri.updateContainerResources(containerID, containerResources(pod, container, settings.memoryCapacityBytes), { signal });
@@ -100,9 +104,15 @@ export class PodSyncer {
         if (signal.aborted) throw error;
         return { reason: "Error", message: `failed to resize container ${JSON.stringify(container.name)}: ${describeCRIError(error)}` };
       }
-      applied.set(container.name, container.resources ?? {});
+      noteApplied(applied, pod, container);
     }
+    const running = podContainers(pod).filter(({ container }) => latestContainer(runtime, container.name)?.state === "running");
+    // One that has to restart for it needs the room until then.
+    if (running.some(({ container }) => restartsToResize(container, applied, pod))) return undefined;
     await cgroups?.ensurePod(pod, settings.podPidsMax);
+    applied.set(wholePod, pod.spec?.resources ?? {});
+    // Those that do not run have nothing to give up.
+    for (const { container } of podContainers(pod)) if (applied.has(container.name)) noteApplied(applied, pod, container);
     return undefined;
   }
 
@@ -177,7 +187,7 @@ export class PodSyncer {
       const before = [...(input.previous.containerStatuses ?? []), ...(input.previous.initContainerStatuses ?? [])].find(
         (status) => status.name === step.name,
       );
-      input.applied.set(step.name, found.container.resources ?? {});
+      noteApplied(input.applied, pod, found.container);
       const failure = await startContainer(ports, {
         facts,
         role: step.role,
@@ -212,7 +222,7 @@ export class PodSyncer {
     const { ports } = this;
     const { signal, hooked } = input;
     ports.events.record(pod, "Normal", "Killing", because, name);
-    await stopContainers(ports, { pod, runtime, graceSeconds: pod.spec?.terminationGracePeriodSeconds ?? 30, hooked, signal });
+    await stopContainers(ports, { pod, runtime, graceSeconds: resetGraceSeconds, hooked, signal });
     // How each of them ended is told before the runtime forgets it.
     await ports.observer.observe(podUID(pod), signal);
     const waiting = new Map<string, WaitingReason>(

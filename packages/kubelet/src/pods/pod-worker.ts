@@ -29,6 +29,8 @@ type Stage =
   | { readonly name: "stopping"; readonly verdict: PodVerdict | undefined; readonly graceSeconds: number }
   | { readonly name: "stopped"; readonly verdict: PodVerdict | undefined };
 
+/** Made once: an error costs its stack trace. */
+const news = new Error("There is news");
 const firstRetryMs = 500;
 const maxRetryMs = 10_000;
 /** How often a resize that waits for room is tried again. */
@@ -61,7 +63,7 @@ export class PodWorker {
     /** Why this node cannot give the running pod the resources it asks for now; undefined: it can. */
     readonly resizeProblem: (pod: corev1.Pod, before: corev1.Pod) => ResizeProblem | undefined,
   ) {
-    this.#applied = appliedBefore(pod.status);
+    this.#applied = appliedBefore(pod.status, pod.spec?.resources !== undefined);
     this.#pod = pod;
     this.uid = podUID(pod);
     this.#syncer = new PodSyncer(ports);
@@ -92,13 +94,15 @@ export class PodWorker {
 
   /** The runtime or a probe has news. */
   wake(): void {
-    this.#wake.abort(new Error("There is news"));
+    this.#wake.abort(news);
+    // The loop waits for containers to end then, for minutes maybe; whether they still serve is told meanwhile.
+    const runtime = this.#stage.name === "stopping" ? this.ports.observer.get(this.uid) : undefined;
+    if (runtime?.containers.some(({ state }) => state === "running") === true && !this.#close.signal.aborted) this.#report(runtime);
   }
 
   /** What made the last step fail may be gone (K5). */
   retry(): void {
-    this.#retry.abort(new Error("It may work now"));
-    this.wake();
+    for (const waiting of [this.#retry, this.#wake]) waiting.abort(news);
   }
 
   /** Ends the pod (K1, K2). While it stops already, only a shorter period changes anything. */
@@ -128,12 +132,12 @@ export class PodWorker {
       this.#wake = new AbortController();
       this.#retry = new AbortController();
       this.#interrupt = new AbortController();
-      const [news, retry] = [this.#wake.signal, this.#retry.signal];
+      const [woken, retry] = [this.#wake.signal, this.#retry.signal];
       try {
         const waitMs = await this.#step(this.#interrupt.signal);
         this.#retryMs = firstRetryMs;
         this.#failure = "";
-        await delay(clock, waitMs, news).catch(() => undefined);
+        await delay(clock, waitMs, woken).catch(() => undefined);
       } catch (error) {
         if (this.#close.signal.aborted) return;
         if (this.#interrupt.signal.aborted) continue;

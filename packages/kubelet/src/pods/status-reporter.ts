@@ -52,6 +52,8 @@ const ownedFields = [
   "containerStatuses",
   "ephemeralContainerStatuses",
   "qosClass",
+  "resources",
+  "allocatedResources",
 ] as const;
 
 export class StatusReporter implements PodStatuses {

@@ -70,6 +70,7 @@ export class StatusReporter {
     const condition = {
       type: "PodScheduled",
       status: "False",
+      observedGeneration: pod.metadata?.generation,
       reason,
       message,
       lastProbeTime: null,

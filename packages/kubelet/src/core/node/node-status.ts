@@ -112,6 +112,12 @@ export function nodeStatus(facts: NodeFacts, health: NodeHealth, current: corev1
       .slice(0, maxImages)
       .map((image) => ({ ...image, names: (image.names ?? []).slice(0, maxNamesPerImage) })),
     ...(health.runtimeHandlers.length > 0 ? { runtimeHandlers: [...health.runtimeHandlers] } : {}),
+    // Upstream's scheduler and api-server let pods use these only on nodes that say so.
+    declaredFeatures: [
+      "InPlacePodLevelResourcesVerticalScaling",
+      "InPlacePodVerticalScalingInitContainers",
+      "RestartAllContainersOnContainerExits",
+    ],
     ...(health.features?.supplementalGroupsPolicy === undefined ? {} : { features: health.features }),
     // Empty where there were some: a patch leaves out what it does not name.
     ...((health.volumesInUse ?? []).length + (current.volumesInUse ?? []).length > 0 && { volumesInUse: [...(health.volumesInUse ?? [])] }),

@@ -1,5 +1,6 @@
 // Pod conditions the kubelet owns. Upstream: pkg/kubelet/status/generate.go.
 import type { corev1 } from "@lenj/proto/k8s";
+import { restartingAllContainers } from "./container-status.js";
 import { isRestartableInit } from "./containers.js";
 import type { PodPhase } from "./phase.js";
 import type { ResizeState } from "./resize.js";
@@ -14,6 +15,7 @@ export const kubeletConditionTypes = [
   "PodScheduled",
   "PodResizePending",
   "PodResizeInProgress",
+  "AllContainersRestarting",
 ] as const;
 
 export interface ConditionsInput {
@@ -47,6 +49,7 @@ export function podConditions(input: ConditionsInput): corev1.PodCondition[] {
     readyCondition(input, containersReady),
     containersReady,
     { type: "PodScheduled", status: "True" },
+    ...restartingConditions(input),
     ...(input.resize === undefined ? [] : [resizeCondition(input.resize)]),
     ...(input.disruption === undefined
       ? []
@@ -69,6 +72,15 @@ export function podConditions(input: ConditionsInput): corev1.PodCondition[] {
       ...(condition.message === undefined ? {} : { message: condition.message }),
     };
   });
+}
+
+/** Only of pods with a rule that restarts all containers. */
+function restartingConditions({ pod, statuses }: ConditionsInput): Condition[] {
+  const rules = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])].flatMap((one) => one.restartPolicyRules ?? []);
+  if (!rules.some(({ action }) => action === "RestartAllContainers")) return [];
+  const type = "AllContainersRestarting";
+  const isRestarting = statuses.some(({ state }) => state?.waiting?.reason === restartingAllContainers);
+  return [isRestarting ? { type, status: "True", reason: "RestartAllContainersStarted" } : { type, status: "False" }];
 }
 
 function initializedCondition(input: ConditionsInput): Condition {

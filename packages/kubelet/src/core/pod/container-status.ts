@@ -44,7 +44,8 @@ export function containerStatus(role: ContainerRole, container: corev1.Container
   status.ready = isReady(role, container, latest, status, input);
   if ((container.volumeMounts ?? []).length > 0) status.volumeMounts = mountStatuses(container, input.hasRecursiveReadOnly);
   const resources = input.applied.get(container.name) ?? container.resources;
-  if (resources !== undefined && Object.keys(resources).length > 0 && role !== "ephemeral") {
+  // An empty one, too, once it has run: by that upstream's api-server knows a node that can resize.
+  if (resources !== undefined && (latest !== undefined || Object.keys(resources).length > 0) && role !== "ephemeral") {
     status.resources = resources;
     if (resources.requests !== undefined) status.allocatedResources = resources.requests;
   }

@@ -200,7 +200,7 @@ function faultOf(
     return { reason: "liveness", because: `Container ${container.name} failed liveness probe` };
   if (input.findings.startup(running.id) === "failure")
     return { reason: "startup", because: `Container ${container.name} failed startup probe` };
-  if (input.applied !== undefined && restartsToResize(container, input.applied))
+  if (input.applied !== undefined && restartsToResize(container, input.applied, input.pod))
     return { reason: "resize", because: `Container ${container.name} resize requires restart` };
   return undefined;
 }

@@ -3,13 +3,13 @@
 // Z1. What a container runs with is what it was started with or last updated to, never what the pod merely asks for.
 // Z2. A pod that has to wait for room runs on with what it has, also when one of its containers restarts meanwhile.
 // Z3. Containers that give back memory come before those that get some.
+// Z4. A container without a limit of its own has the pod's, and is resized with it.
 // Source: computePodResizeAction in kuberuntime_manager.go, pkg/kubelet/allocation.
 import type { corev1 } from "@lenj/proto/k8s";
 import { wholeUnitsOf } from "../resources/pod-resources.js";
 import { type ContainerRecord, latestContainer, type PodRuntimeState } from "../runtime-state.js";
-import { isRestartableInit } from "./containers.js";
 
-/** Container name → what it runs with (Z1). Containers that never started are missing. */
+/** Container name → what it runs with (Z1). Containers that never started are missing. No container is called as the other entries are. */
 export type AppliedResources = ReadonlyMap<string, corev1.ResourceRequirements>;
 
 /** Why a resize waits: Deferred until others leave, Infeasible for ever on this node. */
@@ -26,22 +26,39 @@ export interface ResizeStep {
   readonly container: corev1.Container;
 }
 
+/** Of the pod's own resources, as its cgroup has them. */
+export const wholePod = "/";
+/** Of the pod's own resources, as they were when this container got its limits (Z4). */
+const podAround = (name: string): string => `/${name}`;
+
+/** The container runs with what the pod says now. */
+export function noteApplied(applied: Map<string, corev1.ResourceRequirements>, pod: corev1.Pod, container: corev1.Container): void {
+  applied.set(container.name, container.resources ?? {}).set(podAround(container.name), pod.spec?.resources ?? {});
+}
+
 const resizedNames = ["cpu", "memory"] as const;
 
 /** What the containers ran with as the api-server was last told: what a restarted kubelet goes on from. */
-export function appliedBefore(status: corev1.PodStatus | undefined): Map<string, corev1.ResourceRequirements> {
+export function appliedBefore(status: corev1.PodStatus | undefined, hasOwnResources = false): Map<string, corev1.ResourceRequirements> {
   const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return new Map(statuses.filter((entry) => (entry.containerID ?? "") !== "").map((entry) => [entry.name, entry.resources ?? {}]));
+  const started = statuses.filter((entry) => (entry.containerID ?? "") !== "");
+  const applied = new Map(started.map((entry) => [entry.name, entry.resources ?? {}]));
+  if (status?.resources !== undefined && hasOwnResources)
+    for (const key of [wholePod, ...started.map(({ name }) => podAround(name))]) applied.set(key, status.resources);
+  return applied;
 }
 
 export function isResized(pod: corev1.Pod, applied: AppliedResources): boolean {
-  return resizableContainers(pod).some((container) => resourcesDiffer(container, applied));
+  return podDiffers(pod, applied) || resizableContainers(pod).some((container) => resourcesDiffer(container, applied, pod));
 }
 
 /** Whether a running container does not have yet what the pod asks for. */
 export function isResizing(pod: corev1.Pod, runtime: PodRuntimeState, applied: AppliedResources): boolean {
-  return resizableContainers(pod).some(
-    (container) => latestContainer(runtime, container.name)?.state === "running" && resourcesDiffer(container, applied),
+  return (
+    podDiffers(pod, applied) ||
+    resizableContainers(pod).some(
+      (container) => latestContainer(runtime, container.name)?.state === "running" && resourcesDiffer(container, applied, pod),
+    )
   );
 }
 
@@ -51,12 +68,17 @@ export function withApplied(pod: corev1.Pod, applied: AppliedResources): corev1.
     const resources = applied.get(container.name);
     return resources === undefined ? container : { ...container, resources };
   };
-  const { spec } = pod;
-  if (spec === undefined) return pod;
-  const initContainers = spec.initContainers?.map((container) => (isRestartableInit(container) ? restore(container) : container));
+  if (pod.spec === undefined) return pod;
+  const { resources: wanted, ...spec } = pod.spec;
+  const resources = applied.get(wholePod) ?? wanted ?? {};
   return {
     ...pod,
-    spec: { ...spec, containers: spec.containers.map(restore), ...(initContainers === undefined ? {} : { initContainers }) },
+    spec: {
+      ...spec,
+      containers: spec.containers.map(restore),
+      ...(spec.initContainers !== undefined && { initContainers: spec.initContainers.map(restore) }),
+      ...(Object.keys(resources).length > 0 && { resources }),
+    },
   };
 }
 
@@ -64,7 +86,7 @@ export function withApplied(pod: corev1.Pod, applied: AppliedResources): corev1.
 export function planResize(pod: corev1.Pod, runtime: PodRuntimeState, applied: AppliedResources): ResizeStep[] {
   const steps = resizableContainers(pod).flatMap((container) => {
     const running: ContainerRecord | undefined = latestContainer(runtime, container.name);
-    if (running?.state !== "running" || !resourcesDiffer(container, applied) || restartsToResize(container, applied)) return [];
+    if (running?.state !== "running" || !resourcesDiffer(container, applied, pod) || restartsToResize(container, applied, pod)) return [];
     return [{ containerID: running.id, container }];
   });
   const growth = ({ container }: ResizeStep): number =>
@@ -73,25 +95,39 @@ export function planResize(pod: corev1.Pod, runtime: PodRuntimeState, applied: A
 }
 
 /** The container's resize policy wants a new container for what changed. */
-export function restartsToResize(container: corev1.Container, applied: AppliedResources): boolean {
+export function restartsToResize(container: corev1.Container, applied: AppliedResources, pod: corev1.Pod = {}): boolean {
   return resizedNames.some(
     (name) =>
-      differs(container, applied.get(container.name), name) &&
+      containerDiffers(container, applied, pod, name) &&
       (container.resizePolicy ?? []).some((policy) => policy.resourceName === name && policy.restartPolicy === "RestartContainer"),
   );
 }
 
 function resizableContainers(pod: corev1.Pod): corev1.Container[] {
-  return [...(pod.spec?.initContainers ?? []).filter(isRestartableInit), ...(pod.spec?.containers ?? [])];
+  return [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
 }
 
-function resourcesDiffer(container: corev1.Container, applied: AppliedResources): boolean {
-  return resizedNames.some((name) => differs(container, applied.get(container.name), name));
+function podDiffers(pod: corev1.Pod, applied: AppliedResources): boolean {
+  return resizedNames.some((name) => differs(pod.spec?.resources, applied.get(wholePod), name));
 }
 
-function differs(container: corev1.Container, before: corev1.ResourceRequirements | undefined, name: "cpu" | "memory"): boolean {
+function resourcesDiffer(container: corev1.Container, applied: AppliedResources, pod: corev1.Pod): boolean {
+  return resizedNames.some((name) => containerDiffers(container, applied, pod, name));
+}
+
+function containerDiffers(container: corev1.Container, applied: AppliedResources, pod: corev1.Pod, name: "cpu" | "memory"): boolean {
+  if (differs(container.resources, applied.get(container.name), name)) return true;
+  const around = applied.get(podAround(container.name));
+  if (around === undefined || container.resources?.limits?.[name] !== undefined) return false;
+  return amount(around.limits, name) !== amount(pod.spec?.resources?.limits, name);
+}
+
+function differs(
+  resources: corev1.ResourceRequirements | undefined,
+  before: corev1.ResourceRequirements | undefined,
+  name: "cpu" | "memory",
+): boolean {
   if (before === undefined) return false;
-  const { resources } = container;
   return (
     amount(resources?.limits, name) !== amount(before.limits, name) || amount(resources?.requests, name) !== amount(before.requests, name)
   );

@@ -3,16 +3,19 @@
 // T1. A pod that reached Succeeded or Failed stays there.
 // T2. lastTransitionTime of a condition moves only with its status.
 // Source: generateAPIPodStatus in kubelet_pods.go.
+
+import { canonicalQuantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { inOrderOfNode } from "../network/address-order.js";
-import { qosClass } from "../resources/pod-resources.js";
+import { formatBinary, formatMilliCPU } from "../resources/amount.js";
+import { podRequests, qosClass } from "../resources/pod-resources.js";
 import type { PodRuntimeState } from "../runtime-state.js";
 import { formatTime } from "../time-text.js";
 import { podConditions } from "./conditions.js";
 import { type ContainerStatusInput, containerStatus, type WaitingReason } from "./container-status.js";
 import { isRestartableInit } from "./containers.js";
 import { isTerminalPhase, type PodPhase, podPhase } from "./phase.js";
-import type { AppliedResources, ResizeState } from "./resize.js";
+import { type AppliedResources, type ResizeState, withApplied } from "./resize.js";
 
 /** The kubelet's own verdict on the whole pod: evicted, over its deadline, not admitted. */
 export interface PodVerdict {
@@ -115,6 +118,18 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
     containerStatuses: statuses,
     ...(ephemeral.length > 0 ? { ephemeralContainerStatuses: ephemeral } : {}),
     qosClass: previous.qosClass ?? qosClass(pod),
+    ...podResources(withApplied(pod, base.applied)),
+  };
+}
+
+/** What the node has set aside for the whole pod, and the pod's own bounds where it has any. */
+function podResources(pod: corev1.Pod): Pick<corev1.PodStatus, "resources" | "allocatedResources"> {
+  const requests = Object.entries(podRequests(pod)).map(
+    ([name, amount]) => [name, canonicalQuantity(name === "cpu" ? formatMilliCPU(amount) : formatBinary(amount))] as const,
+  );
+  return {
+    ...(requests.length > 0 && { allocatedResources: Object.fromEntries(requests) }),
+    ...(pod.spec?.resources !== undefined && { resources: pod.spec.resources }),
   };
 }
 
@@ -156,6 +171,7 @@ function reportedPhase(input: PodStatusInput, phase: PodPhase): PodPhase {
 /** Status of a pod this node refuses to run. Upstream: rejectPod. */
 export function rejectedStatus(pod: corev1.Pod, verdict: PodVerdict, nowMs: number): corev1.PodStatus {
   return {
+    ...(pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
     phase: "Failed",
     reason: verdict.reason,
     message: `Pod was rejected: ${verdict.message}`,

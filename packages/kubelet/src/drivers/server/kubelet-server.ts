@@ -45,6 +45,9 @@ export async function startKubeletServer(options: KubeletServerOptions, ports: K
   return server;
 }
 
+/** The whole command of an exec stands in the URL. */
+const headerBytesMax = 1024 * 1024;
+
 export class KubeletServer {
   readonly #server: Server;
   readonly #upgrades: Upgrades;
@@ -57,7 +60,15 @@ export class KubeletServer {
     const { cert, key, ca } = options.tls;
     this.#upgrades = new Upgrades(ports.logger);
     this.#server = createServer(
-      { cert, key, ...(ca !== undefined && { ca }), requestCert: true, rejectUnauthorized: false, ALPNProtocols: ["http/1.1"] },
+      {
+        cert,
+        key,
+        ...(ca !== undefined && { ca }),
+        requestCert: true,
+        rejectUnauthorized: false,
+        ALPNProtocols: ["http/1.1"],
+        maxHeaderSize: headerBytesMax,
+      },
       (request, response) => {
         this.#answer(request, response).catch((error: unknown) => {
           ports.logger.warn("Answering a request failed", { path: request.url?.split("?")[0], error: (error as Error).message });

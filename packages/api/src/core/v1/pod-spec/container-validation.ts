@@ -207,6 +207,7 @@ function validateResizePolicy(
   });
 }
 
+const restartActions = ["Restart", "RestartAllContainers"];
 const restartPolicies = ["Always", "Never", "OnFailure"];
 
 function validateRestartRules(container: corev1.Container, path: FieldPath): FieldError[] {
@@ -218,7 +219,7 @@ function validateRestartRules(container: corev1.Container, path: FieldPath): Fie
     errors.push(notSupported(path.child("restartPolicy"), container.restartPolicy, restartPolicies));
   }
   const more = checkEach(rules, path.child("restartPolicyRules"), (rule, at) => {
-    const own = rule.action === "Restart" ? [] : [notSupported(at.child("action"), rule.action ?? "", ["Restart"])];
+    const own = restartActions.includes(rule.action ?? "") ? [] : [notSupported(at.child("action"), rule.action ?? "", restartActions)];
     if (rule.exitCodes === undefined) return [...own, required(at.child("exitCodes"), "must be specified")];
     const { operator } = rule.exitCodes;
     return operator === "In" || operator === "NotIn"

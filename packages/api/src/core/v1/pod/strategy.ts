@@ -59,9 +59,12 @@ export const ephemeralContainersStrategy: UpdateStrategy<corev1.Pod> = {
   validateUpdate: validateEphemeralContainersUpdate,
 };
 
-/** Resources of containers may change while they run, nothing else does. */
+/** Resources of the pod and its containers may change while they run, nothing else does. */
 export const resizeStrategy: UpdateStrategy<corev1.Pod> = {
-  ownedFields: ["containers", "initContainers"].flatMap((list) => ["resources", "resizePolicy"].map((name) => ["spec", list, "*", name])),
+  ownedFields: [
+    ["spec", "resources"],
+    ...["containers", "initContainers"].flatMap((list) => ["resources", "resizePolicy"].map((name) => ["spec", list, "*", name])),
+  ],
   prepareForUpdate(pod, old) {
     const wanted = cloneJSON(pod.spec);
     restore(pod, old);

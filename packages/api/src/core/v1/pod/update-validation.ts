@@ -124,27 +124,29 @@ export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   const oldSpec = old.spec ?? emptySpec;
   if (podQOSClass(spec) !== (old.status?.qosClass ?? podQOSClass(oldSpec)))
     errors.push(invalid(specPath, podQOSClass(spec), "Pod QOS Class may not change as a result of resizing"));
+  errors.push(...validateNewAmounts(spec, oldSpec, specPath.child("resources"), true));
   for (const field of ["initContainers", "containers"] as const) {
     for (const [position, container] of (spec[field] ?? []).entries()) {
-      errors.push(
-        ...validateContainerResize(container, oldSpec[field]?.[position], specPath.child(field).index(position).child("resources")),
-      );
+      errors.push(...validateNewAmounts(container, oldSpec[field]?.[position], specPath.child(field).index(position).child("resources")));
     }
   }
   return errors;
 }
 
+type Sized = Pick<corev1.Container, "resources">;
+
 /** Amounts of cpu and memory may change; nothing may appear, vanish, or change besides. */
-function validateContainerResize(container: corev1.Container, old: corev1.Container | undefined, path: FieldPath): FieldError[] {
+function validateNewAmounts(sized: Sized, old: Sized | undefined, path: FieldPath, isPod = false): FieldError[] {
   const errors: FieldError[] = [];
   for (const field of ["requests", "limits"] as const) {
-    const now = container.resources?.[field] ?? {};
+    const now = sized.resources?.[field] ?? {};
     const before = old?.resources?.[field] ?? {};
     if (["cpu", "memory"].some((resource) => before[resource] !== undefined && now[resource] === undefined))
-      errors.push(forbidden(path.child(field), `resource ${field} cannot be removed`));
+      errors.push(forbidden(path.child(field), `${isPod ? "pod-level " : ""}resource ${field} cannot be removed`));
     const fixed = (list: Readonly<Record<string, string>>): object =>
       Object.fromEntries(Object.entries(list).filter(([resource]) => resource !== "cpu" && resource !== "memory"));
-    if (!semanticEqual(fixed(now), fixed(before))) errors.push(forbidden(specPath, "only cpu and memory resources are mutable"));
+    if (!semanticEqual(fixed(now), fixed(before)))
+      errors.push(forbidden(specPath, `only cpu and memory resources are mutable${isPod ? " at pod-level" : ""}`));
   }
   return errors;
 }

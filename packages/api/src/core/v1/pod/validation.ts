@@ -64,6 +64,11 @@ export function validatePodStatusUpdate(pod: corev1.Pod, old: corev1.Pod): Field
   return errors;
 }
 
+const mayRestartAll = ({ spec }: corev1.Pod): boolean =>
+  [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(({ restartPolicyRules = [] }) =>
+    restartPolicyRules.some(({ action }) => action === "RestartAllContainers"),
+  );
+
 /** What ended for good does not run again. */
 function validateTransitions(
   pod: corev1.Pod,
@@ -73,6 +78,7 @@ function validateTransitions(
 ): FieldError[] {
   const policy = pod.spec?.restartPolicy;
   if (policy !== "Never" && policy !== "OnFailure") return [];
+  if (mayRestartAll(pod)) return [];
   const containers = (field === "containerStatuses" ? pod.spec?.containers : pod.spec?.initContainers) ?? [];
   return checkEach(old.status?.[field], path.child(field), (status, at) => {
     const ended = status.state?.terminated;
