@@ -23,6 +23,11 @@ export class RuleLedger {
   /** Elements by map and key, in the order of the alphabet. */
   readonly #claims = new Map<string, string[]>();
 
+  /** Owners that have rules. */
+  get size(): number {
+    return this.#parts.size;
+  }
+
   whole(): RuleSet {
     const parts = [...this.#parts.values()].flat();
     return this.#rulesOf(parts, parts);

@@ -8,12 +8,17 @@ import { formatRemoval } from "../core/nft-table.js";
 import { RuleLedger } from "../core/rule-ledger.js";
 import { formatFullSync, formatIncrement, planPart, type RulePlanOptions, tableName } from "../core/rule-plan.js";
 import type { ServicePort } from "../core/service-map.js";
-import { feed } from "./commands.js";
+import { feed, startWaiting } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
+
+/** With so many Services a proxy is large enough for the start of a program to take a third of a change. */
+const manyServices = 500;
 
 export class KernelRules {
   readonly #ledger = new RuleLedger();
   #isInstalled = false;
+  /** An nft that waits for the next script. */
+  #waiting: ((script: string) => Promise<string>) | undefined;
 
   constructor(
     readonly logger: Logger,
@@ -29,16 +34,29 @@ export class KernelRules {
       const script = formatIncrement(before, after, options.family);
       if (script === "") return false;
       try {
-        await feed("nft", ["-f", "-"], script);
+        await this.#execute(script);
         return true;
       } catch (error) {
         this.logger.warn("Partial sync refused, replacing everything", { error });
         this.#isInstalled = false;
       }
     }
-    await feed("nft", ["-f", "-"], formatFullSync(this.#ledger.whole(), options));
+    await this.#execute(formatFullSync(this.#ledger.whole(), options));
     this.#isInstalled = true;
     return true;
+  }
+
+  /** The rules stay. */
+  close(): void {
+    this.#waiting?.("").catch(() => {}); // It had nothing to do.
+    this.#waiting = undefined;
+  }
+
+  async #execute(script: string): Promise<void> {
+    const run = this.#waiting ?? startWaiting("nft", ["-f", "-"]);
+    this.#waiting = undefined;
+    await run(script);
+    if (this.#ledger.size >= manyServices) this.#waiting = startWaiting("nft", ["-f", "-"]);
   }
 }
 

@@ -83,6 +83,7 @@ export class ServiceKeeper {
     const madeFor = JSON.stringify([node, options]);
     const before = this.#kept.get(family);
     if (before?.madeFor === madeFor) return before;
+    before?.rules.close();
     const { logger } = this.options;
     const fresh: Kept = {
       ...{ madeFor, rules: new KernelRules(logger, options), flows: before?.flows ?? new FlowCleaner(logger, family) },
@@ -108,6 +109,7 @@ export class ServiceKeeper {
 
   /** The rules stay: services keep working while the proxy is away. */
   async close(): Promise<void> {
+    for (const { rules } of this.#kept.values()) rules.close();
     await this.#healthPorts.close();
   }
 }
