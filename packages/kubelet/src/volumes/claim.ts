@@ -2,6 +2,7 @@
 import { limitCapacity } from "@lenj/api/volume-matching";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
+import { criErrorCode, isRefusal } from "../core/cri/errors.js";
 import { podName, podNamespace } from "../core/pod/identity.js";
 import { wholeUnits } from "../core/resources/amount.js";
 import { type CSISource, persistentSource } from "../core/volumes/csi/source.js";
@@ -80,7 +81,11 @@ async function setUpDriven(
   const ready = await volumes.setUp(source, pod, signal);
   const sizeBytes = wholeUnits(source.capacity);
   if (source.isReadOnly || sizeBytes <= wholeUnits(claim.status?.capacity?.["storage"])) return ready;
-  if (await volumes.expand(source, pod, sizeBytes, signal)) await tellGrown(client, claim, source.capacity, signal);
+  const hasGrown = await volumes.expand(source, pod, sizeBytes, signal).catch(async (error: Error) => {
+    await tellRefused(client, claim, error, signal);
+    throw error;
+  });
+  if (hasGrown) await tellGrown(client, claim, source.capacity, signal);
   return ready;
 }
 
@@ -116,13 +121,31 @@ async function tellPending(client: ApiClient, claim: corev1.PersistentVolumeClai
   await patchStatus(client, claim, { conditions: [...conditions, { type: "FileSystemResizePending", status: "True", message }] }, signal);
 }
 
+/** InvalidArgument, NotFound, OutOfRange: asking again will not help, and the resizer lets the claim ask for less. */
+const infeasibleCodes = [3, 5, 11];
+
+async function tellRefused(
+  client: ApiClient,
+  claim: corev1.PersistentVolumeClaim,
+  { cause, message }: Error,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!isRefusal(cause)) return;
+  const others = (claim.status?.conditions ?? []).filter(({ type }) => type !== "NodeResizeError");
+  const storage = infeasibleCodes.includes(criErrorCode(cause) ?? 0) ? "NodeResizeInfeasible" : "NodeResizeInProgress";
+  const conditions = [...others, { type: "NodeResizeError", status: "True", message }];
+  await patchStatus(client, claim, { conditions, allocatedResourceStatuses: { storage } }, signal);
+}
+
 function tellGrown(
   client: ApiClient,
   claim: corev1.PersistentVolumeClaim,
   storage: string | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  const conditions = (claim.status?.conditions ?? []).filter(({ type }) => type !== "FileSystemResizePending" && type !== "Resizing");
+  const conditions = (claim.status?.conditions ?? []).filter(
+    ({ type }) => !["FileSystemResizePending", "Resizing", "NodeResizeError"].includes(type),
+  );
   return patchStatus(client, claim, { capacity: { storage }, conditions, allocatedResourceStatuses: null }, signal);
 }
 
