@@ -84,16 +84,14 @@ export class Program {
     const number = syscallNumber(this.architecture, name);
     invariant(number !== undefined, () => `No system call ${name} on ${this.architecture}`);
     invariant(args.length <= 6, () => `${name} has ${args.length} arguments`);
-    const variables = [...args.entries()].filter((entry): entry is [number, Variable] => isVariable(entry[1]));
-    const target = this.#rows.length + variables.length;
-    for (const [position, variable] of variables)
-      this.#push([pseudo.copy, { argumentOf: target, position }, variable.cell], `${name} argument`);
-    const words = Array.from({ length: 6 }, (_, position): Word => {
-      const argument = args[position] ?? 0;
-      return isVariable(argument) ? 0 : argument;
-    });
+    const target = this.#rows.length + args.filter(isVariable).length;
     const onError = options.onError === "ignore" ? 0 : (options.onError ?? this.failure ?? 0);
-    this.#push([number, ...words, onError, options.into?.cell ?? 0], options.note === undefined ? name : `${name} ${options.note}`);
+    const words: Word[] = [number, 0, 0, 0, 0, 0, 0, onError, options.into?.cell ?? 0];
+    args.forEach((argument, position) => {
+      if (isVariable(argument)) this.#push([pseudo.copy, { argumentOf: target, position }, argument.cell], `${name} argument`);
+      else words[1 + position] = argument;
+    });
+    this.#push(words, options.note === undefined ? name : `${name} ${options.note}`);
   }
 
   label(): Label {
@@ -207,15 +205,15 @@ export class Program {
     view.setBigUint64(0, BigInt(programBase + recordsStart), true);
     // Third word of a failure report; see reports.ts.
     view.setBigUint64(3 * wordBytes, 1n, true);
-    for (const [index, row] of this.#rows.entries()) {
-      for (const [position, word] of row.words.entries())
-        view.setBigInt64(recordsStart + index * recordBytes + position * wordBytes, BigInt.asIntN(64, resolve(word)), true);
-    }
+    const write = (words: readonly Word[], start: number): void =>
+      words.forEach((word, position) => {
+        if (word !== 0) view.setBigInt64(start + position * wordBytes, resolve(word), true);
+      });
+    for (const [index, row] of this.#rows.entries()) write(row.words, recordsStart + index * recordBytes);
     let offset = dataStart;
     for (const { bytes, words } of this.#data) {
       image.set(bytes, offset);
-      for (const [position, word] of (words ?? []).entries())
-        view.setBigInt64(offset + position * wordBytes, BigInt.asIntN(64, resolve(word)), true);
+      if (words !== undefined) write(words, offset);
       offset += bytes.length;
     }
     const notes = this.#rows.map((row) => row.note);

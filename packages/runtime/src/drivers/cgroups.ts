@@ -3,7 +3,7 @@
 // Owns:  directories below the parents that the kubelet makes.
 // G1. Where no hierarchy can be written (no root), groups are not made and limits and statistics are absent; `kind` says so.
 // G2. Removing kills what is still inside.
-import { mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LinuxContainerResources } from "@lenj/proto/cri";
@@ -181,7 +181,7 @@ export class Cgroups {
   }
 
   #makeDirectory(hierarchy: Hierarchy, directory: string): void {
-    if (directory.length <= hierarchy.mountPoint.length) return;
+    if (directory.length <= hierarchy.mountPoint.length || existsSync(directory)) return;
     const parent = dirname(directory);
     this.#makeDirectory(hierarchy, parent);
     try {
@@ -268,7 +268,8 @@ function enableControllers(directory: string): void {
 async function removeDirectory(directory: string): Promise<void> {
   for (let attempt = 0; attempt < 50; attempt++) {
     try {
-      for (const entry of readdirSync(directory, { withFileTypes: true }))
+      // Few containers make groups of their own.
+      for (const entry of attempt === 0 ? [] : readdirSync(directory, { withFileTypes: true }))
         if (entry.isDirectory()) await removeDirectory(join(directory, entry.name));
       rmdirSync(directory);
       return;

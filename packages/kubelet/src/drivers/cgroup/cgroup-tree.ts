@@ -4,9 +4,10 @@
 // G1. A pod's cgroup exists, with its limits, before its sandbox does.
 // G2. Where cgroups cannot be written (no root), everything here is a no-op and `isWritable` says so.
 // G3. With the driver systemd each of them is a slice that systemd knows, with its limits.
-import { existsSync, readdirSync } from "node:fs";
-import { access, constants, mkdir, readdir, readFile, rmdir, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+// No disk is behind these files, and waking a thread for each costs more than the call: only limits are written aside, which may wait for memory.
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { access, constants, readdir, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import type { Logger } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type CgroupDriver, type CgroupSettings, podSettings, roomForBoth, sharesOf, weightOf } from "../../core/resources/cgroup.js";
@@ -79,7 +80,7 @@ export class CgroupTree implements PodCgroups {
     await this.#apply("/kubepods/burstable", { cpuShares: sharesOf(milliCPU) });
   }
 
-  /** UIDs of the pods that have a cgroup. Asked for all the time: no disk is behind it, and waking a thread for each folder costs more. */
+  /** UIDs of the pods that have a cgroup. */
   async pods(): Promise<Set<string>> {
     const uids = new Set<string>();
     for (const hierarchy of this.hierarchies) {
@@ -93,9 +94,9 @@ export class CgroupTree implements PodCgroups {
   /** Removes a pod's cgroups, which must hold no process any more. */
   async removePod(uid: string): Promise<void> {
     for (const place of qosLevels.map((level) => this.#place(`${level}/pod${uid}`))) {
-      const folders = this.hierarchies.map((hierarchy) => join(hierarchy, place));
-      if (this.driver === "systemd" && folders.some((folder) => existsSync(folder))) await stopSlice(basename(place));
-      for (const folder of folders) await removeTree(folder);
+      const folders = this.hierarchies.map((hierarchy) => join(hierarchy, place)).filter((folder) => existsSync(folder));
+      if (this.driver === "systemd" && folders.length > 0) await stopSlice(basename(place));
+      for (const folder of folders) removeTree(folder);
     }
   }
 
@@ -109,11 +110,13 @@ export class CgroupTree implements PodCgroups {
     if (this.driver === "systemd") await ensureSlice(basename(path));
     for (const hierarchy of this.hierarchies) {
       const folder = join(hierarchy, path);
-      await mkdir(folder, { recursive: true }).catch((error: unknown) =>
-        this.logger.warn("Making a cgroup failed", { path: folder, error: (error as Error).message }),
-      );
-      if (this.version === 2) await this.#delegate(hierarchy, path);
-      else if (/\/cpuset$/.test(hierarchy)) await this.#copyCPUSet(hierarchy, path);
+      try {
+        mkdirSync(folder, { recursive: true });
+        if (this.version === 2) await this.#delegate(hierarchy, path);
+        else if (/\/cpuset$/.test(hierarchy)) for (const file of ["cpuset.cpus", "cpuset.mems"]) inherit(folder, file);
+      } catch (error) {
+        this.logger.warn("Making a cgroup failed", { path: folder, error: (error as Error).message });
+      }
     }
   }
 
@@ -121,24 +124,11 @@ export class CgroupTree implements PodCgroups {
   async #delegate(root: string, path: string): Promise<void> {
     let folder = root;
     for (const part of path.split("/").filter((name) => name !== "")) {
-      const controllers = (await readFile(join(folder, "cgroup.controllers"), "utf8").catch(() => "")).trim().split(" ");
-      for (const controller of controllers.filter((name) => ["cpu", "cpuset", "memory", "pids", "io", "hugetlb"].includes(name))) {
-        await this.#write(join(folder, "cgroup.subtree_control"), `+${controller}`);
-      }
+      const [has, passes] = [readWords(join(folder, "cgroup.controllers")), readWords(join(folder, "cgroup.subtree_control"))];
+      for (const controller of ["cpu", "cpuset", "memory", "pids", "io", "hugetlb"])
+        if (has.includes(controller) && !passes.includes(controller))
+          await this.#write(join(folder, "cgroup.subtree_control"), `+${controller}`);
       folder = join(folder, part);
-    }
-  }
-
-  // v1: an empty cpuset takes no process; it starts as its parent is.
-  async #copyCPUSet(root: string, path: string): Promise<void> {
-    let folder = root;
-    for (const part of path.split("/").filter((name) => name !== "")) {
-      const child = join(folder, part);
-      for (const file of ["cpuset.cpus", "cpuset.mems"]) {
-        const own = (await readFile(join(child, file), "utf8").catch(() => "x")).trim();
-        if (own === "") await this.#write(join(child, file), (await readFile(join(folder, file), "utf8")).trim());
-      }
-      folder = child;
     }
   }
 
@@ -197,13 +187,24 @@ function entriesOf(folder: string): string[] {
   }
 }
 
-async function removeTree(folder: string): Promise<void> {
-  for (const entry of await readdir(folder, { withFileTypes: true }).catch(() => [])) {
-    if (entry.isDirectory()) await removeTree(join(folder, entry.name));
+const readWords = (file: string): string[] => readFileSync(file, "utf8").trim().split(" ");
+
+/** v1: an empty cpuset takes no process; it starts as its parent is. */
+function inherit(folder: string, file: string): string {
+  const own = readFileSync(join(folder, file), "utf8").trim();
+  if (own !== "") return own;
+  const parents = inherit(dirname(folder), file);
+  writeFileSync(join(folder, file), parents);
+  return parents;
+}
+
+function removeTree(folder: string): void {
+  try {
+    for (const entry of readdirSync(folder, { withFileTypes: true })) if (entry.isDirectory()) removeTree(join(folder, entry.name));
+    rmdirSync(folder);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
   }
-  await rmdir(folder).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== "ENOENT") throw error;
-  });
 }
 
 async function isWritable(folder: string): Promise<boolean> {
