@@ -11,7 +11,7 @@
 //   cluster our scheduler and controller-manager, and upstream's
 // Without a name: all of them, and what came out beside what is aimed at.
 import { existsSync } from "node:fs";
-import { stringFlag } from "@lenj/component-base";
+import { intFlag, stringFlag } from "@lenj/component-base";
 import { describeAims } from "./aims.js";
 import { benchAPI } from "./api/table.js";
 import { benchCluster } from "./cluster/table.js";
@@ -38,6 +38,7 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
 
 const flags = {
   etcd: stringFlag("The etcd to compare the store with: a program's path, or its name", "etcd"),
+  rounds: intFlag("Times that each row is measured; 0 leaves that to each part", 0),
   upstream: stringFlag(
     "Folder with kube-apiserver, kube-scheduler, kube-controller-manager, kube-proxy and coredns; without it ours run alone",
   ),
@@ -48,7 +49,7 @@ async function benchAll(argv: readonly string[]): Promise<void> {
   const { values, problems } = readFlags("", flags, argv);
   for (const problem of problems) process.stderr.write(`${problem}\n`);
   if (problems.length > 0) process.exit(2);
-  const { etcd, upstream } = values;
+  const { etcd, upstream, rounds } = values;
   const options: Readonly<Record<string, readonly string[]>> = {
     store: [`--etcd=${etcd}`, "--million"],
     slow: [`--etcd=${etcd}`],
@@ -58,7 +59,8 @@ async function benchAll(argv: readonly string[]): Promise<void> {
   };
   for (const [name, run] of Object.entries(parts)) {
     console.log(`\n== ${name}\n`);
-    await run(options[name] ?? []).catch((error: Error) => giveUp(name, error));
+    const hasRounds = rounds > 0 && !["floor", "rpc"].includes(name);
+    await run([...(options[name] ?? []), ...(hasRounds ? [`--rounds=${rounds}`] : [])]).catch((error: Error) => giveUp(name, error));
   }
   console.log(`\n== aims\n\n${describeAims().join("\n")}`);
 }

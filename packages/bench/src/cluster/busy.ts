@@ -29,11 +29,11 @@ async function retried<T>(item: T, act: (item: T) => Promise<unknown>): Promise<
   }
 }
 
-/** Asks until the answer is yes. */
+/** Asks until the answer is yes; less often where asking is work, which both sides would pay for. */
 export async function until(what: string, limitMs: number, isSo: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + limitMs;
-  while (!(await isSo().catch(() => false))) {
+  for (let askedMs = performance.now(); !(await isSo().catch(() => false)); askedMs = performance.now()) {
     if (performance.now() > deadlineMs) throw new Error(`waited ${limitMs / 1_000} s in vain until ${what}`);
-    await sleep(100);
+    await sleep(Math.min(2_000, Math.max(100, 5 * (performance.now() - askedMs))));
   }
 }
