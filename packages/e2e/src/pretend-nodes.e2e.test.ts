@@ -21,6 +21,9 @@ describeLab("pretend nodes", () => {
 
   it("are Ready, run what is bound to them, and say why there is no log", async () => {
     expect((await k("get", "nodes", "-l", "lenj.dev/pretend=true", "--no-headers")).match(/ Ready /g)).toHaveLength(50);
+    // They say as often as the others that they live, for all are given the same time.
+    const durations = await k("get", "leases", "-n", "kube-node-lease", "-o", "jsonpath={..leaseDurationSeconds}");
+    expect(new Set(durations.split(" "))).toEqual(new Set(["40"]));
     const spec = {
       nodeSelector: { "lenj.dev/pretend": "true" },
       containers: [{ name: "app", image: "example.com/app:1", resources: { requests: { cpu: "100m" } } }],

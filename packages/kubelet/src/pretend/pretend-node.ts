@@ -35,6 +35,8 @@ export interface PretendNodeOptions {
   readonly behaviourOf?: (pod: corev1.Pod) => PodBehaviour;
   /** Where others reach the kubelet's server, if it has one. Default 10250. */
   readonly port?: number;
+  /** Its Lease is renewed four times in so long. */
+  readonly leaseSeconds?: number;
 }
 
 export interface PretendNodePorts {
@@ -48,7 +50,7 @@ export interface PretendNodePorts {
 
 const minute = 60_000;
 /** Twice a kubelet's: it renews every 20 s, which is soon enough for those who miss it after 50 s, and half the work for a thousand nodes. */
-const leaseSeconds = 80;
+const defaultLeaseSeconds = 80;
 const defaultStorage = "100Gi";
 
 export class PretendNode {
@@ -76,7 +78,7 @@ export class PretendNode {
       // N2. Whatever changes here is told.
       syncMs: 60 * minute,
       nodeStatusUpdateMs: 5 * minute,
-      nodeLeaseSeconds: leaseSeconds,
+      nodeLeaseSeconds: options.leaseSeconds ?? defaultLeaseSeconds,
       checks: { runtimeMs: undefined, imagesMs: 5 * minute, pressureMs: undefined, leftoversMs: undefined },
     };
     this.runtime = new PretendRuntime({ ...ports, behaviourOf: (uid) => this.#behaviour(uid) });

@@ -11,6 +11,9 @@ import { NodeWatch } from "../../pretend/node-watch.js";
 import { PretendNode, type PretendNodeOptions } from "../../pretend/pretend-node.js";
 import { servePretendNodes } from "./server.js";
 
+/** As a kubelet's: a lab takes a node for dead that is silent for 16 s. */
+const leaseSeconds = 40;
+
 export interface FleetOptions {
   readonly kubeconfig: string;
   readonly nodeAddressRange: string;
@@ -61,7 +64,7 @@ export class PretendFleet {
       throw new Error(`--node-address-range ${this.options.nodeAddressRange} has no room for more than ${this.nodes.size} nodes`);
     const client = this.clientOf({ name: `system:node:${options.name}`, group: "system:nodes" });
     const ports = { ...this.ports, client, view: this.watch.viewOf(options.name) };
-    const node = new PretendNode({ ...options, addresses: [address], port: this.options.port }, ports);
+    const node = new PretendNode({ leaseSeconds, ...options, addresses: [address], port: this.options.port }, ports);
     this.nodes.set(options.name, node);
     return node;
   }
