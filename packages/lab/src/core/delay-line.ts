@@ -41,11 +41,12 @@ export const tapOf = (device: string): string => `lenj-d-${device}`;
 
 export const formatDetourRemoval = (device: string): string => `add table netdev ${tapOf(device)}\ndelete table netdev ${tapOf(device)}\n`;
 
+/** The tap takes each packet for another host's, which a loopback device would believe. */
 export function formatDetour(device: string): string {
   const tap = tapOf(device);
   return `${formatDetourRemoval(device)}table netdev ${tap} {
   chain there { type filter hook egress device "${device}" priority 0; meta mark and ${waitedMark} == 0 fwd to "${tap}"; }
-  chain back { type filter hook ingress device "${tap}" priority 0; meta mark set ${waitedMark} fwd to "${device}"; }
+  chain back { type filter hook ingress device "${tap}" priority 0; meta pkttype set host meta mark set ${waitedMark} fwd to "${device}"; }
 }\n`;
 }
 
