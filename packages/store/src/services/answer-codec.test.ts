@@ -1,7 +1,7 @@
 import { encodeKeyValue, type KeyEvent } from "@lenj/mvcc";
 import { etcdserverpb, mvccpb } from "@lenj/proto/etcd";
 import fc from "fast-check";
-import { encodeEvent, encodeRange, encodeWatch } from "./answer-codec.js";
+import { encodeEvent, encodeEvents, encodeRange, encodeTxn } from "./answer-codec.js";
 
 const uint64 = fc.bigInt(0n, 2n ** 64n - 1n);
 const count = fc.oneof(fc.nat(200), fc.maxSafeNat());
@@ -33,10 +33,37 @@ describe("range answers", () => {
   });
 });
 
+describe("answers to transactions", () => {
+  it("are what the generated code writes, with answers of all kinds in them", () => {
+    const property = fc.property(header, fc.array(value, { maxLength: 2 }), fc.boolean(), count, (header, values, succeeded, revision) => {
+      const kvs = values.map((one) => mvccpb.KeyValue.decode(one));
+      const responses = [
+        { kind: "put", revision, previous: values[0] },
+        { kind: "deleteRange", revision, deleted: values.length, previous: values },
+        { kind: "range", revision, values, more: false, count: values.length },
+        { kind: "txn", revision, succeeded, responses: [] },
+      ] as const;
+      const expected = etcdserverpb.TxnResponse.fromPartial({
+        ...{ header, succeeded },
+        responses: [
+          { response: { $case: "responsePut", value: { header: { revision }, prevKv: kvs[0] } } },
+          { response: { $case: "responseDeleteRange", value: { header: { revision }, deleted: kvs.length, prevKvs: kvs } } },
+          { response: { $case: "responseRange", value: { header: { revision }, kvs, count: kvs.length } } },
+          { response: { $case: "responseTxn", value: { header: {}, succeeded } } },
+        ] as never,
+      });
+      expect(encodeTxn({ kind: "txn", revision, succeeded, responses }, header)).toEqual(
+        Buffer.from(etcdserverpb.TxnResponse.encode(expected).finish()),
+      );
+    });
+    fc.assert(property);
+  });
+});
+
 describe("watch answers", () => {
   it("are what the generated code writes", () => {
     const answer = fc.record({
-      watchID: fc.oneof(fc.constant(0), fc.nat(200), fc.maxSafeNat()),
+      watchID: fc.oneof(fc.constant(0), fc.nat(200), fc.maxSafeInteger()),
       fragment: fc.boolean(),
       headers: fc.array(header, { minLength: 1, maxLength: 3 }),
       events: fc.array(fc.tuple(event, fc.option(value, { nil: undefined })), { maxLength: 3 }),
@@ -54,7 +81,7 @@ describe("watch answers", () => {
               ...(previous === undefined ? {} : { prevKv: mvccpb.KeyValue.decode(previous) }),
             })),
           });
-          expect(encodeWatch({ watchID, fragment, events: encoded }, header)).toEqual(
+          expect(encodeEvents(watchID, encoded, fragment, header)).toEqual(
             Buffer.from(etcdserverpb.WatchResponse.encode(expected).finish()),
           );
         }

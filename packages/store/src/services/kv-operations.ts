@@ -31,7 +31,7 @@ export class KVOperations {
 
   async put(request: etcdserverpb.PutRequest, call: RpcCall): Promise<PutAnswer> {
     const { replica, access } = this.context;
-    await this.#quota.check(putCost(request));
+    if (!this.#quota.fits(putCost(request))) await this.#quota.refuse();
     checkPut(request);
     return (await replica.propose({ ...access.headerOf(call), put: request })) as PutAnswer;
   }
@@ -44,7 +44,7 @@ export class KVOperations {
 
   async txn(request: etcdserverpb.TxnRequest, call: RpcCall): Promise<TxnAnswer> {
     const { replica, access, txnOpsMax } = this.context;
-    await this.#quota.check(txnCost(request));
+    if (!this.#quota.fits(txnCost(request))) await this.#quota.refuse();
     checkTxn(request, txnOpsMax);
     if (!isReadOnlyTxn(request)) return (await replica.propose({ ...access.headerOf(call), txn: request })) as TxnAnswer;
     return await this.#read(request, isSerializableTxn(request), (state) => {

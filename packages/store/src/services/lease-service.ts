@@ -87,7 +87,8 @@ export async function grantLease(
 ): Promise<LeaseGrantAnswer> {
   const { replica, random, access } = context;
   requireIdentity(replica.state, access.identityOf(call));
-  await new Quota(context).check(leaseCost);
+  const quota = new Quota(context);
+  if (!quota.fits(leaseCost)) await quota.refuse();
   // As upstream: one and a half election timeouts, in whole seconds.
   const ttlSecondsMin = Math.ceil((1.5 * replica.config.electionTicks * replica.config.heartbeatMs) / 1_000);
   // 63 bits, so that the number is positive in every language.

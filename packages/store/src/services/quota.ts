@@ -27,10 +27,14 @@ function branchCost(ops: readonly etcdserverpb.RequestOp[]): number {
 export class Quota {
   constructor(private readonly context: Pick<ServiceContext, "replica" | "quotaBytes" | "logger">) {}
 
-  /** Throws NO_SPACE, and raises the alarm for the whole cluster, when a write of this cost does not fit. */
-  async check(cost: number): Promise<void> {
+  fits(cost: number): boolean {
+    const { replica, quotaBytes } = this.context;
+    return cost === 0 || quotaBytes < 0 || replica.state.space.bytesInUse + cost < quotaBytes;
+  }
+
+  /** Of a write that does not fit: raises the alarm for the whole cluster, and throws NO_SPACE. */
+  async refuse(): Promise<never> {
     const { replica, quotaBytes, logger } = this.context;
-    if (cost === 0 || quotaBytes < 0 || replica.state.space.bytesInUse + cost < quotaBytes) return;
     const alarm = {
       action: etcdserverpb.AlarmRequest_AlarmAction.ACTIVATE,
       memberID: replica.config.memberID,

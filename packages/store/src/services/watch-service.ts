@@ -12,7 +12,7 @@ import { etcdserverpb } from "@lenj/proto/etcd";
 import type { RpcDuplexStream, RpcHandlers } from "@lenj/rpc-server";
 import { authorizeRange, type RangeLike } from "../core/auth/authorize.js";
 import { goErrorText, StoreError } from "../core/errors.js";
-import { encodeEvent, encodeWatch, type Header, type WatchMessage } from "./answer-codec.js";
+import { encodeEvent, encodeEvents, encodeWatch, type Header, type WatchMessage } from "./answer-codec.js";
 import type { ServiceContext } from "./context.js";
 
 type WatchCall = RpcDuplexStream<etcdserverpb.WatchRequest, Buffer>;
@@ -100,11 +100,11 @@ class WatchStream implements WatchSink {
     shared.take(events, revision);
     watcher.sentMs = shared.sentMs;
     const encoded = watcher.wantsPrevious ? this.#withPrevious(events) : shared.encoded;
-    const send = (part: Pick<WatchMessage, "events" | "fragment">): void => {
-      this.call.write(encodeWatch({ watchID: watcher.id, ...part }, shared.header as Header));
-    };
-    if (watcher.wantsFragments) for (const part of fragments(encoded, context.maxRequestBytes)) send(part);
-    else send({ events: encoded });
+    const header = shared.header as Header;
+    if (!watcher.wantsFragments) this.call.write(encodeEvents(watcher.id, encoded, false, header));
+    else
+      for (const part of fragments(encoded, context.maxRequestBytes))
+        this.call.write(encodeEvents(watcher.id, part.events, part.fragment, header));
   }
 
   #withPrevious(events: readonly KeyEvent[]): Uint8Array[] {
