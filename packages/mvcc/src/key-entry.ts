@@ -10,7 +10,7 @@ import type { EncodedKeyValue } from "./key-value.js";
 
 export interface KeyEntry {
   readonly key: Key;
-  readonly history: number[];
+  history: number[];
   createRevision: number;
   version: number;
   lease: bigint;

@@ -35,15 +35,14 @@ export class KeyIndex {
 
   /** Adds a change at a revision newer than all others of the key; `isDeletion` requires that the key exists. */
   add(key: Key, main: number, sub: number, isDeletion: boolean): KeyEntry {
-    const known = this.#tree.get(key);
-    if (known !== undefined) {
-      this.append(known, main, sub, isDeletion);
-      return known;
-    }
     const entry = createKeyEntry(key, main, isDeletion ? -1 - sub : sub);
-    if (isDeletion) this.#deletions.push(main, entry, main);
-    this.#tree.set(key, entry);
-    return entry;
+    if (this.#tree.setIfNotPresent(key, entry)) {
+      if (isDeletion) this.#deletions.push(main, entry, main);
+      return entry;
+    }
+    const known = this.#tree.get(key) as KeyEntry;
+    this.append(known, main, sub, isDeletion);
+    return known;
   }
 
   /** The same for a key that is there. */
@@ -54,7 +53,10 @@ export class KeyIndex {
       this.#deferred?.main === main && isDeletion ? this.#deferred : { superseded: this.#superseded, deletions: this.#deletions };
     if (!isDeletionAt(entry, last)) superseded.push(main, entry, history[last] as number);
     if (isDeletion) deletions.push(main, entry, main);
-    history.push(main, isDeletion ? -1 - sub : sub);
+    const stored = isDeletion ? -1 - sub : sub;
+    // Many keys change once more, when they are deleted, and a list that grows takes room for sixteen further numbers.
+    if (last === 0) entry.history = [history[0] as number, history[1] as number, main, stored];
+    else history.push(main, stored);
   }
 
   /** All keys of the range count as deleted at `main` from now on, whatever their histories say. Nothing may be dropped until the end. */

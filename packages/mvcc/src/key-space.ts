@@ -138,7 +138,11 @@ export class KeySpace {
     const sub = decodeSub(revision);
     invariant(main >= this.#currentRevision, () => `row of revision ${main} follows ${this.#currentRevision}`);
     const head = decodeHead(row);
-    this.#noteChange(this.index.add(head.key, main, sub, head.createRevision === 0), head);
+    const isDeletion = head.createRevision === 0;
+    // One search for most rows: a first version is seldom of a key that is there.
+    const known = head.version === 1 ? undefined : this.index.get(head.key);
+    if (known !== undefined) this.index.append(known, main, sub, isDeletion);
+    this.#noteChange(known ?? this.index.add(head.key, main, sub, isDeletion), head);
     this.#currentRevision = main;
     this.#bytesInUse += rowBytes(row);
   }

@@ -11,5 +11,5 @@ export type OrderedKeys<Value> = InstanceType<typeof BTreeModule.default<Key, Va
 const nodeSize = 64;
 
 export function createOrderedKeys<Value>(): OrderedKeys<Value> {
-  return new BTree<Key, Value>(undefined, (a: Key, b: Key) => (a < b ? -1 : a > b ? 1 : 0), nodeSize);
+  return new BTree<Key, Value>(undefined, (a: Key, b: Key) => (a < b ? -1 : a === b ? 0 : 1), nodeSize);
 }

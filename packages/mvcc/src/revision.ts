@@ -38,10 +38,13 @@ export function writeUint64(bytes: Uint8Array, offset: number, value: number): v
 
 /** Reads 8 bytes, big endian, as a counter; values above 2^53 lose precision and are not counters. */
 export function readUint64(bytes: Uint8Array, offset: number): number {
-  return readUint32(bytes, offset) * 0x1_0000_0000 + readUint32(bytes, offset + 4);
+  const high = readUint32(bytes, offset);
+  const low = readUint32(bytes, offset + 4);
+  // A product would be a floating-point number to V8, and so would every field and list that it is put in.
+  return high === 0 ? low : high * 0x1_0000_0000 + low;
 }
 
 function readUint32(bytes: Uint8Array, offset: number): number {
-  const at = (position: number): number => bytes[offset + position] as number;
-  return ((at(0) << 24) | (at(1) << 16) | (at(2) << 8) | at(3)) >>> 0;
+  const high = ((bytes[offset] as number) << 8) | (bytes[offset + 1] as number);
+  return high * 0x1_0000 + (((bytes[offset + 2] as number) << 8) | (bytes[offset + 3] as number));
 }

@@ -76,7 +76,8 @@ export class WriteTransaction {
     const sub = this.#nextSub();
     const previousAt = exists ? newestChange(before) : noChange;
     backend.put("key", encodeRevision(this.#main, sub), encoded);
-    const entry = index.add(key, this.#main, sub, false);
+    if (before !== undefined) index.append(before, this.#main, sub, false);
+    const entry = before ?? index.add(key, this.#main, sub, false);
     cache.set(entry, encoded);
     if (entry.lease !== lease) {
       if (entry.lease !== 0n) leases.detach(entry.lease, key);

@@ -6,8 +6,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { StoreError } from "../core/errors.js";
 import { writeDurably } from "./durable-files.js";
 
-/** Of everything under the member's folder. 2: several log entries in one row. To be raised with every change that an older program would misread. */
-const layoutVersion = 2;
+/**
+ * Of everything under the member's folder. 2: several log entries in one row. 3: several revisions in one row, too.
+ * To be raised with every change that an older program would misread.
+ */
+const layoutVersion = 3;
+/** Its data are read as they are. */
+const layoutVersionBefore = 2;
 
 export interface Identity {
   readonly memberID: bigint;
@@ -22,17 +27,22 @@ export interface IdentityOptions {
   readonly initialMembers: readonly { readonly id: bigint; readonly name: string }[];
 }
 
-/** `folder` is the member's. Undefined when there is no data yet. Throws CONFIG_INVALID for the data of another layout. */
+/**
+ * `folder` is the member's. Undefined when there is no data yet. Data of the layout before are marked as this one's, so that their program
+ * refuses them from then on. Throws CONFIG_INVALID for any other.
+ */
 export function readIdentity(folder: string): Identity | undefined {
   const file = `${folder}/identity.json`;
   if (!existsSync(file)) return undefined;
   const found = JSON.parse(readFileSync(file, "utf8")) as { layoutVersion: number; memberID: string; clusterID: string };
-  if (found.layoutVersion !== layoutVersion)
+  if (found.layoutVersion !== layoutVersion && found.layoutVersion !== layoutVersionBefore)
     throw new StoreError(
       "CONFIG_INVALID",
-      `Cannot use ${folder}: its layout is version ${found.layoutVersion}, this program reads ${layoutVersion}`,
+      `Cannot use ${folder}: its layout is version ${found.layoutVersion}, this program reads ${layoutVersionBefore} and ${layoutVersion}`,
     );
-  return { memberID: BigInt(`0x${found.memberID}`), clusterID: BigInt(`0x${found.clusterID}`) };
+  const identity = { memberID: BigInt(`0x${found.memberID}`), clusterID: BigInt(`0x${found.clusterID}`) };
+  if (found.layoutVersion !== layoutVersion) writeIdentity(folder, identity);
+  return identity;
 }
 
 /** Throws CONFIG_INVALID when the name is not among the initial members. */

@@ -35,7 +35,7 @@ const onWrite = (
       const database = await folder.open(which);
       if (which !== name) return database;
       const write = database.write.bind(database);
-      database.write = (operations) => change(operations, write);
+      database.write = (operations) => change([...operations], write);
       return database;
     },
   }),

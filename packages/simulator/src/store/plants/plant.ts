@@ -28,5 +28,5 @@ export const noPlant: Plant = {
 /** From each write, one row. */
 export function leaveOutRows(database: LevelDatabase): void {
   const write = database.write.bind(database);
-  database.write = (operations) => write(operations.filter((_, at) => at !== operations.length >> 1));
+  database.write = (operations) => write([...operations].filter((_, at, all) => at !== all.length >> 1));
 }

@@ -1,7 +1,7 @@
 // The key space's storage: LevelDB behind an overlay of what is not written yet.
 //
 // Owns:  the database, the pending group and the group being written.
-// Not:   when a client is answered (the raft log is durable by then; this is written behind).
+// Not:   when a client is answered (the raft log is durable by then; this is written behind), how the key table is laid out (RevisionTable).
 // B1. A group holds whole commands only, and the applied index with them: flushes start between event-loop turns, commands apply in one.
 //     Where one takes several, the owner holds the group back.
 // B2. One group is written at a time, with fsync. A crash loses whole groups from the end; the log replays them.
@@ -11,7 +11,8 @@ import { type Clock, invariant, type Timer } from "@lenj/base";
 import type { Backend, Table } from "@lenj/mvcc";
 import { decodeApplied, encodeApplied } from "../../core/command.js";
 import { StoreError } from "../../core/errors.js";
-import type { DatabaseView, LevelDatabase, WriteOperation } from "./level-database.js";
+import { type DatabaseView, type LevelDatabase, type Row, rowsPerChunk, type WriteOperation } from "./level-database.js";
+import { isPageKey, pageListPrefix, RevisionTable, revisionPrefix, rowsOfPage } from "./revision-table.js";
 
 /** A group is written this long after its first change, or at once when it has grown to `groupBytesMax`. Upstream: backend commit interval. */
 const flushIntervalMs = 100;
@@ -20,7 +21,14 @@ const groupBytesMax = 4 * 1024 * 1024;
 const congestedBytes = 64 * 1024 * 1024;
 const marksKept = 64;
 
-const tablePrefix: Readonly<Record<Table, number>> = { key: 0x6b, lease: 0x6c, meta: 0x6d, members: 0x6e, alarm: 0x61, auth: 0x75 };
+const tablePrefix: Readonly<Record<Table, number>> = {
+  key: revisionPrefix,
+  lease: 0x6c,
+  meta: 0x6d,
+  members: 0x6e,
+  alarm: 0x61,
+  auth: 0x75,
+};
 const markPrefix = 0x67;
 const appliedKey = Buffer.from("applied");
 
@@ -42,6 +50,7 @@ export class LevelBackend implements Backend {
     readonly database: LevelDatabase,
     private readonly clock: Clock,
     private nextMark: number,
+    private readonly revisions: RevisionTable,
   ) {}
 
   /** Called when a write failed; the backend takes no more writes to disk then. */
@@ -54,7 +63,7 @@ export class LevelBackend implements Backend {
   /** Takes the database over; on failure it is closed. Throws DATA_DAMAGED. */
   static async open(database: LevelDatabase, clock: Clock): Promise<LevelBackend> {
     try {
-      return new LevelBackend(database, clock, (await checkMarks(database)) + 1);
+      return new LevelBackend(database, clock, (await checkMarks(database)) + 1, await RevisionTable.open(database));
     } catch (error) {
       await database.close();
       throw error;
@@ -71,6 +80,7 @@ export class LevelBackend implements Backend {
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
+    if (table === "key") return this.revisions.get(key);
     const full = fullKey(table, key);
     if (this.#pending.size > 0 || this.#writing !== undefined) {
       const name = full.toString("latin1");
@@ -81,11 +91,11 @@ export class LevelBackend implements Backend {
   }
 
   put(table: Table, key: Uint8Array, value: Uint8Array): void {
-    this.#stage(fullKey(table, key), value);
+    this.#stage(table, key, value);
   }
 
   delete(table: Table, key: Uint8Array): void {
-    this.#stage(fullKey(table, key), undefined);
+    this.#stage(table, key, undefined);
   }
 
   /** Notes that everything through `index` has been applied; travels with the next group. */
@@ -113,7 +123,12 @@ export class LevelBackend implements Backend {
   async *rows(table: Table, view?: DatabaseView): AsyncGenerator<readonly (readonly [key: Buffer, value: Buffer])[], void, undefined> {
     const prefix = tablePrefix[table];
     for await (const chunk of this.database.rows(Uint8Array.of(prefix), Uint8Array.of(prefix + 1), view)) {
-      yield chunk.map(([key, value]) => [key.subarray(1), value] as const);
+      const rows: Row[] = [];
+      for (const [key, value] of chunk) {
+        if (isPageKey(key)) rows.push(...rowsOfPage(value));
+        else rows.push([key.subarray(1), value]);
+      }
+      yield rows;
     }
   }
 
@@ -141,14 +156,20 @@ export class LevelBackend implements Backend {
   } = {}): AsyncGenerator<readonly (readonly [key: Buffer, value: Buffer])[], void, undefined> {
     const begin = after.length === 0 ? after : successorOf(after);
     for await (const chunk of this.database.rows(begin, Uint8Array.of(0xff), view)) {
-      yield chunk.filter(([key]) => key[0] !== markPrefix);
+      const rows = chunk.flatMap(([key, value]): Row[] => {
+        if (!isPageKey(key)) return key[0] === markPrefix || key[0] === pageListPrefix ? [] : [[key, value]];
+        return rowsOfPage(value)
+          .map(([revision, row]): Row => [fullKey("key", revision), row])
+          .filter(([full]) => full.compare(after) > 0);
+      });
+      for (let from = 0; from < rows.length; from += rowsPerChunk) yield rows.slice(from, from + rowsPerChunk);
     }
   }
 
   /** Resolves when everything staged before the call is durable. */
   async flush(): Promise<void> {
     while (this.#flush !== undefined || this.#held !== undefined) await (this.#flush ?? this.#held?.released);
-    if (this.#pending.size > 0 || this.#applied !== undefined) {
+    if (this.#hasPending) {
       this.#startFlush();
       await this.#flush;
     }
@@ -163,16 +184,25 @@ export class LevelBackend implements Backend {
     await this.database.close();
   }
 
+  get #hasPending(): boolean {
+    return this.#pending.size > 0 || !this.revisions.pending.isEmpty || this.#applied !== undefined;
+  }
+
   #forgetPending(): void {
+    this.revisions.forgetPending();
     this.#pending = new Map();
     this.#pendingBytes = 0;
     this.#applied = undefined;
     this.release();
   }
 
-  #stage(key: Buffer, value: Uint8Array | undefined): void {
+  #stage(table: Table, key: Uint8Array, value: Uint8Array | undefined): void {
     invariant(!this.#closed, () => "backend is closed");
-    this.#pending.set(key.toString("latin1"), { key, value });
+    if (table !== "key") {
+      const full = fullKey(table, key);
+      this.#pending.set(full.toString("latin1"), { key: full, value });
+    } else if (value === undefined) this.revisions.pending.drop(key);
+    else this.revisions.pending.put(key, value);
     this.#pendingBytes += key.length + (value?.length ?? 0);
     this.#schedule();
   }
@@ -188,7 +218,7 @@ export class LevelBackend implements Backend {
   #startFlush(): void {
     const group = this.#pending;
     const applied = this.#applied;
-    if (group.size === 0 && applied === undefined) return;
+    if (!this.#hasPending) return;
     this.#writing = group;
     this.#writingBytes = this.#pendingBytes;
     this.#pending = new Map();
@@ -202,7 +232,7 @@ export class LevelBackend implements Backend {
     if (this.nextMark > marksKept) operations.push({ type: "del", key: markKey(this.nextMark - marksKept) });
     this.nextMark += 1;
     const startedMs = this.clock.monotonicMs();
-    this.#flush = this.database.write(operations).then(
+    this.#flush = this.database.write(chained(this.revisions.beginWrite(), operations)).then(
       () => {
         this.onWritten(this.clock.monotonicMs() - startedMs);
         this.#onWritten(applied?.index);
@@ -217,10 +247,11 @@ export class LevelBackend implements Backend {
 
   #onWritten(appliedIndex: number | undefined): void {
     this.#flush = undefined;
+    this.revisions.onWritten();
     this.#writing = undefined;
     this.#writingBytes = 0;
     if (appliedIndex !== undefined) this.#durableIndex = appliedIndex;
-    if (this.#pending.size > 0 || this.#applied !== undefined) this.#schedule();
+    if (this.#hasPending) this.#schedule();
     this.onDurable(this.#durableIndex);
   }
 }
@@ -240,6 +271,10 @@ function fullKey(table: Table, key: Uint8Array): Buffer {
   full[0] = tablePrefix[table];
   full.set(key, 1);
   return full;
+}
+
+function* chained<Item>(...parts: readonly Iterable<Item>[]): Generator<Item, void, undefined> {
+  for (const part of parts) yield* part;
 }
 
 /** The next key in order. */

@@ -12,9 +12,9 @@ import { Level } from "level";
 import { isStoreError, StoreError } from "../../core/errors.js";
 
 const crcBytes = 4;
-/** A larger batch is made ready in several turns of the event loop. */
+/** A larger batch is made ready in several turns of the event loop. A large value counts once for each KiB. */
 const operationsPerTurn = 2_000;
-const rowsPerChunk = 1_000;
+export const rowsPerChunk = 1_000;
 /** A batch that has grown further is not kept: the engine does not give its memory back before. */
 const keptBatchBytesMax = 1024 * 1024;
 
@@ -140,11 +140,17 @@ export class LevelDatabase {
     }
   }
 
-  async write(operations: readonly WriteOperation[]): Promise<void> {
+  async write(operations: Iterable<WriteOperation>): Promise<void> {
     const sealed: WriteOperation[] = [];
+    let work = 0;
     for (const operation of operations) {
-      if (sealed.length > 0 && sealed.length % operationsPerTurn === 0) await nextTurn();
-      sealed.push(operation.type === "put" ? { ...operation, value: seal(operation.key, operation.value) } : operation);
+      if (work >= operationsPerTurn) {
+        work = 0;
+        await nextTurn();
+      }
+      const { type, key } = operation;
+      work += type === "put" ? Math.max(1, operation.value.length >>> 10) : 1;
+      sealed.push(type === "put" ? { type, key, value: seal(key, operation.value) } : operation);
     }
     await this.db.batch(sealed, { sync: true });
   }

@@ -1,6 +1,8 @@
 // Sender and receiver of whole states over a link that breaks where the test says.
+
 import { SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
+import { encodeRevision } from "@lenj/mvcc";
 import type { SnapshotChunk, SnapshotReply, StateName } from "@lenj/proto/raft";
 import type { SnapMessage } from "@lenj/raft";
 import fc from "fast-check";
@@ -119,7 +121,7 @@ async function createWorld(rowCount: number) {
   const clock = new ManualClock();
   const rows: Rows = new Map();
   const backend = await LevelBackend.open(memoryDatabase(rows), clock);
-  const put = (number: number, value: string): void => backend.put("key", bytes(String(number).padStart(8, "0")), bytes(value));
+  const put = (number: number, value: string): void => backend.put("key", encodeRevision(number, 0), bytes(value));
   for (let number = 0; number < rowCount; number += 1) put(number, `value ${number}`);
   backend.setApplied(100, 3);
   await backend.flush();
