@@ -33,7 +33,7 @@ export class RaftCore {
   readonly #logger: Logger;
   term: Term;
   vote: MemberID;
-  role: RoleState = { name: "follower", leaderID: noMember };
+  role: RoleState = { name: "follower", leaderID: noMember, acceptedIndex: 0 };
   membership: ConfState;
   /** Ticks since the last sign of a leader; on a leader, since the last check of its quorum. */
   electionElapsedTicks = 0;
@@ -113,7 +113,7 @@ export class RaftCore {
     const before = this.role.name;
     this.#enterTerm(term);
     this.resetElectionTimer();
-    this.role = { name: "follower", leaderID };
+    this.role = { name: "follower", leaderID, acceptedIndex: 0 };
     this.#logTransition(before);
   }
 
@@ -127,7 +127,7 @@ export class RaftCore {
     this.#enterTerm(term);
     // A leader's counter is not a wait.
     if (before === "leader") this.resetElectionTimer();
-    this.role = { name: "follower", leaderID: noMember };
+    this.role = { name: "follower", leaderID: noMember, acceptedIndex: 0 };
     this.#logTransition(before);
   }
 

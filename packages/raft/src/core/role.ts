@@ -7,6 +7,8 @@ import type { ReadQueue } from "./read-queue.js";
 export interface FollowerRole {
   readonly name: "follower";
   leaderID: MemberID;
+  /** Where the last append of this leader that was answered ended. */
+  acceptedIndex: LogIndex;
 }
 
 export interface CandidateRole {

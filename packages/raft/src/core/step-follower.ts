@@ -16,7 +16,7 @@ export function stepFollower(core: RaftCore, role: FollowerRole, message: Messag
   switch (message.type) {
     case "app":
       onLeaderHeard(core, role, message.from);
-      onAppend(core, message);
+      onAppend(core, role, message);
       break;
     case "heartbeat":
       onLeaderHeard(core, role, message.from);
@@ -70,15 +70,19 @@ function onLeaderHeard(core: RaftCore, role: FollowerRole, leaderID: bigint): vo
 }
 
 /** AppendEntries, §5.3. */
-function onAppend(core: RaftCore, message: AppMessage): void {
+function onAppend(core: RaftCore, role: FollowerRole, message: AppMessage): void {
   const { log } = core;
   if (message.index < log.committed) {
     // Old news: what is committed matches by definition.
     sendAccepted(core, message.from, log.committed);
     return;
   }
+  const { committed } = log;
   const lastNew = log.maybeAppend(message.index, message.logTerm, message.entries, message.commit);
   if (lastNew !== undefined) {
+    // It brought the commit index, and its answer would say again what was said. A leader that lost that asks after its next heartbeat.
+    if (lastNew === role.acceptedIndex && message.entries.length === 0 && log.committed > committed) return;
+    role.acceptedIndex = lastNew;
     sendAccepted(core, message.from, lastNew);
     return;
   }
