@@ -3,6 +3,7 @@
 // O1. Bytes leave in the order in which they were put in.
 // O2. Memory that was given to the socket is not written again: frames go one after another through a slab until it is full.
 import type { Duplex } from "node:stream";
+import { flag, frameType } from "./frames.js";
 
 const slabBytesMin = 4 * 1_024;
 const slabBytesMax = 64 * 1_024;
@@ -18,6 +19,9 @@ export class Output {
   #parts: Buffer[] = [];
   /** In `#parts`. */
   #partBytes = 0;
+
+  /** Where the header of the last frame stands in the slab; -1 when it is in a part, or has left. */
+  #lastFrame = -1;
 
   constructor(private readonly socket: Duplex) {}
 
@@ -45,6 +49,20 @@ export class Output {
     slab[at + 7] = streamID >> 8;
     slab[at + 8] = streamID;
     this.#at = at + 9;
+    this.#lastFrame = at;
+  }
+
+  /** In the place of a further DATA frame without flags: makes the last one longer, if that is such a one of this stream and has room. */
+  lengthenData(streamID: number, length: number, frameBytesMax: number): boolean {
+    const slab = this.#slab;
+    const at = this.#lastFrame;
+    if (at < 0 || slab[at + 3] !== frameType.data || slab[at + 4] !== flag.none || slab.readUInt32BE(at + 5) !== streamID) return false;
+    const longer = this.#at - at - 9 + length;
+    if (longer > frameBytesMax) return false;
+    slab[at] = longer >> 16;
+    slab[at + 1] = longer >> 8;
+    slab[at + 2] = longer;
+    return true;
   }
 
   uint32(value: number): void {
@@ -78,6 +96,7 @@ export class Output {
     if (this.#partBytes === 0) {
       const bytes = this.#slab.subarray(this.#start, this.#at);
       this.#start = this.#at;
+      this.#lastFrame = -1;
       this.socket.write(bytes);
     } else {
       this.#seal();
@@ -100,6 +119,7 @@ export class Output {
   }
 
   #seal(): void {
+    this.#lastFrame = -1;
     if (this.#at === this.#start) return;
     this.#parts.push(this.#slab.subarray(this.#start, this.#at));
     this.#partBytes += this.#at - this.#start;

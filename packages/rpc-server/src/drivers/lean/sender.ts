@@ -105,6 +105,8 @@ export class Sender {
     side.sendWindow -= length;
     this.#window -= length;
     this.hasAnswered = true;
+    // A client pays by the frame, and a hundred watches may share one stream.
+    if (flags === flag.none && this.output.lengthenData(side.id, length, this.#frameBytesMax)) return;
     this.output.frame(length, frameType.data, flags, side.id);
   }
 
