@@ -84,12 +84,12 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
     return () => this.#handlers.delete(handler);
   }
 
-  /** The complete state as of a list; what is known and not in it was deleted. */
-  applyReplace(objects: readonly T[]): void {
+  /** The complete state as of a list, each object as {@link admit} returned it; what is known and not in it was deleted. */
+  applyReplace(objects: Iterable<T>): void {
     const gone = new Set(this.#store.keys());
     for (const object of objects) {
-      gone.delete(objectName(object));
-      this.applyPut(object);
+      if (gone.size > 0) gone.delete(objectName(object));
+      this.#put(object);
     }
     for (const key of gone) this.#applyRemove(key, undefined);
     this.#hasSynced = true;
@@ -118,14 +118,17 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
   }
 
   applyPut(received: T): void {
-    const object = this.#admit(received);
+    this.#put(this.admit(received));
+  }
+
+  #put(object: T): void {
     const previous = this.#store.put(object);
     if (previous === undefined) this.#tellAll((handler) => handler.onAdd?.(object, !this.#hasSynced));
     else if (previous.metadata?.resourceVersion !== object.metadata?.resourceVersion) this.#tellReplaced(previous, object);
   }
 
   applyDelete(received: T): void {
-    this.#applyRemove(objectName(received), this.#admit(received));
+    this.#applyRemove(objectName(received), this.admit(received));
   }
 
   /** An object of the same name but another uid is another object: its predecessor's deletion was missed. */
@@ -143,7 +146,8 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
     if (previous !== undefined) this.#tellAll((handler) => handler.onDelete?.(last ?? previous));
   }
 
-  #admit(received: T): T {
+  /** An object as it is kept, which may be a small part of it: who gathers a complete state holds no more than that. */
+  admit(received: T): T {
     const object = this.#settings.transform?.(received) ?? received;
     return this.#settings.freeze === true ? deepFreeze(object) : object;
   }

@@ -10,7 +10,7 @@
 import { type Clock, delay, type Logger, type Random } from "@lenj/base";
 import type { ApiClient, KubeObject, SelectOptions, WatchEvent } from "../api-client.js";
 import { ApiError, isApiError, isExpired } from "../errors.js";
-import { qualifiedResource } from "../resources.js";
+import { objectName, qualifiedResource } from "../resources.js";
 import { Backoff } from "./backoff.js";
 import type { SharedInformer } from "./informer.js";
 
@@ -113,7 +113,7 @@ export class Reflector<T extends KubeObject> {
         ...(next !== undefined && { continue: next }),
         signal,
       });
-      for (const object of page.items) objects.push(object);
+      for (const object of page.items) objects.push(this.#informer.admit(object));
       next = page.continue;
       resourceVersion = page.resourceVersion;
     } while (next !== undefined);
@@ -137,8 +137,8 @@ export class Reflector<T extends KubeObject> {
       this.#backoff.reset();
       if (event.type === "ERROR") throw new ApiError(event.object);
       if (pending === undefined) this.#onLiveEvent(event);
-      else if (onInitialEvent(pending, event)) {
-        this.#informer.applyReplace([...pending.values()]);
+      else if (this.#onInitialEvent(pending, event)) {
+        this.#informer.applyReplace(pending.values());
         this.#resourceVersion = event.object.metadata?.resourceVersion ?? "";
         pending = undefined;
       }
@@ -152,13 +152,12 @@ export class Reflector<T extends KubeObject> {
     else if (event.type !== "BOOKMARK") this.#informer.applyPut(event.object);
     this.#resourceVersion = event.object.metadata?.resourceVersion ?? this.#resourceVersion;
   }
-}
 
-/** True at the bookmark that ends the initial events. */
-function onInitialEvent<T extends KubeObject>(pending: Map<string, T>, event: Exclude<WatchEvent<T>, { type: "ERROR" }>): boolean {
-  if (event.type === "BOOKMARK") return event.object.metadata?.annotations?.[INITIAL_EVENTS_END] === "true";
-  const key = `${event.object.metadata?.namespace ?? ""}/${event.object.metadata?.name ?? ""}`;
-  if (event.type === "DELETED") pending.delete(key);
-  else pending.set(key, event.object);
-  return false;
+  /** True at the bookmark that ends the initial events. */
+  #onInitialEvent(pending: Map<string, T>, event: Exclude<WatchEvent<T>, { type: "ERROR" }>): boolean {
+    if (event.type === "BOOKMARK") return event.object.metadata?.annotations?.[INITIAL_EVENTS_END] === "true";
+    if (event.type === "DELETED") pending.delete(objectName(event.object));
+    else pending.set(objectName(event.object), this.#informer.admit(event.object));
+    return false;
+  }
 }

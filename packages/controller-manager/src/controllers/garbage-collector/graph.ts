@@ -21,6 +21,8 @@ export interface GraphNode {
 export const FOREGROUND = "foregroundDeletion";
 export const ORPHAN = "orphan";
 
+const none: readonly never[] = [];
+
 export class OwnerGraph {
   readonly #nodes = new Map<string, GraphNode>();
   readonly #dependents = new Map<string, Set<string>>();
@@ -35,7 +37,7 @@ export class OwnerGraph {
 
   put(resource: CatalogEntry, object: KubeObject): GraphNode {
     const { uid = "", namespace, name = "", resourceVersion = "" } = object.metadata ?? {};
-    const { ownerReferences = [], deletionTimestamp, finalizers = [] } = object.metadata ?? {};
+    const { ownerReferences = none, deletionTimestamp, finalizers = none } = object.metadata ?? {};
     const node: GraphNode = {
       uid,
       resource,
