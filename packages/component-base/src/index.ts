@@ -19,6 +19,7 @@ export {
 } from "./drivers/health.js";
 export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
+export { removeFile, removeTree } from "./drivers/remove-files.js";
 export { readTLSFiles, serverIdentity, type TLSFiles, type TLSMaterial, validateTLSFiles, watchTLSFiles } from "./drivers/tls-files.js";
 export {
   boolFlag,

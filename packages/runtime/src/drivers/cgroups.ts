@@ -266,7 +266,7 @@ function enableControllers(directory: string): void {
 }
 
 async function removeDirectory(directory: string): Promise<void> {
-  for (let attempt = 0; attempt < 50; attempt++) {
+  for (let attempt = 0; attempt < 50 && existsSync(directory); attempt++) {
     try {
       // Few containers make groups of their own.
       for (const entry of attempt === 0 ? [] : readdirSync(directory, { withFileTypes: true }))

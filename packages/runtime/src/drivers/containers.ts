@@ -5,11 +5,13 @@
 // K1. A record says running before the caller hears of it, and exited only after the output was read to its end.
 // K2. Operations on one container run one after another (lock); an exit is noted whenever it comes.
 // K3. Whatever a killed runtime left half-done is finished by recover(): a started shim is taken over, an exit file counted.
+
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KeyedLock } from "@lenj/base";
+import { removeFile, removeTree } from "@lenj/component-base";
 import { type ContainerConfig, type LinuxContainerResources, NamespaceMode, Signal } from "@lenj/proto/cri";
 import { withNamedDevices } from "../core/cdi.js";
 import { RuntimeError } from "../core/errors.js";
@@ -233,8 +235,8 @@ export class Containers {
 
   async #cleanUp(record: ContainerRecord): Promise<void> {
     await this.environment.cgroups.remove(record.cgroupPath);
-    rmSync(runDirectory(this.environment.layout, record.id), { recursive: true, force: true });
-    rmSync(this.environment.exits.fileOf(record.id), { force: true });
+    removeTree(runDirectory(this.environment.layout, record.id));
+    removeFile(this.environment.exits.fileOf(record.id));
   }
 
   /** Stop signal, up to `timeoutMs` of grace, SIGKILL. Idempotent; NOT_FOUND is for the caller to tell. */

@@ -7,23 +7,18 @@ import {
   type ExecSyncRequest,
   type ExecSyncResponse,
   type GetEventsRequest,
+  type ListContainersRequest,
+  type ListPodSandboxRequest,
   type RuntimeServiceServer,
   type StatusResponse,
 } from "@lenj/proto/cri";
-import type { RpcCall, RpcServerStream, ServerStreamHandler } from "@lenj/rpc-server";
+import type { RpcCall, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/rpc-server";
 import { RuntimeError } from "../core/errors.js";
 import { exitCodeOf } from "../core/launch/reports.js";
-import type { ContainerRecord } from "../core/records.js";
+import type { ContainerRecord, SandboxRecord } from "../core/records.js";
 import { describeExecError } from "./containers.js";
 import { type UnaryHandlers, unary } from "./cri-handlers.js";
-import {
-  containerState,
-  describeContainer,
-  describeContainerStatus,
-  describeSandbox,
-  describeSandboxStatus,
-  sandboxState,
-} from "./cri-messages.js";
+import { containerState, describeContainerStatus, describeSandboxStatus, sandboxState } from "./cri-messages.js";
 import type { ContainerEvent } from "./environment.js";
 import { type ForegroundProgram, LaunchError } from "./launcher.js";
 import type { Runtime } from "./runtime.js";
@@ -42,8 +37,10 @@ const eventTypes = {
   deleted: ContainerEventType.CONTAINER_DELETED_EVENT,
 } as const;
 
-/** Methods that answer once, and the stream of events. */
-type RuntimeHandlers = UnaryHandlers<RuntimeServiceServer, "getContainerEvents"> & {
+/** Methods that answer once, and the stream of events. Lists are of records, which the server encodes. */
+type RuntimeHandlers = UnaryHandlers<RuntimeServiceServer, "getContainerEvents" | "listPodSandbox" | "listContainers"> & {
+  readonly listPodSandbox: UnaryHandler<ListPodSandboxRequest, SandboxRecord[]>;
+  readonly listContainers: UnaryHandler<ListContainersRequest, ContainerRecord[]>;
   readonly getContainerEvents: ServerStreamHandler<GetEventsRequest, ContainerEventResponse>;
 };
 
@@ -94,16 +91,14 @@ export function createRuntimeService(runtime: Runtime, streaming: StreamingServe
         timestamp: BigInt(Date.now()) * 1_000_000n,
       };
     }),
-    listPodSandbox: wrap("ListPodSandbox", ({ filter }) => ({
-      items: [...runtime.sandboxes.records.values()]
-        .filter(
-          (record) =>
-            matchesID(record.id, filter?.id) &&
-            (filter?.state === undefined || filter.state.state === sandboxState(record)) &&
-            matchesLabels(record.config.labels, filter?.labelSelector),
-        )
-        .map(describeSandbox),
-    })),
+    listPodSandbox: wrap("ListPodSandbox", ({ filter }) =>
+      [...runtime.sandboxes.records.values()].filter(
+        (record) =>
+          matchesID(record.id, filter?.id) &&
+          (filter?.state === undefined || filter.state.state === sandboxState(record)) &&
+          matchesLabels(record.config.labels, filter?.labelSelector),
+      ),
+    ),
     updatePodSandboxResources: wrap("UpdatePodSandboxResources", (request) => {
       runtime.getSandbox(request.podSandboxId);
       return {};
@@ -126,7 +121,7 @@ export function createRuntimeService(runtime: Runtime, streaming: StreamingServe
       await runtime.removeContainer(request.containerId);
       return {};
     }),
-    listContainers: wrap("ListContainers", ({ filter }) => ({ containers: selectContainers(runtime, filter).map(describeContainer) })),
+    listContainers: wrap("ListContainers", ({ filter }) => selectContainers(runtime, filter)),
     containerStatus: wrap("ContainerStatus", (request) => {
       const record = runtime.containers.get(request.containerId);
       const info: Record<string, string> = request.verbose

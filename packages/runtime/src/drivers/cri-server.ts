@@ -5,10 +5,12 @@ import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ImageServiceService, RuntimeServiceService } from "@lenj/proto/cri";
+import { Container, createListEncoder, ImageServiceService, PodSandbox, RuntimeServiceService } from "@lenj/proto/cri";
 import { createLeanDriver, type RpcService } from "@lenj/rpc-server";
+import type { ContainerRecord, SandboxRecord } from "../core/records.js";
 import { statusOf } from "./cri-handlers.js";
 import { createImageService } from "./cri-image-service.js";
+import { describeContainer, describeSandbox } from "./cri-messages.js";
 import { createRuntimeService } from "./cri-runtime-service.js";
 import type { Runtime } from "./runtime.js";
 import type { StreamingServer } from "./streaming/streaming-server.js";
@@ -16,6 +18,19 @@ import type { StreamingServer } from "./streaming/streaming-server.js";
 /** ExecSync may answer two streams of 16 MiB. */
 const messageBytesMax = 64 * 1024 * 1024;
 const drainMsMax = 2_000;
+
+/** Kubelets list all the time, and a record is replaced when it changes. */
+const runtimeService = {
+  ...RuntimeServiceService,
+  listPodSandbox: {
+    ...RuntimeServiceService.listPodSandbox,
+    responseSerialize: createListEncoder((record: SandboxRecord) => PodSandbox.encode(describeSandbox(record)).finish()),
+  },
+  listContainers: {
+    ...RuntimeServiceService.listContainers,
+    responseSerialize: createListEncoder((record: ContainerRecord) => Container.encode(describeContainer(record)).finish()),
+  },
+};
 
 /** Serves on `path`; resolves with the function that stops. Rejects when another runtime answers there. */
 export async function serveCRI(path: string, runtime: Runtime, streaming: StreamingServer): Promise<() => Promise<void>> {
@@ -26,7 +41,7 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
   }
   const { logger } = runtime.environment;
   const rpc = createLeanDriver({ receiveBytesMax: messageBytesMax, toStatus: statusOf, logger });
-  rpc.addService(RuntimeServiceService as RpcService, createRuntimeService(runtime, streaming));
+  rpc.addService(runtimeService as RpcService, createRuntimeService(runtime, streaming));
   rpc.addService(ImageServiceService as RpcService, createImageService(runtime));
   const server = createServer((socket) => rpc.accept(socket, { address: path, commonName: undefined }));
   await new Promise<void>((resolve, reject) => {

@@ -4,10 +4,12 @@
 // Not:   what the programs do (core/launch), which process belongs to whom (drivers/runtime.ts).
 // L1. Shims are their own sessions: they outlive this process and its signals.
 // L2. A program file is removed as soon as its process has mapped it.
+
 import { type ChildProcess, spawn } from "node:child_process";
-import { chmodSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Duplex, Readable, Writable } from "node:stream";
+import { removeFile, removeTree } from "@lenj/component-base";
 import { type Architecture, type AssembledProgram, encodeLauncher, formatErrno } from "@lenj/syscalls";
 import { RuntimeError } from "../core/errors.js";
 import { decodeReport, type Report, reportBytes } from "../core/launch/reports.js";
@@ -62,7 +64,7 @@ export class Launcher {
   ) {
     this.#programs = join(directory, "programs");
     this.#executable = join(directory, "shim");
-    rmSync(this.#programs, { recursive: true, force: true });
+    removeTree(this.#programs);
     mkdirSync(this.#programs, { recursive: true, mode: 0o700 });
     // By rename: an executable that a shim of an earlier run uses cannot be written to.
     const draft = `${this.#executable}.${process.pid}`;
@@ -109,7 +111,7 @@ export class Launcher {
     try {
       return await this.#starter.start(file);
     } finally {
-      rmSync(file, { force: true });
+      removeFile(file);
     }
   }
 
@@ -136,7 +138,7 @@ export class Launcher {
     started.catch(() => {});
     exited.catch(() => {});
     readReports(child.stdio[3] as Readable, (report) => {
-      rmSync(file, { force: true });
+      removeFile(file);
       if (report.kind === "started") onStarted(report.pid);
       else if (report.kind === "exited") onExited(report.waitStatus);
       else fail(new LaunchError(program.describe(report.recordAddress), report.errno));

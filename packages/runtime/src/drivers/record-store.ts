@@ -1,11 +1,16 @@
-// Records of sandboxes and containers on disk: one JSON file each, replaced as a whole.
+// Records of sandboxes and containers on disk: one file each, with a line of JSON for each time that it was written.
 //
-// D1. A file is complete or absent: written beside, then renamed. Drafts of a killed process are removed at start.
+// D1. The last complete line counts. A file begins as a draft that is renamed, and is then added to: replacing it each time would make
+//     the file system write it out each time.
 // D2. CRI messages are kept in their wire form, so that fields unknown to this version survive.
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { removeFile, removeTree } from "@lenj/component-base";
 import { ContainerConfig, PodSandboxConfig } from "@lenj/proto/cri";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
+
+/** After so many the file is replaced. */
+const linesMax = 8;
 
 interface RecordCodec<T> {
   encode(record: T): unknown;
@@ -13,6 +18,9 @@ interface RecordCodec<T> {
 }
 
 export class RecordStore<T extends { readonly id: string }> {
+  /** Written to each file since this process made it. */
+  readonly #lines = new Map<string, number>();
+
   constructor(
     readonly directory: string,
     private readonly fileName: string,
@@ -28,20 +36,23 @@ export class RecordStore<T extends { readonly id: string }> {
 
   write(record: T): void {
     const directory = this.directoryOf(record.id);
-    mkdirSync(directory, { recursive: true, mode: 0o711 });
     const file = join(directory, this.fileName);
-    writeFileSync(
-      `${file}.draft`,
-      JSON.stringify(this.codec.encode(record), (_, value: unknown) => (typeof value === "bigint" ? String(value) : value)),
-      { mode: 0o600 },
-    );
-    renameSync(`${file}.draft`, file);
+    const line = JSON.stringify(this.codec.encode(record), (_, value: unknown) => (typeof value === "bigint" ? String(value) : value));
+    const lines = this.#lines.get(record.id) ?? 0;
+    if (lines > 0) appendFileSync(file, `\n${line}`);
+    else {
+      mkdirSync(directory, { recursive: true, mode: 0o711 });
+      writeFileSync(`${file}.draft`, line, { mode: 0o600 });
+      renameSync(`${file}.draft`, file);
+    }
+    this.#lines.set(record.id, (lines + 1) % linesMax);
   }
 
   remove(id: string): void {
+    this.#lines.delete(id);
     // The record first: a directory without one is swept at the next start.
-    rmSync(join(this.directoryOf(id), this.fileName), { force: true });
-    rmSync(this.directoryOf(id), { recursive: true, force: true });
+    removeFile(join(this.directoryOf(id), this.fileName));
+    removeTree(this.directoryOf(id));
   }
 
   /** All records; directories without one, and unreadable ones, are removed and named in `onSwept`. */
@@ -49,13 +60,24 @@ export class RecordStore<T extends { readonly id: string }> {
     const records: T[] = [];
     for (const id of readdirSync(this.directory)) {
       try {
-        records.push(this.codec.decode(JSON.parse(readFileSync(join(this.directoryOf(id), this.fileName), "utf8")) as never));
+        records.push(this.codec.decode(lastComplete(readFileSync(join(this.directoryOf(id), this.fileName), "utf8")) as never));
       } catch {
         onSwept(id);
-        rmSync(this.directoryOf(id), { recursive: true, force: true });
+        removeTree(this.directoryOf(id));
       }
     }
     return records;
+  }
+}
+
+/** Throws when there is none. */
+function lastComplete(text: string): unknown {
+  const start = text.lastIndexOf("\n");
+  try {
+    return JSON.parse(text.slice(start + 1));
+  } catch (error) {
+    if (start < 0) throw error;
+    return lastComplete(text.slice(0, start));
   }
 }
 

@@ -4,10 +4,12 @@
 // Not:   containers in them (containers.ts).
 // S1. The record is on disk, as not ready, before anything else of a sandbox exists, and says ready only when all of it does.
 // S2. stop() gives back everything but the record and may find any part of it gone already.
+
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { hostname as nodeHostname } from "node:os";
 import { type IPRange, KeyedLock } from "@lenj/base";
+import { removeFile, removeTree } from "@lenj/component-base";
 import { NamespaceMode, type PodSandboxConfig } from "@lenj/proto/cri";
 import { CLONE_NEWIPC, CLONE_NEWNET, CLONE_NEWUTS } from "@lenj/syscalls";
 import { AddressPool, type AddressRange, formatIP, parseIP } from "../core/address-pool.js";
@@ -36,6 +38,8 @@ const pauseOomScore = -998;
 export class Sandboxes {
   readonly records = new Map<string, SandboxRecord>();
   readonly #names = new Map<string, string>();
+  /** Of which nothing but the record is left. Kubelets stop a sandbox several times. */
+  readonly #released = new Set<string>();
   readonly #lock = new KeyedLock();
   readonly #hostPorts: HostPortRules;
   #addresses: AddressPool | undefined;
@@ -244,12 +248,15 @@ export class Sandboxes {
 
   /** Ends the pause process and gives back network, mounts and cgroup. Idempotent. */
   async stop(id: string): Promise<void> {
+    if (this.#released.has(id)) return;
     await this.#lock.run(id, () => this.#release(id));
     const record = this.records.get(id);
     if (record === undefined) return;
     const wasReady = record.state.name === "ready";
     this.#save({ ...record, ip: "", ipv6: undefined, state: { name: "notReady" } });
     if (hasHostPorts(record.config)) await this.#hostPorts.trySync();
+    // Rules for host ports may have failed to go, and get another try.
+    else this.#released.add(id);
     if (wasReady) this.environment.onEvent({ kind: "stopped", id, sandboxID: id, at: nowNanoseconds(this.environment) });
   }
 
@@ -276,9 +283,9 @@ export class Sandboxes {
         mountPoints: [networkPin(layout, id), usersPin(layout, id), sharedMemory(layout, id)],
       }),
     );
-    for (const pin of [networkPin(layout, id), usersPin(layout, id)]) rmSync(pin, { force: true });
-    rmSync(runDirectory(layout, id), { recursive: true, force: true });
-    rmSync(exits.fileOf(id), { force: true });
+    for (const pin of [networkPin(layout, id), usersPin(layout, id)]) removeFile(pin);
+    removeTree(runDirectory(layout, id));
+    removeFile(exits.fileOf(id));
     this.#addresses?.release(id);
   }
 
@@ -305,6 +312,7 @@ export class Sandboxes {
   #forget(id: string, name: string): void {
     this.environment.sandboxRecords.remove(id);
     this.records.delete(id);
+    this.#released.delete(id);
     if (this.#names.get(name) === id) this.#names.delete(name);
   }
 }

@@ -1,0 +1,43 @@
+// Messages that are a list in field 1, asked for again and again with mostly the same items: each item is coded once.
+import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+
+/** What it encodes must not change afterwards. */
+export function createListEncoder<Item extends object>(encode: (item: Item) => Uint8Array): (items: readonly Item[]) => Buffer {
+  const known = new WeakMap<Item, Uint8Array>();
+  const fieldOf = (item: Item): Uint8Array => {
+    const field = new BinaryWriter().tag(1, WireType.LengthDelimited).bytes(encode(item)).finish();
+    known.set(item, field);
+    return field;
+  };
+  return (items) => Buffer.concat(items.map((item) => known.get(item) ?? fieldOf(item)));
+}
+
+/** Beside twice the longest list: past that all are forgotten. */
+const spareItemsMax = 64;
+
+/** What it returns is shared, and must not be changed. */
+export function createListDecoder<Item>(decode: (bytes: Uint8Array) => Item): (message: Buffer) => Item[] {
+  const known = new Map<string, Item>();
+  let longest = 0;
+  return (message) => {
+    if (known.size > 2 * longest + spareItemsMax) known.clear();
+    const items: Item[] = [];
+    for (const reader = new BinaryReader(message); reader.pos < reader.len; ) {
+      const [field, type] = reader.tag();
+      if (field !== 1 || type !== WireType.LengthDelimited) {
+        reader.skip(type, field);
+        continue;
+      }
+      const bytes = reader.bytes();
+      const text = message.toString("latin1", reader.pos - bytes.length, reader.pos);
+      let item = known.get(text);
+      if (item === undefined) {
+        item = decode(bytes);
+        known.set(text, item);
+      }
+      items.push(item);
+    }
+    longest = Math.max(longest, items.length);
+    return items;
+  };
+}
