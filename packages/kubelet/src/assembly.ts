@@ -25,7 +25,7 @@ import { MirrorPods } from "./pods/mirror-pods.js";
 import { PodEvents } from "./pods/pod-events.js";
 import type { APIObjects, PodPorts } from "./pods/pod-ports.js";
 import { PodWorkers } from "./pods/pod-workers.js";
-import { StatusReporter } from "./pods/status-reporter.js";
+import { StatusReporter, type StatusReporterOptions } from "./pods/status-reporter.js";
 import { createPodProbes } from "./probes/pod-probes.js";
 import type { ProbeSet } from "./probes/probe-set.js";
 import type { Prober } from "./probes/prober.js";
@@ -36,7 +36,7 @@ export { kubeletVersion };
 
 type Shared = Pick<PodPorts, "volumes" | "devices" | "files" | "tokens" | "cgroups" | "users" | "getHTTP" | "nodeDNS" | "onSynced">;
 
-export interface KubeletPorts extends Shared {
+export interface KubeletPorts extends Shared, Pick<StatusReporterOptions, "onContainerEnded"> {
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly random: Random;
@@ -127,7 +127,13 @@ export class Kubelet {
       pods: () => ports.staticPods.all(),
       isEnding: (key) => this.workers.isEnding(key),
     });
-    this.#reporter = new StatusReporter({ client, clock, logger, lookup: (pod) => this.#lookup(pod) });
+    this.#reporter = new StatusReporter({
+      client,
+      clock,
+      logger,
+      lookup: (pod) => this.#lookup(pod),
+      onContainerEnded: ports.onContainerEnded,
+    });
     this.#nodeReporter = new NodeReporter({
       client,
       clock,

@@ -51,13 +51,24 @@ describe("kubelet on containerd", () => {
     expect(running?.status?.phase).toBe("Running");
     expect(running?.status?.podIP).toMatch(/^10\.244\.77\./);
     expect(running?.status?.containerStatuses?.[0]?.containerID).toMatch(/^containerd:\/\/[0-9a-f]{64}$/);
+    expect((await node.run("ls", `${node.folder}/log/containers`)).text).toMatch(/^web_default_c-[0-9a-f]{64}\.log/);
     await node.call("delete", "pods", "default", "web");
     await node.until(
       () => read("web"),
       (value) => value === undefined,
     );
     await node.until(
-      async () => (await node.run("find", `${node.folder}/kubelet/pods`, `${node.folder}/log/pods`, "-mindepth", "1")).text,
+      async () =>
+        (
+          await node.run(
+            "find",
+            `${node.folder}/kubelet/pods`,
+            `${node.folder}/log/pods`,
+            `${node.folder}/log/containers`,
+            "-mindepth",
+            "1",
+          )
+        ).text,
       (text) => text === "",
     );
   }, 60_000);

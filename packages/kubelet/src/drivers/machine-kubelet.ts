@@ -130,6 +130,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     attachedVolumes: csi,
     devices: new PodDevices({ client, drivers: deviceDrivers, store: openClaimStore(`${rootDirectory}/claims`) }),
     nodeDNS: () => readNodeDNS(config.resolvConf),
+    onContainerEnded: (container) => metrics.onContainerEnded(container),
     onSynced: (...synced) => metrics.onPodSynced(...synced),
   });
   metrics.show({

@@ -216,10 +216,10 @@ export class PodWorkers {
     }
     const state = observer.get(runtime.uid) ?? runtime;
     const garbage = planGarbage(state, wanted);
-    for (const id of garbage.containerIDs) {
-      await ignoreGone(cri.removeContainer(id, { signal }));
-      const logPath = state.containers.find((container) => container.id === id)?.logPath;
-      if (logPath !== undefined && logPath !== "") await files.removeLog(logPath);
+    for (const container of state.containers.filter(({ id }) => garbage.containerIDs.includes(id))) {
+      // In this order: nobody would know of the log of a container that is gone.
+      await files.removeLog(runtime, container);
+      await ignoreGone(cri.removeContainer(container.id, { signal }));
     }
     for (const id of garbage.sandboxIDs) await ignoreGone(cri.removePodSandbox(id, { signal }));
     if (!wanted) await files.removeLogs(runtime);

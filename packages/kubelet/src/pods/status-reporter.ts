@@ -12,6 +12,7 @@ import { type Clock, delay, type Logger } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { kubeletConditionTypes } from "../core/pod/conditions.js";
+import { type EndedContainer, endedContainers } from "../core/pod/ended-containers.js";
 import { podKey, podName, podNamespace, podUID } from "../core/pod/identity.js";
 import type { PodStatuses } from "./pod-ports.js";
 
@@ -21,6 +22,7 @@ export interface StatusReporterOptions {
   readonly logger: Logger;
   /** The pod as the api-server last showed it (for a static pod: its mirror), or undefined. */
   readonly lookup: (pod: corev1.Pod) => corev1.Pod | undefined;
+  readonly onContainerEnded?: ((container: EndedContainer) => void) | undefined;
 }
 
 interface Entry {
@@ -73,6 +75,7 @@ export class StatusReporter implements PodStatuses {
   report(pod: corev1.Pod, status: corev1.PodStatus): void {
     const uid = podUID(pod);
     const entry = this.#entries.get(uid);
+    for (const container of endedContainers(entry?.status ?? pod.status, status)) this.options.onContainerEnded?.(container);
     if (entry === undefined) {
       const fresh: Entry = { pod, status, dirty: true, cleaned: false, writing: false, deleted: false, written: undefined };
       this.#entries.set(uid, fresh);
@@ -248,8 +251,13 @@ export function sameJSON(left: unknown, right: unknown): boolean {
   if (Array.isArray(left) && Array.isArray(right))
     return left.length === right.length && left.every((item, position) => sameJSON(item, right[position]));
   if (typeof left !== "object" || typeof right !== "object") return false;
-  const keys = new Set([...Object.keys(left), ...Object.keys(right)]);
-  return [...keys].every((key) => sameJSON((left as Record<string, unknown>)[key], (right as Record<string, unknown>)[key]));
+  return sameMembers(left as Record<string, unknown>, right as Record<string, unknown>);
+}
+
+function sameMembers(left: Record<string, unknown>, right: Record<string, unknown>): boolean {
+  for (const key in left) if (!sameJSON(left[key], right[key])) return false;
+  for (const key in right) if (!(key in left || isEmpty(right[key]))) return false;
+  return true;
 }
 
 function isEmpty(value: unknown): boolean {

@@ -5,7 +5,7 @@
 // G2. Where cgroups cannot be written (no root), everything here is a no-op and `isWritable` says so.
 // G3. With the driver systemd each of them is a slice that systemd knows, with its limits.
 // No disk is behind these files, and waking a thread for each costs more than the call: only limits are written aside, which may wait for memory.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs";
 import { access, constants, readdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Logger } from "@lenj/base";
@@ -200,7 +200,9 @@ function inherit(folder: string, file: string): string {
 
 function removeTree(folder: string): void {
   try {
-    for (const entry of readdirSync(folder, { withFileTypes: true })) if (entry.isDirectory()) removeTree(join(folder, entry.name));
+    // A folder has a link for each one in it; its dozens of files need no listing.
+    for (const entry of statSync(folder).nlink === 2 ? [] : readdirSync(folder, { withFileTypes: true }))
+      if (entry.isDirectory()) removeTree(join(folder, entry.name));
     rmdirSync(folder);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;

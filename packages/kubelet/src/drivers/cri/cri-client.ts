@@ -36,6 +36,14 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
   readonly #calls: UnaryClient;
   /** For the stream of events. */
   readonly #runtime: wire.RuntimeServiceClient;
+  readonly #listSandboxes = {
+    ...runtimeMethods.listPodSandbox,
+    responseDeserialize: wire.createListDecoder((bytes) => wire.PodSandbox.decode(bytes)),
+  };
+  readonly #listContainers = {
+    ...runtimeMethods.listContainers,
+    responseDeserialize: wire.createListDecoder((bytes) => wire.Container.decode(bytes)),
+  };
 
   /** `endpoint`: unix:///run/containerd/containerd.sock, or the bare path. */
   constructor(
@@ -101,7 +109,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
 
   async listPodSandboxes(labelSelector: Readonly<Record<string, string>> = {}, limits?: CallLimits): Promise<wire.PodSandbox[]> {
     const request = wire.ListPodSandboxRequest.fromPartial({ filter: { labelSelector } });
-    return (await this.#call(runtimeMethods.listPodSandbox, request, limits)).items;
+    return await this.#call(this.#listSandboxes, request, limits);
   }
 
   async createContainer(
@@ -133,7 +141,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
 
   async listContainers(labelSelector: Readonly<Record<string, string>> = {}, limits?: CallLimits): Promise<wire.Container[]> {
     const request = wire.ListContainersRequest.fromPartial({ filter: { labelSelector } });
-    return (await this.#call(runtimeMethods.listContainers, request, limits)).containers;
+    return await this.#call(this.#listContainers, request, limits);
   }
 
   async containerStatus(containerId: string, limits?: CallLimits): Promise<wire.ContainerStatus | undefined> {

@@ -2,6 +2,7 @@
 //
 // Owns:  the instruments; what they count is told by their users, what they show of the present is asked at each scrape.
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import type { EndedContainer } from "../../core/pod/ended-containers.js";
 import type { PodRuntimeState } from "../../core/runtime-state.js";
 import type { VolumeUsage } from "../../core/usage/usage.js";
 
@@ -33,6 +34,7 @@ export class KubeletMetrics {
   readonly #operationSeconds: Histogram<"operation_type">;
   readonly #startedPods: Counter;
   readonly #startedPodErrors: Counter<"message">;
+  readonly #endedContainers: Counter<"container_type" | "exit_code" | "reason">;
   readonly #listSeconds: Histogram;
   readonly #listIntervals: Histogram;
   readonly #syncSeconds: Histogram<"operation_type">;
@@ -65,6 +67,12 @@ export class KubeletMetrics {
       name: "kubelet_started_pods_errors_total",
       help: "Cumulative number of errors when starting pods",
       labelNames: ["message"],
+      registers,
+    });
+    this.#endedContainers = new Counter({
+      name: "kubelet_terminated_containers_total",
+      help: "Containers that have ended, by how they did.",
+      labelNames: ["container_type", "exit_code", "reason"],
       registers,
     });
     this.#listSeconds = new Histogram({
@@ -164,6 +172,10 @@ export class KubeletMetrics {
     this.#listSeconds.observe((endedMs - startedMs) / 1000);
     if (this.#lastListMs !== undefined) this.#listIntervals.observe((endedMs - this.#lastListMs) / 1000);
     this.#lastListMs = endedMs;
+  }
+
+  onContainerEnded({ type, exitCode, reason }: EndedContainer): void {
+    this.#endedContainers.inc({ container_type: type, exit_code: exitCode, reason });
   }
 
   onPodSynced(operation: string, seconds: number): void {

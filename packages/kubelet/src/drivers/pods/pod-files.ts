@@ -1,8 +1,10 @@
-// Folders and small files of the pods on this machine's disk.
+// Folders and small files of the pods on this machine's disk. Waking a thread for each call would cost more than the call.
 import { randomBytes } from "node:crypto";
-import { chmod, mkdir, readFile, rm, symlink, unlink, writeFile } from "node:fs/promises";
+import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "@lenj/base";
+import { removeFile, removeTree } from "@lenj/component-base";
 import { containerLogPath } from "../../core/cri/container-config.js";
 import { podLogDirectory } from "../../core/pod/identity.js";
 import type { PodFiles, PodIdentity } from "../../pods/pod-ports.js";
@@ -15,13 +17,18 @@ export interface PodFilesOptions {
   readonly logger: Logger;
 }
 
+/** With ".log", what a file's name may have. Longer ones are cut, as upstream. */
+const linkNameLengthMax = 251;
+
 export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logger }: PodFilesOptions): PodFiles {
   const folderOf = (uid: string): string => join(rootDirectory, "pods", uid);
   const logsOf = (pod: PodIdentity): string => podLogDirectory(podLogRoot, pod);
+  const linkOf = (pod: PodIdentity, name: string, id: string): string =>
+    join(containerLogRoot, `${`${pod.name}_${pod.namespace}_${name}-${id}`.slice(0, linkNameLengthMax)}.log`);
   return {
     prepare: async (pod) => {
-      await mkdir(join(folderOf(pod.uid), "volumes"), { recursive: true, mode: 0o750 });
-      await mkdir(logsOf(pod), { recursive: true, mode: 0o755 });
+      mkdirSync(join(folderOf(pod.uid), "volumes"), { recursive: true, mode: 0o750 });
+      mkdirSync(logsOf(pod), { recursive: true, mode: 0o755 });
     },
 
     nodeHosts: () => readFile("/etc/hosts", "utf8").catch(() => "127.0.0.1\tlocalhost\n"),
@@ -29,32 +36,37 @@ export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logg
     writeHosts: async (uid, text) => {
       const path = join(folderOf(uid), "etc-hosts");
       // In place, not by rename: running containers have this very file mounted.
-      if ((await readFile(path, "utf8").catch(() => undefined)) !== text) await writeFile(path, text, { mode: 0o644 });
+      if (!existsSync(path) || readFileSync(path, "utf8") !== text) writeFileSync(path, text, { mode: 0o644 });
       return path;
     },
 
     // Writable for whatever user the container runs as.
     makeTerminationLog: async (uid, containerName) => {
       const folder = join(folderOf(uid), "containers", containerName);
-      await mkdir(folder, { recursive: true, mode: 0o750 });
+      mkdirSync(folder, { recursive: true, mode: 0o750 });
       const path = join(folder, randomBytes(4).toString("hex"));
-      await writeFile(path, "", { flag: "wx" });
-      await chmod(path, 0o666);
+      writeFileSync(path, "", { flag: "wx" });
+      chmodSync(path, 0o666);
       return path;
     },
 
-    prepareLog: async (pod, containerName) => void (await mkdir(join(logsOf(pod), containerName), { recursive: true, mode: 0o755 })),
+    prepareLog: async (pod, containerName) => void mkdirSync(join(logsOf(pod), containerName), { recursive: true, mode: 0o755 }),
 
     linkLog: async (pod, { name, id, attempt }) => {
-      const link = join(containerLogRoot, `${pod.name}_${pod.namespace}_${name}-${id}.log`);
-      await unlink(link).catch(() => undefined);
-      // A container runs without one, too.
-      await symlink(join(logsOf(pod), containerLogPath(name, attempt)), link).catch((error: unknown) =>
-        logger.debug("Linking a container log failed", { error: (error as Error).message }),
-      );
+      const link = linkOf(pod, name, id);
+      try {
+        removeFile(link);
+        symlinkSync(join(logsOf(pod), containerLogPath(name, attempt)), link);
+      } catch (error) {
+        // A container runs without one, too.
+        logger.debug("Linking a container log failed", { error: (error as Error).message });
+      }
     },
 
-    removeLog: (path) => rm(path, { force: true }),
-    removeLogs: (pod) => rm(logsOf(pod), { recursive: true, force: true }),
+    removeLog: async (pod, { name, id, logPath }) => {
+      removeFile(linkOf(pod, name, id));
+      if (logPath !== "") removeFile(logPath);
+    },
+    removeLogs: async (pod) => removeTree(logsOf(pod)),
   };
 }

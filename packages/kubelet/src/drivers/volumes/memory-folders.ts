@@ -2,8 +2,10 @@
 // than its files do.
 //
 // Owns:  <root>/memory, a tmpfs, with a folder for each pod; at a volume's own place is a link into it.
-import { lstat, mkdir, readlink, rm, symlink } from "node:fs/promises";
+
+import { lstatSync, mkdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { removeTree } from "@lenj/component-base";
 import { isMountPoint, mountTmpfs } from "./mounts.js";
 
 export class MemoryFolders {
@@ -16,27 +18,27 @@ export class MemoryFolders {
 
   /** Where the content of the volume at `folder` goes; made when it is not there. */
   async ensure(uid: string, folder: string): Promise<string> {
-    const present = await lstat(folder).catch(() => undefined);
+    const present = lstatSync(folder, { throwIfNoEntry: false });
     // Earlier kubelets mounted one file system a volume.
     if (present?.isDirectory() === true && (await isMountPoint(folder))) return folder;
     await (this.#mounted ??= this.#mount());
     // The name of a volume is unique in its pod.
     const place = join(this.#root, uid, basename(folder));
-    await mkdir(place, { recursive: true, mode: 0o755 });
-    if (present?.isSymbolicLink() === true && (await readlink(folder)) === place) return place;
-    await rm(folder, { recursive: true, force: true });
-    await mkdir(dirname(folder), { recursive: true });
-    await symlink(place, folder);
+    mkdirSync(place, { recursive: true, mode: 0o755 });
+    if (present?.isSymbolicLink() === true && readlinkSync(folder) === place) return place;
+    removeTree(folder);
+    mkdirSync(dirname(folder), { recursive: true });
+    symlinkSync(place, folder);
     return place;
   }
 
-  async remove(uid: string): Promise<void> {
-    await rm(join(this.#root, uid), { recursive: true, force: true });
+  remove(uid: string): void {
+    removeTree(join(this.#root, uid));
   }
 
   async #mount(): Promise<void> {
     try {
-      await mkdir(this.#root, { recursive: true });
+      mkdirSync(this.#root, { recursive: true });
       if (!(await isMountPoint(this.#root))) await mountTmpfs(this.#root, { mode: 0o755 });
     } catch (error) {
       this.#mounted = undefined;

@@ -1,19 +1,27 @@
 // Mounts of this mount namespace, through the machine's mount and umount programs.
-import { constants } from "node:fs";
-import { open, readFile } from "node:fs/promises";
+import { constants, readFileSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { runCommand } from "../run-command.js";
 
 /** O_PATH of linux, which node's constants lack: a handle without read access, enough to mount and unmount. */
 export const openPath = 0o10000000;
 
+/** A reading that has not begun: all who ask before it does share it. Each pod adds lines, and all of them may go at once. */
+let nextReading: Promise<string[]> | undefined;
+
+function readMountPoints(): Promise<string[]> {
+  nextReading ??= nextTurn().then(() => {
+    nextReading = undefined;
+    const lines = readFileSync("/proc/self/mountinfo", "utf8").trimEnd().split("\n");
+    return lines.map((line) => unescape(line.split(" ", 5)[4] ?? ""));
+  });
+  return nextReading;
+}
+
 /** Mount points at or below `path`, deepest first, and of several on one path the topmost first. */
 export async function mountsBelow(path: string): Promise<string[]> {
-  const text = await readFile("/proc/self/mountinfo", "utf8");
-  const points = text.split("\n").flatMap((line) => {
-    const point = line.split(" ")[4];
-    return point === undefined ? [] : [unescape(point)];
-  });
-  return points
+  return (await readMountPoints())
     .filter((point) => point === path || point.startsWith(`${path}/`))
     .reverse()
     .sort((left, right) => right.length - left.length);

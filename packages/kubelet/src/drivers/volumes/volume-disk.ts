@@ -2,6 +2,7 @@
 //
 // Owns:  <root>/pods/<uid> and every mount below it.
 // V4. A pod's folder is removed only when nothing is mounted below it any more.
+import { existsSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { ApiClient } from "@lenj/client";
@@ -42,10 +43,11 @@ export function openVolumeDisk(
     remove: async (uid) => {
       const folder = join(pods, uid);
       // A container's view of a part of a volume keeps the volume busy.
-      await unmountBelow(join(folder, "volume-subpaths"));
+      const subPaths = join(folder, "volume-subpaths");
+      if (existsSync(subPaths)) await unmountBelow(subPaths);
       await csi.tearDown(uid, new AbortController().signal);
       await unmountBelow(folder);
-      await memory.remove(uid);
+      memory.remove(uid);
       await rm(folder, { recursive: true, force: true });
     },
     present: () => readdir(pods).catch(() => []),

@@ -1,22 +1,20 @@
 // Volumes whose files are made from API objects: configMap, secret, downwardAPI, projected.
 //
 // Their content changes as a whole (atomic-writer.ts). Secrets and tokens are kept in memory and never reach the disk.
-import { mkdir, readlink, realpath } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, realpath } from "node:fs/promises";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podUID } from "../../../core/pod/identity.js";
 import { commonRunAsUser, volumePayload } from "../../../core/volumes/payload.js";
 import { type ContentSources, payloadSources } from "../../../volumes/payload-sources.js";
 import type { VolumePlugin } from "../../../volumes/plugin.js";
 import type { MemoryFolders } from "../memory-folders.js";
-import { dataLink, type Ownership, writeAtomically } from "./atomic-writer.js";
+import { type Ownership, shownIn, writeAtomically } from "./atomic-writer.js";
 
 /** `memory`: where files are that must not reach the disk; undefined: they may. */
 export function contentPlugin(from: ContentSources, memory?: MemoryFolders): VolumePlugin {
   return {
     async find({ folder }) {
-      const written = await readlink(join(folder, dataLink)).catch(() => undefined);
-      return written === undefined ? undefined : { path: await realpath(folder), isReadOnly: true };
+      return shownIn(folder) === undefined ? undefined : { path: await realpath(folder), isReadOnly: true };
     },
 
     async setUp(request) {
@@ -24,7 +22,7 @@ export function contentPlugin(from: ContentSources, memory?: MemoryFolders): Vol
       const payload = volumePayload(volume, await payloadSources(from, request));
       if (memory === undefined) await mkdir(folder, { recursive: true });
       const path = memory === undefined ? folder : await memory.ensure(podUID(facts.pod), folder);
-      await writeAtomically(path, payload, ownership(volume, facts.pod));
+      writeAtomically(path, payload, ownership(volume, facts.pod));
       return { path, isReadOnly: true };
     },
   };
