@@ -26,10 +26,11 @@ const aims: readonly Aim[] = [
   { row: /^put, 1,000 clients$/, of: "ratio", atLeast: 3 },
   { row: /^update txn, 64 clients$/, of: "ratio", atLeast: 2 },
   { row: /^linearizable range, 64 clients$/, of: "ratio", atLeast: 3 },
-  { row: /^list of 1,000 keys of 1 KB/, of: "ratio", atLeast: 3 },
+  { row: /^list of 1,000 keys of 1 KB, 8 clients$/, of: "ratio", atLeast: 3 },
   { row: /^a write to the last of \d+ watchers, p50$/, of: "ratio", atMost: 0.5 },
-  { row: /^memory of three members at \d{6,} keys, resident$/, of: "ratio", atMost: 1 },
-  { row: /^restart with \d+ keys: first linearizable read$/, of: "ratio", atMost: 0.8 },
+  { row: /^memory of three members after that work, resident$/, of: "ratio", atMost: 1 },
+  { row: /^memory of three members at \d{7,} keys, resident$/, of: "ratio", atMost: 1 },
+  { row: /^restart with \d{7,} keys: first linearizable read$/, of: "ratio", atMost: 0.8 },
   { row: /^one deletion of \d+ keys: longest wait/, of: "figure", atMost: 50 },
   { row: /^slowest write that reached a follower .*, max/, of: "figure", atMost: 1_000 },
   { row: /^create, 3 KB$/, of: "ratio", atLeast: 1.3 },
@@ -56,11 +57,23 @@ const aims: readonly Aim[] = [
   { row: /^npm install and build/, of: "figure", atMost: 12 },
 ];
 
-const outcomes = new Map<string, Outcome>();
+let outcomes = new Map<string, Outcome>();
 
 /** What a part has measured under this name. */
 export function note(name: string, outcome: Outcome): void {
   outcomes.set(name, outcome);
+}
+
+/** What `run` measures, apart from the rest: sizes that have no aims. */
+export async function measureAside(run: () => Promise<void>): Promise<ReadonlyMap<string, Outcome>> {
+  const rest = outcomes;
+  outcomes = new Map();
+  try {
+    await run();
+    return outcomes;
+  } finally {
+    outcomes = rest;
+  }
 }
 
 /** Of figures that were taken in turns. */

@@ -9,6 +9,7 @@
 //   node    our node and containerd's: pods up and down
 //   network our proxy and kube-proxy, our DNS server and CoreDNS
 //   cluster our scheduler and controller-manager, and upstream's
+//   scale   keys, watchers, objects, nodes and Services at ten and a hundred times a usual size
 // Without a name: all of them, and what came out beside what is aimed at.
 import { existsSync } from "node:fs";
 import { intFlag, stringFlag } from "@lenj/component-base";
@@ -21,6 +22,7 @@ import { benchNetwork } from "./network/table.js";
 import { benchNode } from "./node/table.js";
 import { readFlags } from "./read-flags.js";
 import { benchRpc } from "./rpc.js";
+import { benchScale } from "./scale.js";
 import { benchSlow } from "./store/slow.js";
 import { benchStore } from "./store/table.js";
 
@@ -34,6 +36,7 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
   node: benchNode,
   network: benchNetwork,
   cluster: benchCluster,
+  scale: benchScale,
 };
 
 const flags = {
@@ -51,7 +54,8 @@ async function benchAll(argv: readonly string[]): Promise<void> {
   if (problems.length > 0) process.exit(2);
   const { etcd, upstream, rounds } = values;
   const options: Readonly<Record<string, readonly string[]>> = {
-    store: [`--etcd=${etcd}`, "--million"],
+    store: [`--etcd=${etcd}`],
+    scale: [`--etcd=${etcd}`],
     slow: [`--etcd=${etcd}`],
     api: [`--etcd=${etcd}`, ...(upstream === "" ? [] : [`--kube-apiserver=${upstream}/kube-apiserver`])],
     network: ["kube-proxy", "coredns"].filter((name) => existsSync(`${upstream}/${name}`)).map((name) => `--${name}=${upstream}/${name}`),
@@ -59,7 +63,7 @@ async function benchAll(argv: readonly string[]): Promise<void> {
   };
   for (const [name, run] of Object.entries(parts)) {
     console.log(`\n== ${name}\n`);
-    const hasRounds = rounds > 0 && !["floor", "rpc"].includes(name);
+    const hasRounds = rounds > 0 && !["floor", "rpc", "scale"].includes(name);
     await run([...(options[name] ?? []), ...(hasRounds ? [`--rounds=${rounds}`] : [])]).catch((error: Error) => giveUp(name, error));
   }
   console.log(`\n== aims\n\n${describeAims().join("\n")}`);

@@ -1,5 +1,5 @@
 // What a controller-manager makes of many Deployments, and of many objects whose owner goes: how long it takes, and how often it writes.
-import { type ApiClient, type KubeObject, resources } from "@lenj/client";
+import { type ApiClient, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { freePort } from "@lenj/store/testing";
 import { ownProgram } from "../own-programs.js";
@@ -119,16 +119,16 @@ export async function measureCollection(meter: ManagerMeter, sizes: RolloutSizes
   await plane.fill("ConfigMap", owned);
   const isSeen = async (): Promise<boolean> => (await client.list(configMaps, { namespace })).items.length > sizes.objects;
   await until("the api-server has seen all objects", stepMsMax, isSeen);
+  // The last of them has no owner: it goes when the collector has read them all.
+  const stray = { name: "stray", namespace };
+  await client.create(configMaps, {
+    metadata: { ...stray, ownerReferences: [{ apiVersion: "v1", kind: "ConfigMap", name: "gone", uid: crypto.randomUUID() }] },
+  });
   await meter.step(
     "started beside the objects",
     () => meter.start(),
-    async () => {
-      // It is at work when it answers a new Deployment.
-      await client.create(deployments, deployment("probe")).catch(() => undefined);
-      return !(await isEmpty(client, replicaSets));
-    },
+    () => client.get(configMaps, stray).then(() => false, isNotFound),
   );
-  await client.delete(deployments, { namespace, name: "probe" });
   await meter.step(
     "objects collected",
     () => client.delete(configMaps, { namespace, name: "owner" }),

@@ -46,7 +46,7 @@ for (let round = 0; round < settings.rounds; round += 1) {
     const { firstMs, changeMs, megabytes } = await measureProxy(plane, side, addresses);
     note("all Services work after a start, ms", side.name, firstMs);
     note("a changed endpoint is in the kernel, ms", side.name, changeMs);
-    note("memory, MB", side.name, megabytes);
+    note("memory of the proxy, MB", side.name, megabytes);
   }
   for (const side of dnsSides(plane, settings))
     note("DNS answers a second", side.name, await measureAnswers(plane, side, settings, addresses.length));

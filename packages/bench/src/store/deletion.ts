@@ -5,8 +5,9 @@ import type { BenchCluster } from "./cluster.js";
 import type { Figure } from "./figures.js";
 import { grow } from "./growth.js";
 
-/** What is asked beside the deletion goes on for so long before and after it. */
-const aroundMs = 500;
+/** What is asked beside the deletion goes on for so long before and after it: what it left to do is part of it. */
+const beforeMs = 500;
+const afterMs = 10_000;
 const askEveryMs = 5;
 const waitMsMax = 60_000;
 const other = { key: Buffer.from("other"), value: Buffer.from("x") };
@@ -20,13 +21,11 @@ export async function deletionFigures(cluster: BenchCluster, keys: number): Prom
       put: new Asked(clients, (client) => client.put(other)),
       "linearizable range": new Asked(clients, (client) => client.range({ key: other.key })),
     };
-    await sleep(aroundMs);
+    await sleep(beforeMs);
     const startedMs = performance.now();
     await (clients[0] as EtcdClient).deleteRange({ key: Buffer.from("key/"), rangeEnd: Buffer.from("key0") }, { timeoutMs: waitMsMax });
     const tookMs = performance.now() - startedMs;
-    // What it left to do is part of it.
-    await cluster.untilQuiet();
-    await sleep(aroundMs);
+    await sleep(afterMs);
     const what = `one deletion of ${keys} keys`;
     const figures: Figure[] = [{ name: `${what}: its answer`, unit: "ms", value: tookMs, better: "less" }];
     for (const [name, asked] of Object.entries(requests))

@@ -51,7 +51,7 @@ export async function growthFigures(cluster: BenchCluster, keys: number): Promis
   try {
     await grow(clients, 0, small);
     const atFirst = await probeAll(cluster, clients, small);
-    figures.push(...latencies(atFirst, small), ...memory(cluster, small));
+    figures.push(...latencies(atFirst, small), ...memoryFigures(cluster, `at ${small} keys`));
     const startedMs = performance.now();
     const before = cluster.usage();
     await grow(clients, small, keys);
@@ -75,7 +75,7 @@ export async function growthFigures(cluster: BenchCluster, keys: number): Promis
     );
     await cluster.untilQuiet();
     const atLast = await probeAll(cluster, clients, keys);
-    figures.push(...latencies(atLast, keys), ...memory(cluster, keys));
+    figures.push(...latencies(atLast, keys), ...memoryFigures(cluster, `at ${keys} keys`));
     for (const [n, { name }] of probes.entries()) {
       const [first, last] = [atFirst[n], atLast[n]] as [Load, Load];
       const growth = (read: (load: Load) => number): number => read(last) / read(first);
@@ -122,9 +122,9 @@ function latencies(loads: readonly Load[], keys: number): Figure[] {
   });
 }
 
-function memory(cluster: BenchCluster, keys: number): Figure[] {
+export function memoryFigures(cluster: BenchCluster, when: string): Figure[] {
   const { residentBytes, anonymousBytes } = cluster.usage();
-  const what = `memory of three members at ${keys} keys`;
+  const what = `memory of three members ${when}`;
   return [
     { name: `${what}, resident`, unit: "MB", value: residentBytes / 1e6, better: "less" },
     { name: `${what}, not mapped from files`, unit: "MB", value: anonymousBytes / 1e6, better: "less" },
@@ -155,7 +155,7 @@ async function restart(cluster: BenchCluster, keys: number): Promise<Figure[]> {
     figure("/health is true at one member", times.first),
     figure("/health is true at all", times.all),
     figure("first linearizable read", times.read),
-    ...memory(cluster, keys).map((one) => ({ ...one, name: `${one.name}, restarted` })),
+    ...memoryFigures(cluster, `at ${keys} keys`).map((one) => ({ ...one, name: `${one.name}, restarted` })),
   ];
 }
 

@@ -3,7 +3,7 @@ import { checkLoads, checkPerf } from "./check-perf.js";
 import type { BenchCluster } from "./cluster.js";
 import { deletionFigures } from "./deletion.js";
 import type { Figure } from "./figures.js";
-import { growthFigures } from "./growth.js";
+import { growthFigures, memoryFigures } from "./growth.js";
 import { leaseWorks } from "./leases.js";
 import type { Load } from "./load.js";
 import { type Pair, printCosts, printFigure, printPairs } from "./print.js";
@@ -64,6 +64,7 @@ export const parts = {
   "range-after": { run: rows(laterRangeWorks) },
   lease: { run: rows((requests) => [...leaseGrantWorks(requests), ...leaseWorks()]) },
   watch: { run: runWatchers },
+  memory: { run: figures((cluster) => Promise.resolve(memoryFigures(cluster, "after that work"))) },
   kill: { run: figures((cluster, { kills }) => killFigures(cluster, kills)) },
   "hand-over": { run: figures((cluster, { kills }) => handOverFigures(cluster, kills)) },
   growth: { isAlone: true, run: figures((cluster, { keys }) => growthFigures(cluster, keys)) },

@@ -17,11 +17,12 @@ export class Watched {
 
   works(): Work[] {
     const { watchers } = this;
+    const fewer = (writes: number): number => Math.ceil(writes / Math.min(50, Math.max(1, watchers / 1_000)));
     return [
       {
         name: `a write to the last of ${watchers} watchers`,
-        operations: 150,
-        warmUp: 1_500,
+        operations: Math.max(15, fewer(150)),
+        warmUp: fewer(1_500),
         measure: async (cluster, count) => {
           const { crowd, writer } = await this.#of(cluster);
           return measure(cluster, () => timed(count, 1, () => writeAll(crowd, 1, () => writer.put({ key: watchedKey, value }))));
@@ -30,8 +31,8 @@ export class Watched {
       {
         // Its times are those until a write is acknowledged.
         name: `writes that ${watchers} watchers all get`,
-        operations: 800,
-        warmUp: 2_000,
+        operations: fewer(800),
+        warmUp: fewer(2_000),
         measure: async (cluster, count) => {
           const { crowd, writer } = await this.#of(cluster);
           return measure(cluster, async () => {
