@@ -22,7 +22,7 @@ export const isInstalled = () => existsSync(installStamp);
 
 /** Does all of it; ends the process with the exit code of the step that failed. */
 export function setUp() {
-  install();
+  install("all");
   const startedMs = performance.now();
   if (!isCompiled()) say("generating and compiling (half a minute the first time, seconds later)");
   step(`${root}node_modules/.bin/tsc`, ["-b", "scripts"]);
@@ -35,7 +35,7 @@ export function setUp() {
 /** As much as a lab needs: no tests, no declarations, no check of types. A checkout that was compiled once goes on that way. */
 export async function setUpToRun() {
   if (isCompiled()) return setUp();
-  install();
+  install("to run");
   if (existsSync(translatedStamp) && readFileSync(translatedStamp, "utf8") === stateOfSources()) return;
   const startedMs = performance.now();
   say("generating and translating (some seconds)");
@@ -68,13 +68,23 @@ function makePrograms() {
   linkPrograms();
 }
 
-function install() {
-  const wanted = createHash("sha256").update(outsidePackages()).update(process.version).digest("hex");
-  if (!existsSync(installStamp) || readFileSync(installStamp, "utf8") !== wanted) {
+/** "to run" leaves out compiler, linters and tests: two thirds of the packages. */
+function install(extent) {
+  const whole = createHash("sha256").update(outsidePackages()).update(process.version).digest("hex");
+  const wanted = extent === "all" ? whole : `${whole} to run`;
+  if (!isInstalled() || ![whole, wanted].includes(readFileSync(installStamp, "utf8"))) {
     // What is there stays where it fits: a changed dependency takes seconds then, and not minutes.
-    const isFirst = !existsSync(installStamp);
-    say(`installing dependencies${isFirst ? " with npm ci (up to a minute)" : ""}`);
-    step("npm", [...(isFirst ? ["ci"] : ["install", "--no-save"]), "--no-audit", "--no-fund", "--loglevel=error"]);
+    const isFirst = !existsSync(`${root}node_modules/.package-lock.json`);
+    say(`installing dependencies${isFirst ? " with npm ci" : ""}`);
+    const part = extent === "all" || existsSync(`${root}node_modules/jest`) ? "--include=dev" : "--omit=dev";
+    step("npm", [
+      ...(isFirst ? ["ci"] : ["install", "--no-save"]),
+      part,
+      "--prefer-offline",
+      "--no-audit",
+      "--no-fund",
+      "--loglevel=error",
+    ]);
     writeFileSync(installStamp, wanted);
   }
   linkPackages();
