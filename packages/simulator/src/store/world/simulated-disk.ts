@@ -21,12 +21,8 @@ interface DiskWrite {
 
 export type DatabaseName = "state" | "log";
 
-interface Damage {
-  readonly key: string;
-  readonly value: Uint8Array;
-  /** What was there before, of damage that no read notices. */
-  readonly unnoticed?: Uint8Array;
-}
+/** A flipped bit, or a text that no read finds wrong. */
+type Damage = { readonly key: string } & ({ readonly value: Uint8Array } | { readonly right: string; readonly wrong: string });
 
 /**
  * A member's disk: its databases and a state that arrived from the leader. Outlives the processes that use it.
@@ -70,7 +66,10 @@ export class SimulatedDisk {
 
   /** Damage that is still there to be found: writes and deletions do away with it, too. */
   get isStateDamaged(): boolean {
-    return this.#damage !== undefined && this.#databases.state.get(this.#damage.key) === this.#damage.value;
+    if (this.#damage === undefined) return false;
+    const stored = this.#databases.state.get(this.#damage.key);
+    // A row that loses other revisions is written anew, with the text that it has.
+    return "value" in this.#damage ? stored === this.#damage.value : hasText(stored, this.#damage.wrong);
   }
 
   get isDamaged(): boolean {
@@ -161,29 +160,32 @@ export class SimulatedDisk {
 
   /** Changes a stored text, checksum included, so that no read notices. False when it is not there. */
   replaceText(before: string, after: string): boolean {
-    const rows = this.#databases.state;
-    for (const [name, sealed] of rows) {
-      const at = Buffer.from(sealed).indexOf(before, 0, "latin1");
-      if (at < 0) continue;
-      const key = Buffer.from(name, "latin1");
-      const value = new LevelDatabase(engineOver(rows), this.label).get(key) as Buffer;
-      value.write(after, at, "latin1");
-      void new LevelDatabase(engineOver(rows), this.label).write([{ type: "put", key, value }]);
-      this.#damage = { key: name, value: rows.get(name) as Uint8Array, unnoticed: sealed };
-      return true;
-    }
-    return false;
+    const key = [...this.#databases.state].find(([, sealed]) => hasText(sealed, before))?.[0];
+    if (key === undefined) return false;
+    this.#rewrite(key, before, after);
+    this.#damage = { key, right: before, wrong: after };
+    return true;
+  }
+
+  #rewrite(name: string, before: string, after: string): void {
+    const database = new LevelDatabase(engineOver(this.#databases.state), this.label);
+    const key = Buffer.from(name, "latin1");
+    const value = database.get(key) as Buffer;
+    value.write(after, value.indexOf(before, 0, "latin1"), "latin1");
+    void database.write([{ type: "put", key, value }]);
   }
 
   /** The state is about to be sent to another member: what no read notices would be on two of them, which no store can tell from being right. */
   onSending(): void {
     const damage = this.#damage;
-    if (damage?.unnoticed === undefined || !this.isStateDamaged) return;
+    if (damage === undefined || "value" in damage || !this.isStateDamaged) return;
     this.loop.trace(`rot would spread ${this.label}`);
-    this.#databases.state.set(damage.key, damage.unnoticed);
+    this.#rewrite(damage.key, damage.wrong, damage.right);
     this.#damage = undefined;
   }
 }
+
+const hasText = (row: Uint8Array | undefined, text: string): boolean => row !== undefined && Buffer.from(row).includes(text, 0, "latin1");
 
 /** Past the disk: what it is given is there at once. */
 function engineOver(rows: Rows): StorageEngine {
