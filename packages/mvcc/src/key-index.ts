@@ -11,7 +11,7 @@ import { invariant } from "@lenj/base";
 import { DropList } from "./drop-list.js";
 import { createKeyEntry, findChange, isDeletionAt, type KeyEntry, subAt } from "./key-entry.js";
 import { isInRange, type Key, type KeyRange } from "./key-range.js";
-import { createOrderedKeys } from "./ordered-keys.js";
+import { OrderedKeys } from "./ordered-keys.js";
 
 /** A change that a compaction dropped from the index; its row is to be deleted from the backend. */
 export interface DroppedChange {
@@ -20,28 +20,25 @@ export interface DroppedChange {
 }
 
 export class KeyIndex {
-  readonly #tree = createOrderedKeys<KeyEntry>();
+  readonly #entries = new OrderedKeys<KeyEntry>();
   readonly #superseded = new DropList();
   readonly #deletions = new DropList();
   #deferred: (DeferredRange & { readonly superseded: DropList; readonly deletions: DropList }) | undefined;
 
   get size(): number {
-    return this.#tree.size;
+    return this.#entries.size;
   }
 
   get(key: Key): KeyEntry | undefined {
-    return this.#tree.get(key);
+    return this.#entries.get(key);
   }
 
   /** Adds a change at a revision newer than all others of the key; `isDeletion` requires that the key exists. */
   add(key: Key, main: number, sub: number, isDeletion: boolean): KeyEntry {
     const entry = createKeyEntry(key, main, isDeletion ? -1 - sub : sub);
-    if (this.#tree.setIfNotPresent(key, entry)) {
-      if (isDeletion) this.#deletions.push(main, entry, main);
-      return entry;
-    }
-    const known = this.#tree.get(key) as KeyEntry;
-    this.append(known, main, sub, isDeletion);
+    const known = this.#entries.add(entry);
+    if (known !== entry) this.append(known, main, sub, isDeletion);
+    else if (isDeletion) this.#deletions.push(main, entry, main);
     return known;
   }
 
@@ -76,14 +73,12 @@ export class KeyIndex {
   visit(range: KeyRange, revision: number, visit: (entry: KeyEntry, position: number) => boolean): void {
     const deferred = this.#deferred !== undefined && revision >= this.#deferred.main ? this.#deferred : undefined;
     if (range.end === undefined) {
-      const entry = this.#tree.get(range.start);
+      const entry = this.#entries.get(range.start);
       if (entry !== undefined) visitIfAlive(entry, revision, deferred, visit);
       return;
     }
     if (range.end <= range.start) return;
-    this.#tree.forRange(range.start, range.end, false, (_key, entry) =>
-      visitIfAlive(entry, revision, deferred, visit) ? undefined : { break: true },
-    );
+    this.#entries.forRange(range.start, range.end, (entry) => visitIfAlive(entry, revision, deferred, visit));
   }
 
   /** The first keys of `range` that exist now, in order. */
@@ -119,7 +114,7 @@ export class KeyIndex {
     }
     onDrop({ main, sub: subAt(entry, position) });
     history.splice(position, 2);
-    if (history.length === 0) this.#tree.delete(entry.key);
+    if (history.length === 0) this.#entries.delete(entry.key);
   }
 }
 

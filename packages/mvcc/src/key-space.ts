@@ -134,17 +134,20 @@ export class KeySpace {
 
   /** Takes one stored row back after a restart. Rows come in revision order; leases were loaded before. */
   load(revision: Uint8Array, row: EncodedKeyValue): void {
-    const main = decodeMain(revision);
-    const sub = decodeSub(revision);
+    this.loadFrom(decodeMain(revision), decodeSub(revision), row, 0, row.length);
+  }
+
+  /** The same for a row that stands among others. */
+  loadFrom(main: number, sub: number, rows: Uint8Array, start: number, end: number): void {
     invariant(main >= this.#currentRevision, () => `row of revision ${main} follows ${this.#currentRevision}`);
-    const head = decodeHead(row);
+    const head = decodeHead(rows, start, end);
     const isDeletion = head.createRevision === 0;
     // One search for most rows: a first version is seldom of a key that is there.
     const known = head.version === 1 ? undefined : this.index.get(head.key);
     if (known !== undefined) this.index.append(known, main, sub, isDeletion);
     this.#noteChange(known ?? this.index.add(head.key, main, sub, isDeletion), head);
     this.#currentRevision = main;
-    this.#bytesInUse += rowBytes(row);
+    this.#bytesInUse += end - start + revisionBytes;
   }
 
   /** Ends loading: takes the compaction marks back. */

@@ -96,10 +96,10 @@ export interface RowHead {
 }
 
 /** Of a million rows at a start: makes no view of any part, as decodeKeyValue() does. */
-export function decodeHead(bytes: EncodedKeyValue): RowHead {
+export function decodeHead(bytes: Uint8Array, rowStart = 0, rowEnd = bytes.length): RowHead {
   const head: { -readonly [Field in keyof RowHead]: RowHead[Field] } = { key: "", createRevision: 0, version: 0, lease: 0n };
-  const cursor = { offset: 0 };
-  while (cursor.offset < bytes.length) {
+  const cursor = { offset: rowStart };
+  while (cursor.offset < rowEnd) {
     const field = bytes[cursor.offset++];
     if (field === tag.lease) {
       head.lease = BigInt.asIntN(64, readBig(bytes, cursor));
@@ -110,7 +110,7 @@ export function decodeHead(bytes: EncodedKeyValue): RowHead {
     else if (field === tag.version) head.version = number;
     else if (field === tag.key || field === tag.value) {
       const end = cursor.offset + number;
-      if (end > bytes.length) throw new RangeError("Cannot decode KeyValue: it ends inside a field");
+      if (end > rowEnd) throw new RangeError("Cannot decode KeyValue: it ends inside a field");
       if (field === tag.key) head.key = keyFromBytes(bytes, cursor.offset, end);
       cursor.offset = end;
     } else if (field !== tag.modRevision) throw new RangeError(`Cannot decode KeyValue: unknown field before offset ${cursor.offset}`);

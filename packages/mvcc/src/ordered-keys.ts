@@ -1,15 +1,104 @@
-import BTreeModule from "sorted-btree";
+// Items in the order of their keys: sorted runs, and a sorted list of where each begins.
+//
+// O1. There is always a run, and none but an only one is empty. `#starts[n]` is at most the first key of run n, and above all keys before.
+// O2. The run that was used last is tried first, and in it the end: keys mostly come beside others, and a start reads a million of them.
 import type { Key } from "./key-range.js";
 
-// The library is CommonJS: seen from here, its class is the `default` of the default import.
-const BTree = BTreeModule.default;
+/** Moving so many items costs less than the comparisons that find their place. */
+const runLengthMaxDefault = 256;
 
-/** A B+ tree from key to `Value`, in byte order of the keys. */
-export type OrderedKeys<Value> = InstanceType<typeof BTreeModule.default<Key, Value>>;
+export class OrderedKeys<Item extends { readonly key: Key }> {
+  readonly #runs: Item[][] = [[]];
+  readonly #starts: Key[] = [""];
+  #lastUsed = 0;
+  #size = 0;
 
-/** Items a tree node holds; wide nodes keep the tree of a million keys four levels deep. */
-const nodeSize = 64;
+  constructor(private readonly runLengthMax: number = runLengthMaxDefault) {}
 
-export function createOrderedKeys<Value>(): OrderedKeys<Value> {
-  return new BTree<Key, Value>(undefined, (a: Key, b: Key) => (a < b ? -1 : a === b ? 0 : 1), nodeSize);
+  get size(): number {
+    return this.#size;
+  }
+
+  get(key: Key): Item | undefined {
+    const run = this.#runFor(key);
+    const item = run[placeIn(run, key)];
+    return item?.key === key ? item : undefined;
+  }
+
+  /** Returns the item that has this key from now on: one that was there stays. */
+  add(item: Item): Item {
+    const run = this.#runFor(item.key);
+    const place = placeIn(run, item.key);
+    if (place === run.length) run.push(item);
+    else if ((run[place] as Item).key === item.key) return run[place] as Item;
+    else run.splice(place, 0, item);
+    this.#size += 1;
+    if (run.length > this.runLengthMax) this.#split(run);
+    return item;
+  }
+
+  delete(key: Key): void {
+    const run = this.#runFor(key);
+    const place = placeIn(run, key);
+    if (run[place]?.key !== key) return;
+    run.splice(place, 1);
+    this.#size -= 1;
+    // Else keys that come and go would leave ever more runs of a few.
+    const first = Math.max(0, this.#lastUsed - 1);
+    const [one, next] = [this.#runs[first] as Item[], this.#runs[first + 1]];
+    if (next === undefined || (run.length > 0 && one.length + next.length > this.runLengthMax / 2)) return;
+    one.push(...next);
+    this.#runs.splice(first + 1, 1);
+    this.#starts.splice(first + 1, 1);
+    this.#lastUsed = first;
+  }
+
+  /** Items of [start, end) in order, until told false. `visit` adds and deletes nothing. */
+  forRange(start: Key, end: Key, visit: (item: Item) => boolean): void {
+    let place = placeIn(this.#runFor(start), start);
+    for (let number = this.#lastUsed; number < this.#runs.length; number += 1) {
+      const run = this.#runs[number] as Item[];
+      const until = placeIn(run, end);
+      for (; place < until; place += 1) if (!visit(run[place] as Item)) return;
+      if (until < run.length) return;
+      place = 0;
+    }
+  }
+
+  /** Leaves its number in `#lastUsed`. */
+  #runFor(key: Key): Item[] {
+    const starts = this.#starts;
+    const next = this.#lastUsed + 1;
+    if (key < (starts[next - 1] as Key) || (next < starts.length && key >= (starts[next] as Key))) {
+      let low = 1;
+      let high = starts.length;
+      while (low < high) {
+        const middle = (low + high) >>> 1;
+        if ((starts[middle] as Key) <= key) low = middle + 1;
+        else high = middle;
+      }
+      this.#lastUsed = low - 1;
+    }
+    return this.#runs[this.#lastUsed] as Item[];
+  }
+
+  /** Into copies, which keep no room to grow. */
+  #split(run: Item[]): void {
+    const half = run.length >>> 1;
+    this.#runs.splice(this.#lastUsed, 1, run.slice(0, half), run.slice(half));
+    this.#starts.splice(this.#lastUsed + 1, 0, (run[half] as Item).key);
+  }
+}
+
+/** Of the first item whose key is not below `key`. */
+function placeIn(run: readonly { readonly key: Key }[], key: Key): number {
+  let high = run.length - 1;
+  if (high < 0 || (run[high] as { readonly key: Key }).key < key) return run.length;
+  let low = 0;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((run[middle] as { readonly key: Key }).key < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

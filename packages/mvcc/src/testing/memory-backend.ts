@@ -1,10 +1,9 @@
 import type { Backend, Table } from "../backend.js";
-import { keyFromBytes, keyToBytes } from "../key-range.js";
-import { createOrderedKeys, type OrderedKeys } from "../ordered-keys.js";
+import { type Key, keyFromBytes, keyToBytes } from "../key-range.js";
 
 /** A backend in memory, for tests and the simulator. */
 export class MemoryBackend implements Backend {
-  readonly #tables = new Map<Table, OrderedKeys<Uint8Array>>();
+  readonly #tables = new Map<Table, Map<Key, Uint8Array>>();
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
     return this.#rows(table).get(keyFromBytes(key));
@@ -20,15 +19,13 @@ export class MemoryBackend implements Backend {
 
   /** All rows of a table in key order. */
   rows(table: Table): [key: Uint8Array, value: Uint8Array][] {
-    return this.#rows(table)
-      .toArray()
-      .map(([key, value]) => [keyToBytes(key), value]);
+    return [...this.#rows(table)].sort(([one], [other]) => (one < other ? -1 : 1)).map(([key, value]) => [keyToBytes(key), value]);
   }
 
-  #rows(table: Table): OrderedKeys<Uint8Array> {
+  #rows(table: Table): Map<Key, Uint8Array> {
     let rows = this.#tables.get(table);
     if (rows === undefined) {
-      rows = createOrderedKeys<Uint8Array>();
+      rows = new Map();
       this.#tables.set(table, rows);
     }
     return rows;

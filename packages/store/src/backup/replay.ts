@@ -5,9 +5,10 @@
 import type { ArchivedEntry } from "../archive/segment-codec.js";
 import { decodeCommandBody } from "../core/command.js";
 import { StoreError, storeErrorFrom } from "../core/errors.js";
-import { StateMachine } from "../core/state-machine.js";
+import type { StateMachine } from "../core/state-machine.js";
 import { archiveFolder, readArchive } from "../drivers/archive/read-archive.js";
 import type { LevelBackend } from "../drivers/level/level-backend.js";
+import { loadState } from "../drivers/level/load-state.js";
 
 export interface ReplayOptions {
   readonly archiveDir: string;
@@ -31,10 +32,7 @@ export async function replayArchive(
   flush: () => Promise<void>,
 ): Promise<number> {
   await flush();
-  const state = new StateMachine({ backend });
-  for (const table of StateMachine.loadOrder)
-    for await (const chunk of backend.rows(table)) for (const [key, value] of chunk) state.load(table, key, value);
-  state.finishLoading();
+  const state = await loadState(backend);
   const { toRevision, toWallMs } = options;
   if (toRevision !== undefined && state.space.currentRevision > toRevision)
     throw new StoreError(

@@ -8,11 +8,11 @@
 // B3. Each group leaves a numbered mark. A gap among the last marks means that the database lost a write in the middle; then it is not used.
 
 import { type Clock, invariant, type Timer } from "@lenj/base";
-import type { Backend, Table } from "@lenj/mvcc";
+import type { Backend, KeySpace, Table } from "@lenj/mvcc";
 import { decodeApplied, encodeApplied } from "../../core/command.js";
 import { StoreError } from "../../core/errors.js";
 import { type DatabaseView, type LevelDatabase, type Row, rowsPerChunk, type WriteOperation } from "./level-database.js";
-import { isPageKey, pageListPrefix, RevisionTable, revisionPrefix, rowsOfPage } from "./revision-table.js";
+import { isPageKey, loadPage, pageListPrefix, RevisionTable, revisionPrefix, rowsOfPage } from "./revision-table.js";
 
 /** A group is written this long after its first change, or at once when it has grown to `groupBytesMax`. Upstream: backend commit interval. */
 const flushIntervalMs = 100;
@@ -129,6 +129,16 @@ export class LevelBackend implements Backend {
         else rows.push([key.subarray(1), value]);
       }
       yield rows;
+    }
+  }
+
+  /** Gives `space` the rows of the key table, as {@link rows} has them, without making a view of each. */
+  async loadRevisions(space: Pick<KeySpace, "load" | "loadFrom">): Promise<void> {
+    for await (const chunk of this.database.rows(Uint8Array.of(revisionPrefix), Uint8Array.of(revisionPrefix + 1))) {
+      for (const [key, value] of chunk) {
+        if (isPageKey(key)) loadPage(value, space);
+        else space.load(key.subarray(1), value);
+      }
     }
   }
 

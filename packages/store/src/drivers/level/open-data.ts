@@ -12,10 +12,11 @@ import type { Clock } from "@lenj/base";
 import { bootstrapLog, type ConfChange, MemoryLog } from "@lenj/raft";
 import { decodeApplied } from "../../core/command.js";
 import { DataDamaged, isStoreError } from "../../core/errors.js";
-import { StateMachine } from "../../core/state-machine.js";
+import type { StateMachine } from "../../core/state-machine.js";
 import { appliedRow, LevelBackend, readApplied } from "./level-backend.js";
 import type { LevelDatabase } from "./level-database.js";
 import { LevelLog, type StoredLog } from "./level-log.js";
+import { loadState } from "./load-state.js";
 
 /** Where a member keeps its databases. */
 export interface DataFolder {
@@ -72,11 +73,7 @@ function damageOf(part: "state" | "log", error: unknown): unknown {
 async function openState(folder: DataFolder, clock: Clock): Promise<Pick<OpenedData, "state" | "backend" | "applied">> {
   const backend = await LevelBackend.open(await folder.open("state"), clock);
   try {
-    const state = new StateMachine({ backend });
-    for (const table of StateMachine.loadOrder) {
-      for await (const chunk of backend.rows(table)) for (const [key, value] of chunk) state.load(table, key, value);
-    }
-    state.finishLoading();
+    const state = await loadState(backend);
     const stored = readApplied(backend);
     const applied = stored === undefined ? { index: 0, term: 0 } : decodeApplied(stored);
     return { state, backend, applied };

@@ -8,10 +8,19 @@
 //     of keys is that of revisions.
 // R3. Pages are this member's affair: readers, hashes, backups and peers get rows.
 import { invariant } from "@lenj/base";
-import { encodeRevision, revisionBytes } from "@lenj/mvcc";
+import { encodeRevision, type KeySpace, revisionBytes } from "@lenj/mvcc";
 import type { LevelDatabase, Row, WriteOperation } from "./level-database.js";
 import { dropped, RevisionGroup } from "./revision-group.js";
-import { compareRevisions, endOfRecord, findRecord, keyOfRecord, type Revision, revisionAt, rowOfRecord } from "./revision-records.js";
+import {
+  compareRevisions,
+  endOfRecord,
+  findRecord,
+  keyOfRecord,
+  type Revision,
+  recordHeadBytes,
+  revisionAt,
+  rowOfRecord,
+} from "./revision-records.js";
 
 export const revisionPrefix = 0x6b;
 export const pageListPrefix = 0x70;
@@ -163,6 +172,15 @@ export function rowsOfPage(records: Buffer): Row[] {
   const rows: Row[] = [];
   for (let at = 0; at < records.length; at = endOfRecord(records, at)) rows.push([keyOfRecord(records, at), rowOfRecord(records, at)]);
   return rows;
+}
+
+export function loadPage(records: Buffer, space: Pick<KeySpace, "loadFrom">): void {
+  for (let at = 0; at < records.length; ) {
+    const { main, sub } = revisionAt(records, at);
+    const end = endOfRecord(records, at);
+    space.loadFrom(main, sub, records, at + recordHeadBytes, end);
+    at = end;
+  }
 }
 
 function addToRuns(runs: Run[], at: number, end: number): void {
