@@ -153,7 +153,7 @@ export class Replica {
     this.#catchUp = new CatchUp(state.space, parts.nextTurn, (error) => this.#fail(error));
     this.watches = this.#catchUp.watches;
     this.#deletions = new DeletionWriter({
-      ...{ space: state.space, backend: parts.backend, nextTurn: parts.nextTurn, watches: this.watches },
+      ...{ clock, space: state.space, backend: parts.backend, nextTurn: parts.nextTurn, watches: this.watches },
       ...(config.deferredKeysMin === undefined ? {} : { keysMin: config.deferredKeysMin }),
       onFailed: (error) => this.#fail(error),
     });
