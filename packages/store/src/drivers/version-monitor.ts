@@ -44,7 +44,9 @@ export class VersionMonitor {
 
   async #look(): Promise<void> {
     const { replica } = this;
-    if (!replica.isLeader) return;
+    const known = replica.state.version;
+    // No answer could raise it above this member's own.
+    if (!replica.isLeader || (known.version === parseClusterVersion(storeVersion) && !known.downgrade.isEnabled)) return;
     const versions = await this.#memberVersions();
     const { version, downgrade } = replica.state.version;
     if (!replica.isLeader || this.#closed) return;
