@@ -83,12 +83,12 @@ export async function bundlePrograms(entries: readonly string[], starters: reado
   for (const entry of entries) {
     const place = `${programsFolder}${entry.replace(/\.js$/, "")}`;
     writeFileSync(`${place}.code.cjs`, wrapped(readFileSync(`${place}.code.cjs`, "latin1")));
-    const code = `fileURLToPath(new URL("./${nameOf(place)}.code.cjs",import.meta.url))`;
-    writeFileSync(
-      `${place}.js`,
-      `import{fileURLToPath}from"node:url";import cache from"${upFrom(entry)}code-cache.cjs";cache.runCached(${code},"${idOf(`${place}.code.cjs`)}");\n`,
-    );
+    const code = `require.resolve("./${nameOf(place)}.code.cjs")`;
+    writeFileSync(`${place}.js`, `require("${upFrom(entry)}code-cache.cjs").runProgram(${code},"${idOf(`${place}.code.cjs`)}");\n`);
   }
+  // The loader of modules is a twentieth of a small program's start.
+  writeFileSync(`${programsFolder}package.json`, '{"type":"commonjs"}\n');
+  for (const starter of starters) writeFileSync(`${programsFolder}${dirname(starter)}/package.json`, '{"type":"module"}\n');
 }
 
 /** Writes `<entry>.code.cjs` of each entry, and what runs it. */

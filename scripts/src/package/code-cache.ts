@@ -1,13 +1,13 @@
 // Runs a bundle as `require` would, with what V8 compiled of it in earlier runs. That is kept beside the bundle, where only those can
 // write who can change the bundle itself; whoever cannot write there compiles anew.
-import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
-import { cachedDataVersionTag } from "node:v8";
+import { cachedDataVersionTag, setFlagsFromString } from "node:v8";
 import { runInThisContext, Script } from "node:vm";
 
-/** By then a program has begun its work, and most of what it will ever run is compiled. */
-const warmAfterMs = 5_000;
+/** By then a program has begun its work, and most of what it will ever run is compiled; on a slow or busy machine by the second. */
+const warmAfterMs = [5_000, 20_000];
 /** A run that ends sooner has compiled too little to be an example for others. */
 const shortestRunMs = 100;
 
@@ -16,6 +16,13 @@ const head = "(function(exports,require,module,__filename,__dirname){";
 /** A module as `require` runs it. A bundle that is like that already is not copied for it. */
 export function wrapped(text: string): string {
   return text.startsWith(head) ? text : `${head}${text}\n})`;
+}
+
+/** As `runCached`, for a bundle that has its process to itself. */
+export function runProgram(file: string, id: string): void {
+  // Under any flag of V8's, Node.js compiles its own modules anew: a fifth of a start. This one has done its work, for the heap is made.
+  if (process.execArgv.some((flag) => flag.startsWith("--max-semi-space-size="))) setFlagsFromString("--max-semi-space-size=0");
+  runCached(file, id);
 }
 
 /** `file`: in ASCII. `id`: changes with its text. */
@@ -48,10 +55,12 @@ function readIfThere(file: string): Buffer | undefined {
 
 function keepLater(script: Script, cache: string): void {
   const startedMs = performance.now();
+  let isMine = false;
   const keep = (): void => {
-    clearTimeout(timer);
     process.off("exit", onExit);
-    if (readIfThere(cache) !== undefined) return;
+    // Of several that began together, the first goes on with it.
+    isMine ||= !existsSync(cache);
+    if (!isMine) return;
     const mine = `${cache}.${process.pid}`;
     try {
       // Half a file after a loss of power would break every later start.
@@ -64,6 +73,6 @@ function keepLater(script: Script, cache: string): void {
   const onExit = (): void => {
     if (performance.now() - startedMs >= shortestRunMs) keep();
   };
-  const timer = setTimeout(keep, warmAfterMs).unref();
+  for (const afterMs of warmAfterMs) setTimeout(keep, afterMs).unref();
   process.on("exit", onExit);
 }

@@ -10,6 +10,7 @@ import { ingressObjects } from "../core/ingress-objects.js";
 import { parseStoreStatus, type StoreStatus } from "../core/store-status.js";
 import { type LabConfig, nodeAddress, nodeName, ordinals, plural, storeAddress, storePorts } from "../core/topology.js";
 import { ensureObject } from "./ensure-object.js";
+import { readPage } from "./read-page.js";
 import type { Supervisor } from "./supervisor.js";
 
 const pollMs = 50;
@@ -131,12 +132,8 @@ async function succeeds(call: () => Promise<unknown>): Promise<true | undefined>
 export async function readStores(config: LabConfig): Promise<ReadonlyMap<string, StoreStatus>> {
   const found = await Promise.all(
     ordinals(config.storeReplicas).map(async (n): Promise<[string, StoreStatus] | undefined> => {
-      try {
-        const response = await fetch(`http://${storeAddress(n)}:${storePorts.metrics}/metrics`, { signal: AbortSignal.timeout(1_000) });
-        return [`store-${n}`, parseStoreStatus(await response.text())];
-      } catch {
-        return undefined;
-      }
+      const metrics = await readPage(`http://${storeAddress(n)}:${storePorts.metrics}/metrics`);
+      return metrics === undefined ? undefined : [`store-${n}`, parseStoreStatus(metrics)];
     }),
   );
   return new Map(found.filter((store) => store !== undefined));

@@ -3,6 +3,7 @@ import { type Clock, delay, type Logger } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
 import { dnsEndpoints, dnsSlice } from "../core/cluster-objects.js";
 import { dnsAddress, dnsHealthPort, ordinals } from "../core/topology.js";
+import { readPage } from "./read-page.js";
 
 const lookMs = 1_000;
 
@@ -30,9 +31,5 @@ export async function keepDNSEndpoints(
 }
 
 async function isReady(ordinal: number): Promise<boolean> {
-  try {
-    return (await fetch(`http://${dnsAddress(ordinal)}:${dnsHealthPort}/readyz`, { signal: AbortSignal.timeout(lookMs) })).ok;
-  } catch {
-    return false;
-  }
+  return (await readPage(`http://${dnsAddress(ordinal)}:${dnsHealthPort}/readyz`)) !== undefined;
 }

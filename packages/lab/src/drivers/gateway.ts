@@ -3,6 +3,7 @@
 // Owns:  the proxy's process. It runs only while somebody needs it.
 import type { LabConfig, LabPaths } from "../core/topology.js";
 import { fabric, nodeName } from "../core/topology.js";
+import { readPage } from "./read-page.js";
 import type { SupervisedProcess } from "./supervised-process.js";
 
 const proxyHealthPort = 10256;
@@ -58,10 +59,6 @@ export class Gateway {
   }
 
   async #isReady(): Promise<boolean> {
-    try {
-      return (await fetch(`http://127.0.0.1:${this.#healthPort}/readyz`, { signal: AbortSignal.timeout(1_000) })).ok;
-    } catch {
-      return false;
-    }
+    return (await readPage(`http://127.0.0.1:${this.#healthPort}/readyz`)) !== undefined;
   }
 }

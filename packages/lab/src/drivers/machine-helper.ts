@@ -2,11 +2,11 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import type { Lab } from "./lab-state.js";
-import { programFile } from "./own-programs.js";
+import { nodeArgs, programFile } from "./own-programs.js";
 
 export function startMachineHelper({ paths }: Lab): void {
   const log = openSync(`${paths.logs}/images.log`, "a");
-  const program = programFile("lab/dist/machine-side.js");
-  spawn(process.execPath, ["--max-semi-space-size=2", program, paths.state], { detached: true, stdio: ["ignore", log, log] }).unref();
+  const args = [...nodeArgs(["helper"], programFile("lab/dist/machine-side.js")), paths.state];
+  spawn(process.execPath, args, { detached: true, stdio: ["ignore", log, log] }).unref();
   closeSync(log);
 }

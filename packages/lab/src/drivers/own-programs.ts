@@ -4,6 +4,7 @@
 // single package afterwards gets the compiled files again.
 import { existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { nodeFlagsOf, type ProgramKind } from "../core/node-flags.js";
 
 const packages = fileURLToPath(new URL("../../../", import.meta.url));
 const bundles = fileURLToPath(new URL("../../../../dist/programs/", import.meta.url));
@@ -20,6 +21,11 @@ export function ownProgram(kind: string): string {
 export function programFile(path: string): string {
   const bundle = `${bundles}packages/${path}`;
   return existsSync(bundle) && areBundlesCurrent() ? bundle : `${packages}${path}`;
+}
+
+/** What Node.js is given to run `file`, in which these components are. */
+export function nodeArgs(kinds: readonly ProgramKind[], file: string): string[] {
+  return [...nodeFlagsOf(kinds, !file.startsWith(bundles)), file];
 }
 
 /** The same with all that it imports in a few files, though something may have been compiled since. */

@@ -12,6 +12,7 @@ import type { LabStatus, NodeStatus, ProcessStatus } from "../core/control.js";
 import type { LinkQuality } from "../core/experiment/experiment.js";
 import type { HostFlow } from "../core/host-flows.js";
 import { machineBridgeAddress } from "../core/machines/link.js";
+import { allocatorEnvironment } from "../core/node-flags.js";
 import { withSkew } from "../core/skewed-clock.js";
 import type { StoreStatus } from "../core/store-status.js";
 import {
@@ -36,7 +37,7 @@ import { Fabric } from "./fabric.js";
 import { Gateway } from "./gateway.js";
 import { Hardships } from "./hardships.js";
 import { ingressArgs, ingressProcess } from "./ingress.js";
-import { ownProgram, programFile } from "./own-programs.js";
+import { nodeArgs, ownProgram, programFile } from "./own-programs.js";
 import { relay } from "./relay.js";
 import { run } from "./run.js";
 import { StoreReplacement } from "./store-replacement.js";
@@ -363,8 +364,8 @@ export class Supervisor {
   }
 
   /** On no host, but where the hosts meet. */
-  #fabricProcess(name: (typeof fabricProcesses)[number], program: string, flags: readonly string[]): SupervisedProcess {
-    const args = [...nodeFlagsOf(program), ownProgram(program), ...flags];
+  #fabricProcess(name: (typeof fabricProcesses)[number], kind: "proxy" | "ingress", flags: readonly string[]): SupervisedProcess {
+    const args = [...nodeArgs([kind], ownProgram(kind)), ...flags];
     return new SupervisedProcess({
       spec: { name },
       logFile: logFileOf(this.paths, name),
@@ -373,12 +374,13 @@ export class Supervisor {
     });
   }
 
-  /** Our program for these components, with its arguments. */
+  /** What Node.js is given for these components. */
   #programOf(spec: ProcessSpec, others: readonly ProcessSpec[]): string[] {
     const argsOf = (one: ProcessSpec): readonly string[] => withSkew(this.#replacement.argsOf(one), this.hardships.skewsMs.get(one.name));
-    if (others.length === 0) return [ownProgram(spec.kind), ...argsOf(spec)];
+    if (others.length === 0) return [...nodeArgs([spec.kind], ownProgram(spec.kind)), ...argsOf(spec)];
     const lodgers = [spec, ...others].map((one) => ({ kind: one.kind, args: argsOf(one), logFile: logFileOf(this.paths, one.name) }));
-    return [programFile("lab/dist/together.js"), JSON.stringify(lodgers)];
+    const kinds = lodgers.map(({ kind }) => kind);
+    return [...nodeArgs(kinds, programFile("lab/dist/together.js")), JSON.stringify(lodgers)];
   }
 
   #command(
@@ -386,7 +388,7 @@ export class Supervisor {
     others: readonly ProcessSpec[],
   ): { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean } {
     const program = spec.program ?? process.execPath;
-    const args = spec.program === undefined ? [...nodeFlagsOf(spec.kind), ...this.#programOf(spec, others)] : [...spec.args];
+    const args = spec.program === undefined ? this.#programOf(spec, others) : [...spec.args];
     const env = processEnvironment();
     const host = this.#host(spec.host);
     if (host.kind === "control-plane") {
@@ -433,11 +435,9 @@ export const fabricProcesses = ["gateway/proxy", "ingress"] as const;
 const pairOf = (a: string, b: string): string => [a, b].sort().join(" ");
 
 function processEnvironment(): NodeJS.ProcessEnv {
-  return { PATH: process.env["PATH"] ?? "/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/root", TZ: process.env["TZ"] ?? "UTC" };
+  const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin", TZ = "UTC" } = process.env;
+  return { PATH, HOME: "/root", TZ, ...allocatorEnvironment };
 }
-
-/** Small young generation: 16 mostly idle processes share a laptop. The api-server, which all ask, would spend a tenth of its time on it. */
-const nodeFlagsOf = (program: string): string[] => [`--max-semi-space-size=${program === "apiserver" ? 16 : 2}`, "--enable-source-maps"];
 
 export class UnknownNameError extends Error {
   override readonly name = "UnknownNameError";

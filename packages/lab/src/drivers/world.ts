@@ -8,11 +8,12 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import type { SupervisorStart } from "../core/control.js";
+import { allocatorEnvironment } from "../core/node-flags.js";
 import { podRangesOf } from "../core/topology.js";
 import { removeCgroups } from "./cgroups.js";
 import { addGuardRoutes, removeGuardRoutes } from "./guard-routes.js";
 import { type Lab, readWorldPid, worldMark, writeWorldPid } from "./lab-state.js";
-import { programFile } from "./own-programs.js";
+import { nodeArgs, programFile } from "./own-programs.js";
 import { tryRun } from "./run.js";
 
 export const isRoot = (): boolean => process.getuid?.() === 0;
@@ -52,11 +53,9 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
       '"$@" & wait $!',
       worldMark(lab.config.id),
       process.execPath,
-      "--enable-source-maps",
-      "--max-semi-space-size=2",
-      programFile("lab/dist/supervise.js"),
+      ...nodeArgs(["supervisor"], programFile("lab/dist/supervise.js")),
     ],
-    { detached: true, stdio: ["ignore", log, log, "ipc"] },
+    { detached: true, stdio: ["ignore", log, log, "ipc"], env: { ...process.env, ...allocatorEnvironment } },
   );
   closeSync(log);
   if (child.pid === undefined) throw new Error("Cannot start the supervisor: unshare could not be run");

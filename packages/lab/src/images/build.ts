@@ -1,5 +1,5 @@
 // Lenj's own small images, made from what is on the machine: nothing has to be pulled for a first pod.
-import { execFileSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { createHash, type Hash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
@@ -137,12 +137,8 @@ function recipeOf(store: ImageStore, image: Descriptor | undefined): string | un
 }
 
 function addBase(tar: Pack): void {
-  const files = new Set<string>();
-  for (const program of [process.execPath, ...programs.map(findProgram)]) {
-    if (program === undefined) continue;
-    files.add(program);
-    for (const library of librariesOf(program)) files.add(library);
-  }
+  const found = [process.execPath, ...programs.flatMap((name) => findProgram(name) ?? [])];
+  const files = new Set([...found, ...librariesOf(found)]);
   for (const library of ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"].map(findLibrary))
     if (library !== undefined) files.add(library);
   for (const folder of [
@@ -212,13 +208,10 @@ function findLibrary(name: string): string | undefined {
     .find((path) => existsSync(path));
 }
 
-function librariesOf(program: string): string[] {
-  try {
-    const text = execFileSync("ldd", [program], { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
-    return [...text.matchAll(/(?:=> )?(\/\S+) \(0x/g)].map((match) => match[1] as string);
-  } catch {
-    return []; // static, or a script
-  }
+/** Static programs and scripts have none. One shell for all: a process is started far sooner from there than from here. */
+function librariesOf(files: readonly string[]): string[] {
+  const { stdout } = spawnSync("sh", ["-c", 'for file; do ldd "$file"; done', "sh", ...files], { encoding: "utf8" });
+  return [...(stdout ?? "").matchAll(/(?:=> )?(\/\S+) \(0x/g)].map((match) => match[1] as string);
 }
 
 async function layerOf(store: ImageStore, fill: (tar: Pack) => void): Promise<Descriptor> {

@@ -18,10 +18,16 @@ export interface ProgramFiles {
 export function readStoreProgram(): ProgramFiles {
   const program = bundledProgram("store/dist/main.js");
   const root = program.replace(/packages\/store\/dist\/main\.js$/, "");
-  const files = new Map([["package.json", Buffer.from('{"type":"module"}\n')]]);
+  const files = new Map([["package.json", Buffer.from(`${JSON.stringify({ type: moduleTypeIn(root) })}\n`)]]);
   addImported(program, root, files);
   for (const name of native) addPackage(name, program, files);
   return { main: relative(root, program), files };
+}
+
+/** Bundles of a checkout are CommonJS; everything else is a module. */
+function moduleTypeIn(root: string): string {
+  const file = `${root}package.json`;
+  return existsSync(file) ? ((JSON.parse(readFileSync(file, "utf8")) as { type?: string }).type ?? "module") : "module";
 }
 
 function addImported(file: string, root: string, files: Map<string, Buffer>): void {

@@ -2,13 +2,13 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import type { Lab } from "../lab-state.js";
-import { programFile } from "../own-programs.js";
+import { nodeArgs, programFile } from "../own-programs.js";
 
 /** Resolves when it listens. Rejects with its words when it cannot. */
 export async function startJoinHelper({ paths }: Lab): Promise<void> {
   const log = openSync(`${paths.logs}/machines.log`, "a");
   const program = programFile("lab/dist/machines.js");
-  const args = ["--max-semi-space-size=2", "--enable-source-maps", program, paths.state];
+  const args = [...nodeArgs(["helper"], program), paths.state];
   const child = spawn(process.execPath, args, { detached: true, stdio: ["ignore", log, log, "ipc"] });
   closeSync(log);
   try {

@@ -1,0 +1,24 @@
+// How Node.js is started for a lab's processes: eighteen of them start at once, and then share a laptop, mostly idle. Pure.
+import type { ProcessSpec } from "./topology.js";
+
+export type ProgramKind = ProcessSpec["kind"] | "ingress" | "supervisor" | "helper";
+
+/** They may call servers outside the lab: webhooks, identity providers, registries. */
+const meetStrangers: readonly ProgramKind[] = ["apiserver", "runtime", "helper"];
+
+/** `kinds`: the components of one process. `hasSourceMaps`: compiled files have them, bundles do not. */
+export function nodeFlagsOf(kinds: readonly ProgramKind[], hasSourceMaps: boolean): string[] {
+  return [
+    // The api-server, which all ask, would spend a tenth of its time on a small young generation.
+    `--max-semi-space-size=${kinds.includes("apiserver") ? 16 : 2}`,
+    // Else the first connection has all public authorities of Node.js parsed, though it trusts only the lab's: a tenth of a start.
+    ...(kinds.some((kind) => meetStrangers.includes(kind)) ? [] : ["--use-openssl-ca"]),
+    ...(hasSourceMaps ? ["--enable-source-maps"] : []),
+  ];
+}
+
+/**
+ * Has glibc give back what is freed. Left alone it keeps a heap for each thread, and after one large buffer, such as a program's text, up
+ * to twice that size unused in each: 10 MB in an idle store.
+ */
+export const allocatorEnvironment: Readonly<Record<string, string>> = { MALLOC_ARENA_MAX: "1", MALLOC_MMAP_THRESHOLD_: String(256 * 1024) };
