@@ -85,10 +85,13 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   const tokens = new TokenSource({ client, clock, random });
   const { rootDirectory, podLogRoot, containerLogRoot, nodeName } = config;
   const storageDrivers = new StorageDrivers({ client, nodeName, connect: connectCSI });
+  const tasks = new TaskGroup();
   const csi = new CSIVolumes({
     nodeName,
     client,
     clock,
+    logger,
+    tasks,
     objects,
     tokens,
     drivers: storageDrivers,
@@ -144,7 +147,6 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     },
   });
   metrics.showVolumes(async () => (await Promise.all(kubelet.pods().map(claimUsage))).flat());
-  const tasks = new TaskGroup();
   const close = async (): Promise<void> => {
     await tasks.close();
     await kubelet.close();

@@ -8,7 +8,7 @@
 import { createHash } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, rmdir, stat, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { CSIDisk, PublishedVolume } from "../../volumes/csi/csi-disk.js";
+import type { CSIDisk, PublishedVolume, StagedVolume } from "../../volumes/csi/csi-disk.js";
 import { giveToGroup } from "./group-ownership.js";
 import { isMountPoint } from "./mounts.js";
 
@@ -89,6 +89,19 @@ export function openCSIDisk(rootDirectory: string, nodeName: string): CSIDisk {
           }
         }
       }
+      return found;
+    },
+    async staged() {
+      const found: StagedVolume[] = [];
+      const note = async (folder: string, specName: string, isBlock: boolean): Promise<void> => {
+        // Nobody could be told to unstage what a broken record stands for, and it must not keep the kubelet from starting.
+        const record = await readRecord(folder).catch(() => undefined);
+        if (record !== undefined) found.push({ driver: record.driverName, volumeHandle: record.volumeHandle, specName, isBlock });
+      };
+      for (const specName of await names(join(devices, "staging"))) await note(deviceRecord(specName), specName, true);
+      for (const driver of await names(plugin))
+        for (const digest of driver === basename(devices) ? [] : await names(join(plugin, driver)))
+          await note(join(plugin, driver, digest), "", false);
       return found;
     },
     hasStaged: async (volume) => (await stat(disk.stagingPath(volume)).catch(() => undefined)) !== undefined,

@@ -1,19 +1,17 @@
 // What is kept on the node's disk of volumes of storage drivers, so that a later kubelet can take them down.
 import type { CSISource } from "../../core/volumes/csi/source.js";
 
-export interface PublishedVolume {
+export type StagedVolume = Pick<CSISource, "driver" | "volumeHandle" | "specName" | "isBlock">;
+
+export interface PublishedVolume extends StagedVolume {
   readonly uid: string;
-  readonly driver: string;
-  readonly volumeHandle: string;
-  readonly specName: string;
-  readonly isBlock: boolean;
   /** Where the driver shows it to the pod. */
   readonly target: string;
 }
 
 /** Folders and records are those of upstream's kubelet, which can take over a node, and leave one. */
 export interface CSIDisk {
-  stagingPath(source: Pick<CSISource, "driver" | "volumeHandle" | "specName" | "isBlock">): string;
+  stagingPath(source: StagedVolume): string;
   targetPath(source: Pick<CSISource, "specName" | "isBlock">, uid: string): string;
   /** It is there, with all that was to be done to it. */
   isSetUp(target: string): Promise<boolean>;
@@ -25,9 +23,11 @@ export interface CSIDisk {
   preparePublishing(source: CSISource, uid: string): Promise<void>;
   /** Of one pod, or of all. */
   published(uid?: string): Promise<readonly PublishedVolume[]>;
-  hasStaged(volume: PublishedVolume): Promise<boolean>;
+  /** All that have a folder to stage into. */
+  staged(): Promise<readonly StagedVolume[]>;
+  hasStaged(volume: StagedVolume): Promise<boolean>;
   forgetPublished(volume: PublishedVolume): Promise<void>;
-  forgetStaged(volume: PublishedVolume): Promise<void>;
+  forgetStaged(volume: StagedVolume): Promise<void>;
   /** Gives everything in the volume to the group. `always` false: only where the volume's own folder is not the group's yet. */
   giveToGroup(path: string, group: number, always: boolean): Promise<void>;
 }

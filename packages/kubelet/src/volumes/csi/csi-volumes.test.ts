@@ -1,12 +1,13 @@
 // The steps of a volume, with a driver and a disk that write down what they are asked.
+import { silentLogger, TaskGroup } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
-import { FakeApiClient } from "@lenj/client/testing";
+import { FakeApiClient, settle } from "@lenj/client/testing";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { persistentSource } from "../../core/volumes/csi/source.js";
 import type { APIObjects } from "../../pods/pod-ports.js";
 import { pod } from "../../testing/pod-fixtures.js";
 import type { CSIClient } from "./csi-client.js";
-import type { CSIDisk, PublishedVolume } from "./csi-disk.js";
+import type { CSIDisk, PublishedVolume, StagedVolume } from "./csi-disk.js";
 import { CSIVolumes } from "./csi-volumes.js";
 
 const { signal } = new AbortController();
@@ -19,7 +20,8 @@ function start(
   spec: storagev1.CSIDriverSpec,
   failsOnce = new Set<string>(),
   code = 14,
-): { volumes: CSIVolumes; story: string[]; requests: object[]; leave(): void } {
+  staged: readonly StagedVolume[] = [],
+): { volumes: CSIVolumes; story: string[]; requests: object[]; leave(): void; pass(ms: number): Promise<void> } {
   const story: string[] = [];
   const requests: object[] = [];
   const finished = new Set<string>();
@@ -43,6 +45,7 @@ function start(
     preparePublishing: async ({ driver, volumeHandle, specName, isBlock }, uid) =>
       void published.push({ uid, driver, volumeHandle, specName, isBlock, target: `/${uid}/mount` }),
     published: async (uid) => published.filter((volume) => uid === undefined || volume.uid === uid),
+    staged: async () => staged,
     hasStaged: async () => true,
     forgetPublished: async (volume) => void (published = published.filter((other) => other.uid !== volume.uid)),
     forgetStaged: async () => undefined,
@@ -50,7 +53,7 @@ function start(
   };
   const clock = new ManualClock();
   const volumes = new CSIVolumes({
-    ...{ nodeName: "n1", clock, disk, client: new FakeApiClient({ clock }) },
+    ...{ nodeName: "n1", clock, disk, logger: silentLogger, tasks: new TaskGroup(), client: new FakeApiClient({ clock }) },
     objects: { get: async () => ({ metadata: { name: "disk" }, spec }) } as unknown as APIObjects,
     tokens: {
       grant: async (_, { audience, expirationSeconds }) => ({
@@ -65,17 +68,23 @@ function start(
       },
     },
   });
-  return { volumes, story, requests, leave: () => (isHere = false) };
+  const pass = async (ms: number): Promise<void> => {
+    await settle(2);
+    clock.advance(ms);
+    await settle(2);
+  };
+  return { volumes, story, requests, leave: () => (isHere = false), pass };
 }
 
 const named = (uid: string, spec: Partial<corev1.PodSpec> = {}): corev1.Pod => pod(spec, { uid });
 
 it("stages once, publishes for each pod, and unstages after the last", async () => {
-  const { volumes, story } = start({ attachRequired: false });
+  const { volumes, story, pass } = start({ attachRequired: false });
   for (const uid of ["a", "b", "a"]) await volumes.setUp(source, named(uid), signal);
   expect(story.splice(0)).toEqual(["stage", "publish", "publish"]);
   await volumes.tearDown("a", signal);
   await volumes.tearDown("b", signal);
+  await pass(0);
   expect(story).toEqual(["unpublish", "unpublish", "unstage"]);
   expect(volumes.inUse).toEqual([]);
 });
@@ -111,12 +120,31 @@ it("keeps what its driver has to take down until the driver is back", async () =
   expect(story).toEqual(["stage", "publish"]);
 });
 
-it("unstages what may have been staged, and tries that again when it fails", async () => {
-  const { volumes, story } = start({ attachRequired: false }, new Set(["stage", "unstage"]));
+it("unstages what may have been staged, and tries that again when it fails, without keeping the pod", async () => {
+  const { volumes, story, pass } = start({ attachRequired: false }, new Set(["stage", "unstage"]));
   await expect(volumes.setUp(source, named("a"), signal)).rejects.toThrow("not now");
-  await expect(volumes.tearDown("a", signal)).rejects.toThrow("not now");
   await volumes.tearDown("a", signal);
+  await pass(500);
   expect(story.filter((step) => step.endsWith("stage"))).toEqual(["stage", "unstage", "unstage"]);
+});
+
+it("stages again for a pod that comes after a failed unstaging, and then leaves the volume alone", async () => {
+  const { volumes, story, pass } = start({ attachRequired: false }, new Set(["unstage"]));
+  await volumes.setUp(source, named("a"), signal);
+  await volumes.tearDown("a", signal);
+  await pass(0);
+  await volumes.setUp(source, named("b"), signal);
+  await pass(60_000);
+  expect(story).toEqual(["stage", "publish", "unpublish", "unstage", "stage", "publish"]);
+});
+
+it("unstages what an earlier kubelet left without a pod, and has it in use until then", async () => {
+  const { volumes, story, pass } = start({}, new Set(["unstage"]), 14, [source]);
+  await volumes.recall();
+  await pass(0);
+  expect(volumes.inUse).toEqual(["kubernetes.io/csi/disk^v1"]);
+  await pass(500);
+  expect([story, volumes.inUse]).toEqual([["unstage", "unstage"], []]);
 });
 
 it("undoes nothing that the driver refused", async () => {

@@ -4,26 +4,30 @@
 // C1. Steps of one volume never overlap, whichever pods they are for.
 // C2. What is to be undone is on the disk before it is done: a later kubelet undoes it.
 // C3. A volume counts as in use from before it is attached until after it is unstaged, so that nobody takes it away.
+// C4. A pod may go once its volumes are unpublished. Unstaging follows, and is tried until it succeeds or another pod has staged the volume.
 // Source: pkg/volume/csi.
 import { createHash } from "node:crypto";
 import { attachedVolumeName, attachmentName } from "@lenj/api/volume-attachment";
-import { type Clock, delay, KeyedLock } from "@lenj/base";
+import { type Clock, delay, KeyedLock, type Logger, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { csi } from "@lenj/proto/plugins";
 import type { Draft } from "../../core/cri/draft.js";
-import { describeCRIError, isRefusal } from "../../core/cri/errors.js";
+import { criErrorCode, criNotFound, describeCRIError, isRefusal } from "../../core/cri/errors.js";
 import { podUID } from "../../core/pod/identity.js";
 import type { FileSystemUsage } from "../../core/usage/usage.js";
 import { accessModeNumber, type CSISource, isToOwn, lifecycleProblem, volumeContext } from "../../core/volumes/csi/source.js";
 import type { APIObjects, PodTokens, ReadyVolume } from "../../pods/pod-ports.js";
 import { type CSIAbility, type CSIClient, csiTimeoutMs } from "./csi-client.js";
-import type { CSIDisk, PublishedVolume } from "./csi-disk.js";
+import type { CSIDisk, PublishedVolume, StagedVolume } from "./csi-disk.js";
 
 export interface CSIVolumesOptions {
   readonly nodeName: string;
   readonly client: ApiClient;
   readonly clock: Clock;
+  readonly logger: Logger;
+  /** Unstaging runs in it. */
+  readonly tasks: TaskGroup;
   readonly objects: APIObjects;
   readonly tokens: Pick<PodTokens, "grant">;
   readonly drivers: { get(name: string): CSIClient };
@@ -32,6 +36,8 @@ export interface CSIVolumesOptions {
 
 /** Between looks at a volume that is being attached. */
 const attachLookMs = 500;
+/** After a failure, twice as long each time. */
+const [unstageRetryMsMin, unstageRetryMsMax] = [500, 120_000];
 
 /** One use of a volume, with what all of its steps need to know. */
 interface Opened {
@@ -56,6 +62,8 @@ export class CSIVolumes {
   readonly #wanted = new Map<string, Set<string>>();
   /** By this kubelet. What one before it staged is staged again, which changes nothing but after a reboot. */
   readonly #staged = new Set<string>();
+  /** Volumes that may be staged and that no pod has, by name. */
+  readonly #abandoned = new Map<string, StagedVolume>();
   /** Called when the set of volumes in use changed. */
   onChange: () => void = () => {};
 
@@ -68,7 +76,13 @@ export class CSIVolumes {
 
   /** Learns what an earlier kubelet left mounted. */
   async recall(): Promise<void> {
-    for (const { driver, volumeHandle } of await this.options.disk.published()) this.#inUse.add(attachedVolumeName(volumeHandle, driver));
+    const { disk } = this.options;
+    for (const volume of await disk.published()) this.#inUse.add(nameOf(volume));
+    for (const volume of await disk.staged()) {
+      if (this.#inUse.has(nameOf(volume))) continue;
+      this.#inUse.add(nameOf(volume));
+      this.#abandon(volume);
+    }
   }
 
   /** Sets the volume up for the pod, or brings it up to date. */
@@ -89,6 +103,7 @@ export class CSIVolumes {
       const use = { ...(await this.#open(source, pod, signal)), driver, publishContext };
       await disk.preparePublishing(source, podUID(pod));
       if (!isThere) await this.#stage(use);
+      this.#abandoned.delete(nameOf(source));
       await this.#publish(use);
       if (isThere) return ready;
       const { fsGroup, fsGroupChangePolicy } = pod.spec?.securityContext ?? {};
@@ -131,13 +146,17 @@ export class CSIVolumes {
     return measured;
   }
 
-  /** Takes down everything of a pod. Rejects as long as a driver that has to do it is away. */
+  /** Unpublishes everything of a pod. Rejects as long as a driver that has to do it is away. */
   async tearDown(uid: string, signal: AbortSignal): Promise<void> {
     const own = await this.options.disk.published(uid);
     for (const volume of own) await this.#inTurn(volume, () => this.#takeDown(volume, signal));
     if (!this.#wanted.delete(uid) && own.length === 0) return;
-    const published = (await this.options.disk.published()).map(({ driver, volumeHandle }) => attachedVolumeName(volumeHandle, driver));
-    const needed = new Set([...published, ...[...this.#wanted.values()].flatMap((names) => [...names])]);
+    await this.#releaseUnused();
+  }
+
+  async #releaseUnused(): Promise<void> {
+    const published = (await this.options.disk.published()).map(nameOf);
+    const needed = new Set([...published, ...this.#abandoned.keys(), ...[...this.#wanted.values()].flatMap((names) => [...names])]);
     for (const name of this.#inUse) if (!needed.has(name) && this.#inUse.delete(name)) this.onChange();
   }
 
@@ -162,7 +181,7 @@ export class CSIVolumes {
   }
 
   async #stage({ source, pod, target, client, abilities, capability, publishContext, signal }: Use): Promise<void> {
-    const name = attachedVolumeName(source.volumeHandle, source.driver);
+    const name = nameOf(source);
     if (source.isInline || !abilities.has("STAGE_UNSTAGE_VOLUME") || this.#staged.has(name)) return;
     const secrets = await this.#secret(source.secrets.stage, "NodeStageSecretRef", signal);
     await this.options.disk.prepareStaging(source);
@@ -212,20 +231,55 @@ export class CSIVolumes {
     const isLast = !(await disk.published()).some(
       (other) => other.driver === driver && other.volumeHandle === volumeId && other.target !== target,
     );
-    if (isLast) this.#staged.delete(attachedVolumeName(volumeId, driver));
-    if (isLast && (await disk.hasStaged(volume)))
-      await client.unstage({ volumeId, stagingTargetPath: disk.stagingPath(volume) }, signal).catch(rethrow);
+    const isToUnstage = isLast && (await disk.hasStaged(volume));
+    // Before its record goes, so that it counts as in use throughout. The unstaging waits for its turn.
+    if (isToUnstage) this.#abandon(volume);
     // Only now: by this record a step that failed is tried again.
     await disk.forgetPublished(volume);
-    if (isLast) await disk.forgetStaged(volume);
+    if (isLast && !isToUnstage) await disk.forgetStaged(volume);
+  }
+
+  /** C4. */
+  #abandon(volume: StagedVolume): void {
+    const { clock, logger, tasks } = this.options;
+    const name = nameOf(volume);
+    this.#abandoned.set(name, volume);
+    tasks.run(`unstaging ${name}`, async (signal) => {
+      for (let waitMs = unstageRetryMsMin; ; waitMs = Math.min(2 * waitMs, unstageRetryMsMax)) {
+        try {
+          await this.#inTurn(volume, () => this.#unstage(volume, signal));
+          if (this.#abandoned.get(name) !== volume) return await this.#releaseUnused();
+        } catch (error) {
+          signal.throwIfAborted();
+          logger.warn("Unstaging a volume failed, trying again", { volume: name, error: describeCRIError(error), waitMs });
+        }
+        await delay(clock, waitMs, signal);
+      }
+    });
+  }
+
+  async #unstage(volume: StagedVolume, signal: AbortSignal): Promise<void> {
+    const { disk, drivers } = this.options;
+    const name = nameOf(volume);
+    if (this.#abandoned.get(name) !== volume) return;
+    // A pod has come for it, and has yet to get it staged.
+    if ((await disk.published()).some((other) => nameOf(other) === name)) return;
+    const client = drivers.get(volume.driver);
+    this.#staged.delete(name);
+    await client.unstage({ volumeId: volume.volumeHandle, stagingTargetPath: disk.stagingPath(volume) }, signal).catch((error: unknown) => {
+      // A volume that its driver does not know is not staged, unless the disk says so next.
+      if (criErrorCode(error) !== criNotFound) rethrow(error);
+    });
+    await disk.forgetStaged(volume);
+    this.#abandoned.delete(name);
   }
 
   #stagingPath(source: CSISource, abilities: ReadonlySet<CSIAbility>): string {
     return !source.isInline && abilities.has("STAGE_UNSTAGE_VOLUME") ? this.options.disk.stagingPath(source) : "";
   }
 
-  #use({ driver, volumeHandle }: CSISource, pod: corev1.Pod): void {
-    const name = attachedVolumeName(volumeHandle, driver);
+  #use(source: CSISource, pod: corev1.Pod): void {
+    const name = nameOf(source);
     this.#wanted.set(podUID(pod), (this.#wanted.get(podUID(pod)) ?? new Set<string>()).add(name));
     if (this.#inUse.has(name)) return;
     this.#inUse.add(name);
@@ -274,6 +328,10 @@ export class CSIVolumes {
     }
     return { "csi.storage.k8s.io/serviceAccount.tokens": JSON.stringify(granted) };
   }
+}
+
+function nameOf({ driver, volumeHandle }: StagedVolume): string {
+  return attachedVolumeName(volumeHandle, driver);
 }
 
 // Units of the protocol's VolumeUsage.
