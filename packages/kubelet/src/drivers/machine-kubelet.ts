@@ -37,7 +37,7 @@ import { openClaimStore } from "./plugins/claim-store.js";
 import { connectCSI } from "./plugins/csi-client.js";
 import { connectDevices } from "./plugins/device-client.js";
 import { openPluginSockets } from "./plugins/plugin-sockets.js";
-import { openPodFiles } from "./pods/pod-files.js";
+import { openPodFiles, removeDeadLogLinks } from "./pods/pod-files.js";
 import { StaticPods } from "./pods/static-pods.js";
 import { UserRanges } from "./pods/user-ranges.js";
 import { runProbe } from "./probes/handlers.js";
@@ -163,6 +163,9 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   }
   plugins.start(tasks);
   deviceSlices.start(tasks);
+  tasks.run("dead links to logs", () =>
+    removeDeadLogLinks(containerLogRoot).catch((error: unknown) => logger.warn("Removing dead links to logs failed", { error })),
+  );
   tasks.run("log rotation", (signal) =>
     rotateLogsLoop(
       {

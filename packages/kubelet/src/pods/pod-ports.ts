@@ -100,7 +100,7 @@ export interface PodFiles {
   prepareLog(pod: PodIdentity, containerName: string): Promise<void>;
   /** Lets log collectors find the log of a container by its ID. */
   linkLog(pod: PodIdentity, container: { readonly name: string; readonly id: string; readonly attempt: number }): Promise<void>;
-  /** Of a container that is about to be removed, with its link. */
+  /** Of a container that is about to be removed, with its link and what was rotated away. */
   removeLog(pod: PodIdentity, container: { readonly name: string; readonly id: string; readonly logPath: string }): Promise<void>;
   /** Of a pod that is gone. */
   removeLogs(pod: PodIdentity): Promise<void>;

@@ -235,7 +235,10 @@ export class PodSyncer {
     if (cause !== undefined) input.backoff.next(backoffKey(pod, cause.container), exitedAtMs, ports.clock.wallMs());
     // The cause goes last: as long as it is there, a restarted kubelet knows what has to be done.
     const order = [...runtime.containers].sort((left, right) => Number(left.name === name) - Number(right.name === name));
-    for (const { id } of order) await ports.cri.removeContainer(id, { signal });
+    for (const container of order) {
+      await ports.files.removeLog(podIdentity(pod), container);
+      await ports.cri.removeContainer(container.id, { signal });
+    }
     return { waiting, retryAtMs: ports.clock.wallMs() };
   }
 

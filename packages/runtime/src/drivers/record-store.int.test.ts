@@ -19,6 +19,15 @@ it("gives back what was written last and whole, from a file that stays short", (
   expect(readFileSync(`${folder}/all/a/record`).length).toBeLessThan(400);
 });
 
+it("reads the file of a runtime that wrote one record in it, and goes on from there", () => {
+  mkdirSync(`${folder}/all/a`, { recursive: true });
+  writeFileSync(`${folder}/all/a/record`, '{"id":"a","step":1}');
+  const store = open();
+  expect(store.load(() => {})).toEqual([{ id: "a", step: 1 }]);
+  for (const step of [2, 3]) store.write({ id: "a", step });
+  expect(open().load(() => {})).toEqual([{ id: "a", step: 3 }]);
+});
+
 it("removes all files of a record, whatever their names, and nothing that a link leads to", () => {
   const store = open();
   store.write({ id: "a", step: 0 });

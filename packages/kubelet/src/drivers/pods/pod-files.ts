@@ -1,8 +1,8 @@
 // Folders and small files of the pods on this machine's disk. Waking a thread for each call would cost more than the call.
 import { randomBytes } from "node:crypto";
-import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { readdir, readFile, readlink, rm } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 import type { Logger } from "@lenj/base";
 import { removeFile, removeTree } from "@lenj/component-base";
 import { containerLogPath } from "../../core/cri/container-config.js";
@@ -36,7 +36,9 @@ export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logg
     writeHosts: async (uid, text) => {
       const path = join(folderOf(uid), "etc-hosts");
       // In place, not by rename: running containers have this very file mounted.
-      if (!existsSync(path) || readFileSync(path, "utf8") !== text) writeFileSync(path, text, { mode: 0o644 });
+      // They may also have written any amount to it, which is not read.
+      const isSame = statSync(path, { throwIfNoEntry: false })?.size === Buffer.byteLength(text) && readFileSync(path, "utf8") === text;
+      if (!isSame) writeFileSync(path, text, { mode: 0o644 });
       return path;
     },
 
@@ -65,8 +67,22 @@ export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logg
 
     removeLog: async (pod, { name, id, logPath }) => {
       removeFile(linkOf(pod, name, id));
-      if (logPath !== "") removeFile(logPath);
+      if (logPath === "" || !existsSync(dirname(logPath))) return;
+      // With what was rotated away: "<log>.<time>" and "<log>.<time>.gz".
+      for (const file of readdirSync(dirname(logPath)))
+        if (`${file}.`.startsWith(`${basename(logPath)}.`)) removeFile(join(dirname(logPath), file));
     },
     removeLogs: async (pod) => removeTree(logsOf(pod)),
   };
+}
+
+/** Removes links to the logs of pods that are gone, which a kubelet that was killed, or an older one, has left. */
+export async function removeDeadLogLinks(containerLogRoot: string): Promise<void> {
+  for (const entry of await readdir(containerLogRoot, { withFileTypes: true })) {
+    if (!entry.isSymbolicLink() || !entry.name.endsWith(".log")) continue;
+    const link = join(containerLogRoot, entry.name);
+    const target = await readlink(link).catch(() => undefined);
+    // By the folder: the file itself is absent before a container starts, and in the middle of a rotation.
+    if (target !== undefined && !existsSync(dirname(resolve(containerLogRoot, target)))) await rm(link, { force: true });
+  }
 }
