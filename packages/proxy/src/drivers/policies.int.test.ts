@@ -114,6 +114,7 @@ describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
       planPolicies({
         clusterPolicies,
         ...{ pods: podsOf(family), nodeName: "node-1", family: family.name, namespaces: [{ metadata: { name: "shop" } }] },
+        podRanges: families.map(({ range }) => range),
         policies: specs.map((spec, position) => ({ metadata: { name: `p${position}`, namespace: "shop", uid: `p${position}` }, spec })),
       }),
       family.name,
@@ -133,6 +134,15 @@ describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
     plannedWith(
       clusterPolicies.map((spec, position) => ({ metadata: { name: `c${position}` }, spec })),
       ...specs,
+    );
+  /** Before the status of c names its address. */
+  const early = (spec: networkingv1.NetworkPolicySpec): string =>
+    formatPolicies(
+      planPolicies({
+        ...{ pods: podsOf(family).slice(0, 2), nodeName: "node-1", podRanges: [family.range], family: family.name, namespaces: [] },
+        policies: [{ metadata: { name: "p", namespace: "shop" }, spec }],
+      }),
+      family.name,
     );
   let results: string[][];
 
@@ -165,6 +175,8 @@ describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
           ],
         },
       ]),
+      early({ ...only("c"), policyTypes: ["Egress"] }),
+      early({ ...only("c"), policyTypes: ["Ingress"] }),
     ]);
   }, 120_000);
 
@@ -180,6 +192,11 @@ describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
   it("come after what administrators decided, and before what they have as a rule", () => {
     expect(results[4]).toEqual(["a>a:80", "a>a:81", "a>b:81", "a>c:80", "a>c:81", "b>b:80", "b>b:81", "c>c:80", "c>c:81"]);
     expect(results[5]).toEqual(all.filter((path) => !["a>b:80", "a>c:80", "a>c:81"].includes(path)));
+  });
+
+  it("hold back a pod whose address is not known yet, in the direction that they speak of", () => {
+    expect(results[6]).toEqual(all.filter((path) => !/^c>[ab]/.test(path)));
+    expect(results[7]).toEqual(all.filter((path) => !/^[ab]>c/.test(path)));
   });
 
   it("need the leave of both sides, and add up", () => {

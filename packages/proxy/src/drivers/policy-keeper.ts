@@ -1,14 +1,15 @@
 // Holds this node's pods to the NetworkPolicies and ClusterNetworkPolicies.
 //
 // Owns:  its informers and the kernel's table of policies.
-// P1. Pods and namespaces are watched only once there is a policy: a cluster without any pays for one empty watch.
+// P1. Pods, namespaces and the node are watched only once there is a policy: a cluster without any pays for one empty watch.
 // P2. What a proxy before this one installed stays until this one knows everything.
+// P3. A new pod of this node is held back until the kernel knows its address: that does not wait for the least time between two syncs.
 import { type Clock, delay, type Logger, type Random } from "@lenj/base";
 import { type ApiClient, type Informer, InformerFactory, resources } from "@lenj/client";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { IPFamily } from "../core/ip-family.js";
 import type { TableContent } from "../core/nft-table.js";
-import { planPolicies } from "../core/policy/policy-plan.js";
+import { isEmptyPlan, planPolicies } from "../core/policy/policy-plan.js";
 import { keepPolicyPartOfPod } from "../core/policy/policy-pods.js";
 import { formatNoPolicies, formatPolicies, formatPolicyChange } from "../core/policy/policy-table.js";
 import { ClusterPolicies } from "./cluster-policies.js";
@@ -34,10 +35,13 @@ export class PolicyKeeper {
   readonly #clusterPolicies: ClusterPolicies;
   #pods: Informer<corev1.Pod> | undefined;
   #namespaces: Informer<corev1.Namespace> | undefined;
-  /** What is not there is unknown. Without a policy that concerns this node there is no table. */
+  #node: Informer<corev1.Node> | undefined;
+  /** What is not there is unknown. Without a policy there is no table. */
   #installed: ReadonlyMap<IPFamily, Installed> = new Map();
   #isDirty = true;
   #wake: (() => void) | undefined;
+  /** Ends the pause after a sync. */
+  #hurry = new AbortController();
 
   constructor(readonly options: PolicyKeeperOptions) {
     this.#informers = new InformerFactory(options);
@@ -47,7 +51,7 @@ export class PolicyKeeper {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, logger, minSyncPeriodMs } = this.options;
+    const { clock, logger } = this.options;
     this.#informers.start();
     this.#clusterPolicies.start();
     // P2.
@@ -56,9 +60,10 @@ export class PolicyKeeper {
       await this.#informers.waitForSync(signal);
       await this.#whenDirty(signal);
       this.#isDirty = false;
+      this.#hurry = new AbortController();
       try {
         await this.#sync(signal);
-        await delay(clock, minSyncPeriodMs, signal);
+        await this.#pause(signal);
       } catch (error) {
         signal.throwIfAborted();
         this.#installed = new Map();
@@ -74,15 +79,27 @@ export class PolicyKeeper {
     await Promise.all([this.#informers.close(), this.#clusterPolicies.close()]);
   }
 
+  async #pause(signal: AbortSignal): Promise<void> {
+    const hurry = this.#hurry;
+    const onAbort = (): void => hurry.abort();
+    signal.throwIfAborted();
+    signal.addEventListener("abort", onAbort, { once: true });
+    await delay(this.options.clock, this.options.minSyncPeriodMs, hurry.signal).catch(() => undefined);
+    signal.removeEventListener("abort", onAbort);
+    signal.throwIfAborted();
+  }
+
   async #sync(signal: AbortSignal): Promise<void> {
     const policies = this.#policies.lister.list();
     const clusterPolicies = this.#clusterPolicies.list();
     if (policies.length + clusterPolicies.length > 0 && this.#pods === undefined) await this.#watchPods(signal);
     const input = { policies, clusterPolicies, pods: this.#pods?.lister.list() ?? [], namespaces: this.#namespaces?.lister.list() ?? [] };
+    const { podCIDRs = [], podCIDR = "" } = this.#node?.lister.list()[0]?.spec ?? {};
+    const podRanges = podCIDRs.length > 0 || podCIDR === "" ? podCIDRs : [podCIDR];
     const desired = new Map(
       kernelFamilies.map((family): [IPFamily, Installed] => {
-        const content = planPolicies({ ...input, nodeName: this.options.nodeName, family });
-        return [family, content.chains.size === 0 ? "no table" : content];
+        const content = planPolicies({ ...input, nodeName: this.options.nodeName, podRanges, family });
+        return [family, isEmptyPlan(content) ? "no table" : content];
       }),
     );
     const script = [...desired].map(([family, content]) => changeOf(this.#installed.get(family), content, family)).join("");
@@ -93,7 +110,9 @@ export class PolicyKeeper {
   async #watchPods(signal: AbortSignal): Promise<void> {
     this.#pods = this.#informers.informer<corev1.Pod>(resources.pods, { transform: keepPolicyPartOfPod });
     this.#namespaces = this.#informers.informer<corev1.Namespace>(resources.namespaces);
-    this.#pods.addHandler(this.#onChange);
+    this.#node = this.#informers.informer<corev1.Node>(resources.nodes, { fieldSelector: `metadata.name=${this.options.nodeName}` });
+    this.#pods.addHandler({ onAdd: (pod) => this.#onPod(undefined, pod), onUpdate: this.#onPod, onDelete: this.#touch });
+    this.#node.addHandler(this.#onChange);
     this.#namespaces.addHandler(this.#onChange);
     this.#informers.start();
     await this.#informers.waitForSync(signal);
@@ -102,6 +121,12 @@ export class PolicyKeeper {
   readonly #touch = (): void => {
     this.#isDirty = true;
     this.#wake?.();
+  };
+
+  /** P3. */
+  readonly #onPod = (before: corev1.Pod | undefined, after: corev1.Pod): void => {
+    if (after.spec?.nodeName === this.options.nodeName && after.status?.podIP !== before?.status?.podIP) this.#hurry.abort();
+    this.#touch();
   };
 
   readonly #onChange = { onAdd: this.#touch, onUpdate: this.#touch, onDelete: this.#touch };

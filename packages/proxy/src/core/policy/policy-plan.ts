@@ -3,6 +3,8 @@
 // Every policy has a chain for each direction that accepts what it allows. A pod that policies select has a chain that asks all of theirs and
 // drops the rest; a pod that none selects has none. Around them lie the tiers of ClusterNetworkPolicies: a chain for each set of them that
 // pods have in common, asked before, and instead where no NetworkPolicy selects the pod. Egress and ingress are judged one after the other, so both sides must allow a connection.
+// A pod may run before its status names its address. So addresses of the node's range that belong to no known pod are held back, in each
+// direction that any policy speaks of.
 // Source: kubernetes NetworkPolicy API (networking/v1); KEP-2079 (port ranges).
 import { compileLabelSelector } from "@lenj/apimachinery";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
@@ -21,6 +23,8 @@ export interface PolicyInput {
   /** Of the whole cluster. */
   readonly pods: readonly corev1.Pod[];
   readonly nodeName: string;
+  /** From which the node's pods have their addresses. */
+  readonly podRanges?: readonly string[];
   /** Of the packets that the rules are for; default: IPv4. */
   readonly family?: IPFamily;
 }
@@ -71,8 +75,31 @@ export function planPolicies(input: PolicyInput): TableContent {
       elements.get(podsOf(direction))?.add(`${address} : jump ${chain}`);
     }
   }
-  return { chains, affinitySets: new Map(), elements };
+  return { chains, affinitySets: new Map(), elements: new Map([...elements, ...planNewcomers(input, local)]) };
 }
+
+function planNewcomers(input: PolicyInput, local: readonly corev1.Pod[]): [string, ReadonlySet<string>][] {
+  const { family = "IPv4", podRanges = [], policies, clusterPolicies = [] } = input;
+  const ranges = podRanges.filter((range) => familyOf(range) === family);
+  const held = directions.filter(
+    (direction) =>
+      policies.some((policy) => concerns(policy, direction)) || clusterPolicies.some(({ spec }) => (spec[direction] ?? []).length > 0),
+  );
+  if (ranges.length === 0 || held.length === 0) return [];
+  return [
+    [knownPods, new Set(local.map((pod) => addressOf(pod, family)))],
+    ...held.map((direction): [string, ReadonlySet<string>] => [heldRangesOf(direction), new Set(ranges)]),
+  ];
+}
+
+/** Whether there is nothing to hold anybody to. */
+export const isEmptyPlan = ({ chains, elements }: TableContent): boolean => chains.size === 0 && !elements.has(knownPods);
+
+/** Name of the set of the addresses of the node's pods. */
+export const knownPods = "known-pods";
+
+/** Name of the set of ranges in which only known pods may talk. */
+export const heldRangesOf = (direction: Direction): string => `${direction}-held`;
 
 /** Name of the map from a pod's address to its chain. */
 export const podsOf = (direction: Direction): string => `${direction}-pods`;

@@ -1,12 +1,12 @@
 // The table of NetworkPolicies: what every packet between pods meets, and the scripts that install it. Pure.
 import { type IPFamily, wordsOf } from "../ip-family.js";
 import { declare, formatChange, formatRemoval, formatReplacement, type TableContent, type TableLayout } from "../nft-table.js";
-import { directions, podsOf } from "./policy-plan.js";
+import { directions, heldRangesOf, knownPods, podsOf } from "./policy-plan.js";
 
 const layoutOf = (family: IPFamily = "IPv4"): TableLayout => ({
   family: wordsOf[family].ip,
   name: "lenj-policies",
-  maps: directions.map(podsOf),
+  maps: [...directions.map(podsOf), ...directions.map(heldRangesOf), knownPods],
 });
 
 /**
@@ -15,16 +15,19 @@ const layoutOf = (family: IPFamily = "IPv4"): TableLayout => ({
  */
 function fixedParts(family: IPFamily = "IPv4"): string[] {
   const [layout, { ip, addressType }] = [layoutOf(family), wordsOf[family]];
-  return directions.flatMap((direction, position) => {
+  const hooks = directions.flatMap((direction, position) => {
     const [side, chain] = [direction === "ingress" ? "daddr" : "saddr", `forward-${direction}`];
     return [
       declare(layout, "map", `${podsOf(direction)} { type ${addressType} : verdict; }`),
+      declare(layout, "set", `${heldRangesOf(direction)} { type ${addressType}; flags interval; }`),
       // Each direction is a hook of its own: an accept ends only the one that says it.
       declare(layout, "chain", `${chain} { type filter hook forward priority ${10 + position}; }`),
       declare(layout, "rule", `${chain} ct state established,related accept`),
+      declare(layout, "rule", `${chain} ${ip} ${side} @${heldRangesOf(direction)} ${ip} ${side} != @${knownPods} drop`),
       declare(layout, "rule", `${chain} ${ip} ${side} vmap @${podsOf(direction)}`),
     ];
   });
+  return [declare(layout, "set", `${knownPods} { type ${addressType}; }`), ...hooks];
 }
 
 /** A script that replaces whatever the table held. */
