@@ -191,6 +191,7 @@ export class Kubelet {
       node: this.#nodeReporter.node ?? { metadata: { name: config.nodeName } },
       allocatable: allocatableAmounts(this.facts),
       maxPods: config.maxPods,
+      limits: this.health.limits,
       memoryPressure: this.#pressure.has("MemoryPressure"),
       diskPressure: this.#pressure.has("DiskPressure"),
       pidPressure: this.#pressure.has("PIDPressure"),

@@ -8,6 +8,7 @@ import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { describeCRIError } from "../core/cri/errors.js";
 import type { cri as wire } from "../core/cri/messages.js";
+import type { NodeLimit } from "../core/node/node-status.js";
 import type { CgroupDriver } from "../core/resources/cgroup.js";
 import type { RuntimeControl, RuntimeObserver } from "../runtime/container-runtime.js";
 
@@ -33,6 +34,7 @@ export class RuntimeHealth {
   #version = "";
   #handlers: corev1.NodeRuntimeHandler[] = [];
   #features: corev1.NodeFeatures = {};
+  #limits: readonly NodeLimit[] | undefined;
 
   constructor(
     readonly options: {
@@ -63,6 +65,11 @@ export class RuntimeHealth {
 
   get features(): corev1.NodeFeatures {
     return this.#features;
+  }
+
+  /** Conditions of the runtime that are false; undefined: it has not answered yet. */
+  get limits(): readonly NodeLimit[] | undefined {
+    return this.#limits;
   }
 
   get handlers(): readonly corev1.NodeRuntimeHandler[] {
@@ -123,6 +130,7 @@ export class RuntimeHealth {
       const network = conditionProblem(answer, "NetworkReady");
       this.#runtimeProblem = runtime === undefined ? undefined : `container runtime not ready: ${runtime}`;
       this.#networkProblem = network === undefined ? undefined : `container runtime network not ready: ${network}`;
+      this.#limits = answer.status?.conditions.filter(({ status }) => !status) ?? [];
       this.#features = { supplementalGroupsPolicy: answer.features?.supplementalGroupsPolicy === true };
       this.#handlers = answer.runtimeHandlers.map((handler) => ({
         name: handler.name,

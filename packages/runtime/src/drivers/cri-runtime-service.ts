@@ -15,6 +15,7 @@ import {
 import type { RpcCall, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/rpc-server";
 import { RuntimeError } from "../core/errors.js";
 import { exitCodeOf } from "../core/launch/reports.js";
+import { describeLimits } from "../core/node-limits.js";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
 import { describeExecError } from "./containers.js";
 import { type UnaryHandlers, unary } from "./cri-handlers.js";
@@ -214,6 +215,7 @@ function describeRuntime(runtime: Runtime, verbose: boolean): StatusResponse {
               reason: "NetworkPluginNotReady",
               message: `Network plugin returns error: ${problem}`,
             },
+        ...describeLimits(runtime.environment.rights, runtime.cgroups.kind !== "none"),
       ],
     },
     info: verbose

@@ -46,6 +46,15 @@ describe("capacity and allocatable", () => {
   });
 });
 
+it("says a limit of the runtime as a condition, and that it has gone when it has", () => {
+  const limit = { type: "UserIDsAvailable", reason: "SingleUserID", message: "one" };
+  const limited = nodeConditions({ ...healthy, limits: [limit, { ...limit, type: "NetworkReady" }] }, [], earlier);
+  expect(limited.slice(4)).toMatchObject([{ ...limit, status: "False" }]);
+  expect(nodeConditions({ ...healthy, limits: [] }, limited, later).slice(4)).toMatchObject([{ type: limit.type, status: "True" }]);
+  // A runtime that has not answered yet has taken nothing back.
+  expect(nodeConditions(healthy, limited, later)).toHaveLength(4);
+});
+
 describe("nodeConditions", () => {
   const named = (health: Partial<NodeHealth>): string[] =>
     nodeConditions({ ...healthy, ...health }, [], later).map((condition) => `${condition.type}=${condition.status} ${condition.reason}`);

@@ -2,6 +2,7 @@
 //
 // N1. lastTransitionTime of a condition moves only with its status; lastHeartbeatTime moves at every report.
 // N2. Pressure, once seen, is reported for the transition period after it was last seen, so that it does not flap.
+// N3. A limit of the node is a condition that is False. It becomes True when the limit has gone; a node that never had it says nothing.
 import { semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatKi, formatMilliCPU } from "../resources/amount.js";
@@ -24,10 +25,27 @@ export interface NodeFacts {
   readonly port: number;
 }
 
+/** What a runtime may say that it lacks, by a condition of this type that is false. */
+export const limitTypes: readonly string[] = [
+  "ResourceLimitsAvailable",
+  "UserIDsAvailable",
+  "DeviceFilesAvailable",
+  "UserNamespacesAvailable",
+  "CapabilitiesAvailable",
+];
+
+export interface NodeLimit {
+  readonly type: string;
+  readonly reason: string;
+  readonly message: string;
+}
+
 /** What is up with the node now. */
 export interface NodeHealth {
   /** Why pods cannot run, empty when they can. */
   readonly notReady: readonly string[];
+  /** What pods lack here; undefined: the runtime has not said yet. */
+  readonly limits?: readonly NodeLimit[] | undefined;
   readonly memoryPressure: boolean;
   readonly diskPressure: boolean;
   readonly pidPressure: boolean;
@@ -148,6 +166,7 @@ export function nodeConditions(health: NodeHealth, current: readonly corev1.Node
       ["KubeletHasSufficientPID", "kubelet has sufficient PID available"],
     ],
     ["Ready", ready, ["KubeletReady", "kubelet is posting ready status"], ["KubeletNotReady", notReadyText(health.notReady)]],
+    ...limitConditions(health.limits, current),
   ];
   return wanted.map(([type, isTrue, whenTrue, whenFalse]) => {
     const status = isTrue ? "True" : "False";
@@ -158,6 +177,23 @@ export function nodeConditions(health: NodeHealth, current: readonly corev1.Node
         ? before.lastTransitionTime
         : now;
     return { type, status, lastHeartbeatTime: now, lastTransitionTime, reason, message };
+  });
+}
+
+/** N3. */
+function limitConditions(limits: readonly NodeLimit[] | undefined, current: readonly corev1.NodeCondition[]): Wanted[] {
+  if (limits === undefined) return [];
+  return limitTypes.flatMap((type): Wanted[] => {
+    const limit = limits.find((candidate) => candidate.type === type);
+    if (limit === undefined && !current.some((condition) => condition.type === type)) return [];
+    return [
+      [
+        type,
+        limit === undefined,
+        ["LimitLifted", "the container runtime no longer lacks this"],
+        [limit?.reason ?? "", limit?.message ?? ""],
+      ],
+    ];
   });
 }
 
