@@ -1,4 +1,4 @@
-// What makes life hard for a lab's processes while they run: bad disks, little room on a node, wrong clocks.
+// What makes life hard for a lab's processes while they run: bad disks, little room on a node, wrong clocks, a frozen node.
 //
 // Owns:  the programs that do it. H1. A hardship belongs to a name: who is started again under it has it again, until it is taken back.
 import { type ChildProcess, spawn } from "node:child_process";
@@ -7,11 +7,31 @@ import type { DiskQuality, Pressure } from "../core/experiment/experiment.js";
 import { describeSkew } from "../core/skewed-clock.js";
 import { programFile } from "./own-programs.js";
 import { findProgram } from "./programs.js";
+import { run } from "./run.js";
 import { type ProcessOptions, SupervisedProcess } from "./supervised-process.js";
 
 /** A program appears some time after the shell that starts it. */
 const appearMsMax = 5_000;
 const pollMs = 20;
+
+/**
+ * Run inside a node, whose /proc has nothing but its own processes: stops each but the init and itself, again until none has slipped through
+ * by a fork, and prints their numbers. Those that were stopped already are not among them.
+ */
+const freezeScript = `
+  stopped=" "
+  for round in 1 2 3 4 5 6 7 8; do
+    before=$stopped
+    for folder in /proc/[0-9]*; do
+      pid=\${folder#/proc/}
+      case " 1 $$$stopped" in *" $pid "*) continue ;; esac
+      read -r stat < $folder/stat || continue
+      case \${stat##*) } in T*) continue ;; esac
+      kill -STOP $pid && stopped="$stopped$pid "
+    done 2>/dev/null
+    [ "$stopped" = "$before" ] && break
+  done
+  echo $stopped`;
 
 export interface HardshipPorts {
   /** Undefined while it does not run. */
@@ -24,6 +44,8 @@ export interface HardshipPorts {
 export class Hardships {
   readonly #disks = new Map<string, { readonly quality: DiskQuality; tracer?: ChildProcess }>();
   readonly #presses = new Map<string, { readonly program: SupervisedProcess; readonly text: string }>();
+  /** Node → processes that were stopped, by the numbers that they have inside. */
+  readonly #frozen = new Map<string, readonly string[]>();
   /** How far clocks are ahead. */
   readonly skewsMs = new Map<string, number>();
 
@@ -34,6 +56,7 @@ export class Hardships {
     return [
       ...[...this.#disks].map(([name, { quality }]): [string, string] => [name, `has ${describeDisk(quality)}`]),
       ...[...this.#presses].map(([node, { text }]): [string, string] => [node, text]),
+      ...[...this.#frozen.keys()].map((node): [string, string] => [node, "is frozen"]),
       ...[...this.skewsMs].map(([name, skewMs]): [string, string] => [name, `has ${describeSkew(skewMs)}`]),
     ];
   }
@@ -85,7 +108,32 @@ export class Hardships {
     return text;
   }
 
+  /** Its kernel goes on: connections are accepted and packets forwarded, and nobody reads them. */
+  async freeze(node: string): Promise<void> {
+    const pids = (await this.#shell(node, freezeScript)).match(/\d+/g) ?? [];
+    this.#frozen.set(node, [...(this.#frozen.get(node) ?? []), ...pids]);
+  }
+
+  /** Does nothing to a node that is not frozen. */
+  async thaw(node: string): Promise<void> {
+    const pids = this.#frozen.get(node) ?? [];
+    this.#frozen.delete(node);
+    // Some may have been killed meanwhile.
+    if (pids.length > 0) await this.#shell(node, `kill -CONT ${pids.join(" ")} 2>/dev/null || true`);
+  }
+
+  /** What was frozen has ended with the node. */
+  onPoweredOff(node: string): void {
+    this.#frozen.delete(node);
+  }
+
+  #shell(node: string, script: string): Promise<string> {
+    const { program, args } = this.ports.commandOn(node, "sh", ["-c", script]);
+    return run(program, args);
+  }
+
   async close(): Promise<void> {
+    await Promise.allSettled([...this.#frozen.keys()].map((node) => this.thaw(node)));
     await Promise.all([...this.#disks.values()].map(({ tracer }) => endOf(tracer)));
     await Promise.all([...this.#presses.values()].map(({ program }) => program.stop(0)));
   }

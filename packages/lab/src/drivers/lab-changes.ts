@@ -75,6 +75,9 @@ export async function changeLab(supervisor: Supervisor, path: string, parameter:
     case "/process": {
       const name = required(parameter, "name");
       const isHeld = parameter("hold") === "true";
+      const isNode = supervisor.hosts.some((host) => host.name === name && host.kind === "node");
+      if (isNode && (parameter("verb") === "pause" || parameter("verb") === "resume"))
+        return await freeze(supervisor, name, parameter("verb") === "pause");
       return { subject: name, ...(await onProcess(supervisor, name, parameter("verb") ?? "", isHeld, parameter("signal") ?? "SIGKILL")) };
     }
     default:
@@ -101,8 +104,20 @@ async function power(supervisor: Supervisor, node: string, isOff: boolean, isGra
     return "powered on";
   };
   if (!isOff) return { subject: node, text: await on() };
+  if (isGraceful) await supervisor.hardships.thaw(node);
   await supervisor.powerOff(node, isGraceful);
+  supervisor.hardships.onPoweredOff(node);
   return { subject: node, text: isGraceful ? "shut down in order" : "powered off", undo: on };
+}
+
+async function freeze({ hardships }: Supervisor, node: string, isToFreeze: boolean): Promise<LabChange> {
+  const thaw = async (): Promise<string> => {
+    await hardships.thaw(node);
+    return "goes on";
+  };
+  if (!isToFreeze) return { subject: node, text: await thaw() };
+  await hardships.freeze(node);
+  return { subject: node, text: `frozen until \`lenj resume ${node}\``, undo: thaw };
 }
 
 async function onProcess(

@@ -22,7 +22,7 @@ export function addFaults(program: Command, context: ProgramContext): void {
 
   program
     .command("pause <process>")
-    .description("stop a process in its tracks (SIGSTOP)")
+    .description("stop a process in its tracks (SIGSTOP), or all processes of a node")
     .option("--hold", "if it dies meanwhile, do not start it again", false)
     .option("--for <duration>", "let it go on after so long", parseMilliseconds)
     .action((name: string, options: { hold: boolean; for?: number }) =>
@@ -30,7 +30,7 @@ export function addFaults(program: Command, context: ProgramContext): void {
     );
 
   for (const [verb, description] of [
-    ["resume", "let a paused process go on"],
+    ["resume", "let a paused process or node go on"],
     ["start", "start a process that is held or stopped"],
     ["restart", "stop a process in order and start it again"],
     ["replace", "put a new member with an empty disk in the place of a store replica whose disk was lost or damaged"],
