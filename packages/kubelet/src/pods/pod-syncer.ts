@@ -214,7 +214,11 @@ export class PodSyncer {
       }
       await input.onProgress(waiting);
     }
-    return { waiting, retryAtMs };
+    // What was observed here wakes nobody: a sidecar that runs, or a container that has ended already, calls for the next step at once.
+    const hasNews = plan.start.some(
+      ({ name, role }) => !waiting.has(name) && (role === "sidecar" || latestContainer(runtime, name)?.state === "exited"),
+    );
+    return { waiting, retryAtMs: hasNews ? ports.clock.wallMs() : retryAtMs };
   }
 
   /** Once nothing is left the next sync finds a pod that has yet to begin. Interrupted, it is planned again. */

@@ -75,6 +75,14 @@ describe("PretendNode", () => {
     await node.close();
   });
 
+  it("goes on at once after a sidecar that has no probe", async () => {
+    const { node, pass, pod, run } = await startNode(() => ({ startsAfterMs: 0 }));
+    await run({ initContainers: [{ name: "beside", image: "tool:1", restartPolicy: "Always" }] });
+    await pass(1_000);
+    expect((await pod()).status).toMatchObject({ phase: "Running", containerStatuses: [{ ready: true }] });
+    await node.close();
+  });
+
   it("runs init containers to their end before the others start", async () => {
     const { node, pass, pod, run } = await startNode(() => ({
       startsAfterMs: 1_000,
