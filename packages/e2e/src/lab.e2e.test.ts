@@ -250,7 +250,15 @@ describeLab("a lab", () => {
       const up = await lenj("up", "--nodes", "2", "--store-replicas", "1");
       expect({ code: up.code, stderr: up.stderr }).toEqual({ code: 0, stderr: "" });
       expect(up.stdout).toContain("Without root: no cgroup limits");
-      await runPods(new Lab(`${home}/lab`));
+      const lab = new Lab(`${home}/lab`);
+      await runPods(lab);
+      const lacking = await lab.must(["get", "node", "node-1", "-o", 'jsonpath={.status.conditions[?(@.status=="False")].type}']);
+      expect(lacking.split(" ").filter((type) => type.endsWith("Available")).sort()).toEqual([
+        "DeviceFilesAvailable",
+        "ResourceLimitsAvailable",
+        "UserIDsAvailable",
+        "UserNamespacesAvailable",
+      ]);
     } finally {
       expect((await lenj("down", "--purge")).code).toBe(0);
       rmSync(home, { recursive: true, force: true });

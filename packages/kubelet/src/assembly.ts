@@ -191,7 +191,6 @@ export class Kubelet {
       node: this.#nodeReporter.node ?? { metadata: { name: config.nodeName } },
       allocatable: allocatableAmounts(this.facts),
       maxPods: config.maxPods,
-      limits: this.health.limits,
       memoryPressure: this.#pressure.has("MemoryPressure"),
       diskPressure: this.#pressure.has("DiskPressure"),
       pidPressure: this.#pressure.has("PIDPressure"),
@@ -388,6 +387,7 @@ export class Kubelet {
   #nodeHealth(): NodeHealth {
     return {
       notReady: [...this.health.problems(), ...(this.#shutdown.hasBegun ? ["node is shutting down"] : [])],
+      limits: this.health.limits,
       memoryPressure: this.#pressure.has("MemoryPressure"),
       diskPressure: this.#pressure.has("DiskPressure"),
       pidPressure: this.#pressure.has("PIDPressure"),
