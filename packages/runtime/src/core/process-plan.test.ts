@@ -40,6 +40,13 @@ const plan = (
     ...more,
   });
 
+it("refuses an AppArmor profile instead of running the container without it", () => {
+  const withProfile = (profileType: number) => () => plan({}, undefined, { apparmor: { profileType, localhostRef: "" } });
+  const [runtimeDefault, unconfined, localhost] = [0, 1, 2];
+  for (const type of [runtimeDefault, localhost]) expect(withProfile(type)).toThrow("apparmor is not supported");
+  expect(withProfile(unconfined)).not.toThrow();
+});
+
 describe("command and arguments", () => {
   const image = { Entrypoint: ["/entry"], Cmd: ["cmd"] };
   it.each([

@@ -46,12 +46,16 @@ export interface ProcessInputs {
 const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const seccompRuntimeDefault = 0;
 const seccompUnconfined = 1;
+const appArmorUnconfined = 1;
 const supplementalGroupsStrict = 1;
 
 /** Throws RuntimeError (INVALID_ARGUMENT, UNKNOWN) for what cannot be run. */
 export function planProcess(inputs: ProcessInputs): ProcessSpec {
   const { config, image, rights } = inputs;
   const context = config.linux?.securityContext;
+  // A kubelet admits such pods wherever the kernel has AppArmor. The words are containerd's.
+  if ((context?.apparmor?.profileType ?? appArmorUnconfined) !== appArmorUnconfined)
+    throw new RuntimeError("INVALID_ARGUMENT", "failed to generate apparmor spec opts: apparmor is not supported");
   const argv = planArguments(config, image);
   const account = planAccount(inputs);
   const env = planEnvironment(inputs, account);
