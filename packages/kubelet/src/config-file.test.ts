@@ -50,6 +50,12 @@ authentication: {x509: {clientCAFile: /ca.crt}, anonymous: {enabled: false}}
     expect(idle).toEqual([]);
   });
 
+  it("tells that it starts with swap and on cgroup v1 only to those who ask it not to", () => {
+    const read = (value: boolean) => readConfiguration(`${head}failSwapOn: ${value}\nfailCgroupV1: ${value}`);
+    expect(read(true)).toMatchObject({ unknown: [], idle: ["failSwapOn", "failCgroupV1"] });
+    expect(read(false)).toMatchObject({ unknown: [], idle: [] });
+  });
+
   it("tells of what means nothing and of what does nothing", () => {
     const { unknown, idle } = readConfiguration(
       `${head}maxpods: 5\nauthentication: {webhok: {}}\ntopologyManagerPolicy: restricted\nhairpinMode: promiscuous-bridge\nevictionHard: {imagefs.available: 15%, pid.available: 0%}\nmaxPods: 5\nmaxPods: 6`,
