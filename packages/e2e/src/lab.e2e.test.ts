@@ -253,12 +253,12 @@ describeLab("a lab", () => {
       const lab = new Lab(`${home}/lab`);
       await runPods(lab);
       const lacking = await lab.must(["get", "node", "node-1", "-o", 'jsonpath={.status.conditions[?(@.status=="False")].type}']);
-      expect(lacking.split(" ").filter((type) => type.endsWith("Available")).sort()).toEqual([
-        "DeviceFilesAvailable",
-        "ResourceLimitsAvailable",
-        "UserIDsAvailable",
-        "UserNamespacesAvailable",
-      ]);
+      expect(
+        lacking
+          .split(" ")
+          .filter((type) => type.endsWith("Available"))
+          .sort(),
+      ).toEqual(["DeviceFilesAvailable", "ResourceLimitsAvailable", "UserIDsAvailable", "UserNamespacesAvailable"]);
     } finally {
       expect((await lenj("down", "--purge")).code).toBe(0);
       rmSync(home, { recursive: true, force: true });
