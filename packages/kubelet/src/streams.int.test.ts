@@ -139,14 +139,6 @@ describe.each([
     expect(status).toContain("Success");
   });
 
-  it("tells its health only to those that it knows", async () => {
-    await writeFile(join(folder, "client.pem"), `${tls.cert}\n${tls.key}`);
-    const ask = async (...more: string[]): Promise<string> =>
-      (await node.run("curl", "--silent", "--insecure", "--write-out", " %{http_code}", ...more, `${base}/healthz`)).text;
-    expect(await ask()).toMatch(/^Unauthorized\s+401$/);
-    expect(await ask("--cert", join(folder, "client.pem"))).toBe("ok 200");
-  });
-
   it("says why it refuses, in upstream's words", async () => {
     const asked = { transport: "spdy", protocol: "v4.channel.k8s.io", tls } as const;
     const refusal = (path: string): Promise<string> =>

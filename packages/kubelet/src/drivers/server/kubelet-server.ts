@@ -1,7 +1,7 @@
 // The kubelet's HTTPS server: what the api-server, metrics collectors and people with a client certificate ask a node.
 //
 // Owns:  the listening socket and every connection; close() ends them.
-// S1. Nothing is answered before the gate let the request pass: who asks, and whether they may.
+// S1. Nothing but /healthz is answered before the gate let the request pass: who asks, and whether they may.
 // Source: pkg/kubelet/server/server.go, auth.go.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
@@ -117,6 +117,10 @@ export class KubeletServer {
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? "/", "https://kubelet");
+    if (url.pathname === "/healthz") {
+      await answerHealth(request, response, this.ports.health, this.ports.metrics);
+      return;
+    }
     const refusal = await this.ports.gate.refusal(request, url.pathname);
     if (refusal !== undefined) return sendText(response, refusal.code, refusal.text);
     const [, first, namespace, name, container] = url.pathname.split("/").map(decodeURIComponent);
