@@ -1,4 +1,4 @@
-// Little memory and a full disk are felt by whom they are meant for, and are over when they are taken back.
+// Little memory and full disks are felt by whom they are meant for, and are over when they are taken back.
 import { describeLab, eventually, Lab } from "./lab.js";
 
 describeLab("hardships", () => {
@@ -23,6 +23,47 @@ describeLab("hardships", () => {
       await lab.mustLenj("press", "node-3");
     }
   }, 120_000);
+
+  it("do not fill the machine's own disk", async () => {
+    expect(await lab.lenj("press", "node-3", "--disk", "1Mi")).toMatchObject({ code: 1, stderr: expect.stringContaining("--node-disk") });
+  });
+
+  it("fill a node's disk until it evicts a pod; the room comes back, and a disk outlasts a loss of power", async () => {
+    const own = await Lab.own("--compact", "--nodes", "1", "--node-disk", "64Mi");
+    const disk = async (): Promise<{ availableBytes: number; capacityBytes: number }> =>
+      JSON.parse(await own.must(["get", "--raw", "/api/v1/nodes/node-1/proxy/stats/summary"])).node.fs;
+    const statusOf = (path: string): Promise<string> => own.must(["get", "pod", "writer", "-o", `jsonpath={.status.${path}}`]);
+    try {
+      await eventually("the default account", async () => (await own.kubectl(["get", "serviceaccount", "default"])).code === 0);
+      await own.apply(`
+        apiVersion: v1
+        kind: Pod
+        metadata: { name: writer }
+        spec:
+          volumes: [{ name: scratch, emptyDir: {} }]
+          containers:
+            - name: web
+              image: lenj.local/web:1
+              command: [sh, -c, "echo start >> /scratch/starts; exec sleep 3600"]
+              volumeMounts: [{ name: scratch, mountPath: /scratch }]`);
+      const starts = async (): Promise<string> => (await own.kubectl(["exec", "writer", "--", "cat", "/scratch/starts"])).stdout;
+      await eventually("the pod to write", async () => (await starts()) === "start\n");
+      await own.mustLenj("power", "off", "node-1");
+      await own.mustLenj("power", "on", "node-1");
+      await eventually("it to find what it wrote", async () => (await starts()) === "start\nstart\n");
+      const { capacityBytes } = await disk();
+      expect(capacityBytes).toBeLessThanOrEqual(64 * 2 ** 20);
+
+      await own.mustLenj("press", "node-1", "--disk", "1Gi");
+      await eventually("the eviction", async () => (await statusOf("reason")) === "Evicted");
+      expect(await statusOf("message")).toContain("The node was low on resource: ephemeral-storage");
+      await own.must(["wait", "node/node-1", "--for=condition=DiskPressure"]);
+      await own.mustLenj("press", "node-1");
+      await eventually("the room to be back", async () => (await disk()).availableBytes > capacityBytes / 2);
+    } finally {
+      await own.down();
+    }
+  }, 240_000);
 
   it("end a store replica whose disk is full while the others go on; with room it follows again", async () => {
     const { name, restarts } = await eventually("a follower", async () => (await lab.processes()).find(({ role }) => role === "follower"));

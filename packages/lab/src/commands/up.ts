@@ -18,7 +18,7 @@ import { startMachineHelper } from "../drivers/machine-helper.js";
 import { startJoinHelper } from "../drivers/machines/join-helper.js";
 import { closeOutside, openOutside, writeResolvConf } from "../drivers/outside.js";
 import { ensureCredentials } from "../drivers/pki.js";
-import { installMissing, missingPrograms } from "../drivers/programs.js";
+import { findProgram, installMissing, missingPrograms } from "../drivers/programs.js";
 import { finishRewind } from "../drivers/snapshots.js";
 import { enterWorld, isRoot, leaveWorld, listenLocally, probeWorld } from "../drivers/world.js";
 import { ensureOwnImages } from "../images/build.js";
@@ -38,6 +38,7 @@ export interface UpOptions {
   readonly containerRuntime?: ContainerRuntime;
   readonly nodeMemoryBytes?: number;
   readonly nodeCpus?: number;
+  readonly nodeDiskBytes?: number;
   readonly evictionAfterSeconds?: number;
   /** Instead of the last start's. */
   readonly publish?: readonly PublishedPort[];
@@ -131,6 +132,7 @@ function differencesOf(options: UpOptions, config: LabConfig): string[] {
     ...(differs(options.containerRuntime, config.containerRuntime) ? [`the ${config.containerRuntime} runtime`] : []),
     ...(differs(options.nodeMemoryBytes, config.nodeMemoryBytes) ? ["another --node-memory"] : []),
     ...(differs(options.nodeCpus, config.nodeCPUs) ? ["another --node-cpus"] : []),
+    ...(differs(options.nodeDiskBytes, config.nodeDiskBytes) ? ["another --node-disk"] : []),
     ...(differs(options.pretendNodes, config.pretendNodes ?? 0) ? [plural(config.pretendNodes ?? 0, "pretend node")] : []),
     ...(differs(options.nodeGroups?.join(" "), (config.nodeGroups ?? []).join(" ")) ? ["other --node-group"] : []),
     ...(differs(options.ipFamilies?.join(), familiesOf(config)) ? [`--ip-families ${familiesOf(config)}`] : []),
@@ -191,6 +193,7 @@ async function openListeners(
   const clock = last?.clock ?? (options.clock === undefined ? undefined : { rate: options.clock, sinceMs: new SystemClock().wallMs() });
   if (clock !== undefined && options.containerRuntime === "containerd")
     throw new Error("containerd knows the machine's time only: --clock needs the embedded runtime");
+  const nodeDiskBytes = nodeDiskOf(options, last);
   const listeners: { name: string; server: Server }[] = [];
   const open = async (name: string, asked: number | undefined, preferred: number, flag = "--port"): Promise<number> => {
     const server =
@@ -229,6 +232,7 @@ async function openListeners(
       containerRuntime: options.containerRuntime ?? last?.containerRuntime ?? "embedded",
       ...(nodeMemoryBytes === undefined ? {} : { nodeMemoryBytes }),
       ...(nodeCPUs === undefined ? {} : { nodeCPUs }),
+      ...(nodeDiskBytes === undefined ? {} : { nodeDiskBytes }),
       ...(evictionAfterSeconds === undefined ? {} : { evictionAfterSeconds }),
       ...(published === undefined ? {} : { published }),
       ...(apiservers === 1 ? {} : { apiservers }),
@@ -248,6 +252,20 @@ async function openListeners(
     if (existing === undefined) rmSync(options.state, { recursive: true, force: true });
     throw error;
   }
+}
+
+const nodeDiskBytesMin = 16 * 2 ** 20;
+
+/** Throws Error where the lab cannot have what is asked for. */
+function nodeDiskOf({ nodeDiskBytes: asked }: UpOptions, last: LabConfig | undefined): number | undefined {
+  if (asked === undefined) return last?.nodeDiskBytes;
+  if (asked < nodeDiskBytesMin) throw new Error(`--node-disk is ${asked} bytes, must be at least ${nodeDiskBytesMin / 2 ** 20}Mi`);
+  if (last !== undefined && asked !== last.nodeDiskBytes)
+    throw new Error("This lab's nodes have their data on other disks; `lenj down --purge` first to make one with this --node-disk");
+  if (!isRoot()) throw new Error("Only root can mount disks: --node-disk needs `lenj up` as root");
+  if (findProgram("mkfs.ext4") === undefined)
+    throw new Error("--node-disk needs the program mkfs.ext4, which is missing (Debian package e2fsprogs)");
+  return asked;
 }
 
 /** A node may be away for a moment again after its kubelet has first spoken. */

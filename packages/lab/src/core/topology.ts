@@ -25,6 +25,8 @@ export interface LabConfig {
   /** Per node; undefined: no bound but the machine's own. */
   readonly nodeMemoryBytes?: number;
   readonly nodeCPUs?: number;
+  /** Of the file system that each kubelet has for its pods. Absent: the machine's. */
+  readonly nodeDiskBytes?: number;
   readonly containerRuntime: ContainerRuntime;
   /** How long pods stay bound to a node that is gone, unless they say so themselves; undefined: upstream's five minutes. */
   readonly evictionAfterSeconds?: number;
@@ -485,8 +487,8 @@ function nodeProcesses({ name, address }: Pick<Host, "name" | "address">, config
       "--node-status-update-frequency=5s",
       `--shutdown-grace-period=${shutdownSeconds.total}s`,
       `--shutdown-grace-period-critical-pods=${shutdownSeconds.critical}s`,
-      // The disk is the machine's own: how full that is is no reason to end the lab's pods.
-      "--eviction-hard=memory.available<100Mi",
+      // How full the machine's own disk is, is no reason to end the lab's pods.
+      `--eviction-hard=memory.available<100Mi${config.nodeDiskBytes === undefined ? "" : ",nodefs.available<10%,nodefs.inodesFree<5%"}`,
       "--image-gc-high-threshold=100",
       // Where there is no authority that a start could renew certificates with.
       ...(config.member === undefined ? [] : ["--rotate-certificates"]),

@@ -28,7 +28,12 @@ mount --bind "$3/log" /var/log
 # See node-lib.ts.
 mount --rbind /var/lib /run/lenj/machine-lib
 mount --bind "$3/lib" /var/lib
-mount --bind "$3/kubelet" /var/lib/kubelet
+# See node-disk.ts.
+if [ -e "$3/kubelet/lenj-node.disk" ]; then
+  mount -t ext4 -o loop "$3/kubelet/lenj-node.disk" /var/lib/kubelet
+else
+  mount --bind "$3/kubelet" /var/lib/kubelet
+fi
 # Mounts travel between the node and containers that ask for it. None reaches the machine: this namespace began as a private copy.
 mount --make-rshared /
 echo 1 > /proc/sys/net/ipv4/ip_forward

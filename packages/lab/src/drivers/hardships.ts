@@ -91,9 +91,9 @@ export class Hardships {
     await this.#presses.get(node)?.program.stop(0);
     this.#presses.delete(node);
     if (pressure === undefined) return "has its whole room again";
-    const { cpus = 0, memoryBytes = 0 } = pressure;
+    const { cpus = 0, memoryBytes = 0, diskBytes = 0 } = pressure;
     const name = `${node}/pressure`;
-    const args = [programFile("lab/dist/press.js"), String(cpus), String(memoryBytes)];
+    const args = [programFile("lab/dist/press.js"), String(cpus), String(memoryBytes), String(diskBytes)];
     const program = new SupervisedProcess({
       ...{ spec: { name }, logFile: this.ports.logFileOf(name), onEvent: () => {} },
       command: () => this.ports.commandOn(node, process.execPath, args),
@@ -102,6 +102,7 @@ export class Hardships {
     const parts = [
       ...(cpus === 0 ? [] : [`${cpus} busy processors`]),
       ...(memoryBytes === 0 ? [] : [`${memoryBytes / 2 ** 20} MiB less memory`]),
+      ...(diskBytes === 0 ? [] : [`${diskBytes / 2 ** 20} MiB less disk`]),
     ];
     const text = `is short of room: ${parts.join(" and ")}`;
     this.#presses.set(node, { program, text });

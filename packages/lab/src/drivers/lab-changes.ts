@@ -51,14 +51,15 @@ export async function changeLab(supervisor: Supervisor, path: string, parameter:
       return { subject: name, text: await supervisor.hardships.setDisk(name, quality), undo: restore };
     }
     case "/press": {
-      const [node, cpus, memoryBytes] = [
-        required(parameter, "node"),
-        Number(parameter("cpus") ?? 0),
-        Number(parameter("memoryBytes") ?? 0),
-      ];
+      const node = required(parameter, "node");
+      const [cpus = 0, memoryBytes = 0, diskBytes = 0] = ["cpus", "memoryBytes", "diskBytes"].map((name) => Number(parameter(name) ?? 0));
+      if (diskBytes > 0 && supervisor.config.nodeDiskBytes === undefined)
+        throw new Error(
+          `The disk of ${node} is the machine's own: only a lab that was made with \`lenj up --node-disk 1Gi\` has some to fill`,
+        );
       const restore = (): Promise<string> => supervisor.hardships.press(node, undefined);
-      if (cpus === 0 && memoryBytes === 0) return { subject: node, text: await restore() };
-      return { subject: node, text: await supervisor.hardships.press(node, { cpus, memoryBytes }), undo: restore };
+      if (cpus === 0 && memoryBytes === 0 && diskBytes === 0) return { subject: node, text: await restore() };
+      return { subject: node, text: await supervisor.hardships.press(node, { cpus, memoryBytes, diskBytes }), undo: restore };
     }
     case "/skew": {
       const [name, skewMs] = [required(parameter, "name"), Number(parameter("skewMs") ?? 0)];

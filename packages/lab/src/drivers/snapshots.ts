@@ -45,8 +45,9 @@ export async function saveSnapshot(name: string, { lab: { config, paths }, clien
   rmSync(growing, { recursive: true, force: true });
   mkdirSync(growing, { recursive: true, mode: 0o700 });
   await saveStore(`${growing}/store.db`);
-  // What pods wrote to volumes with a file system of their own may be in memory yet.
-  if (readdirSync(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk"))) await run("sync", []);
+  // What pods wrote to volumes and nodes with a file system of their own may be in memory yet.
+  if (config.nodeDiskBytes !== undefined || readdirSync(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk")))
+    await run("sync", []);
   for (const part of ["volumes", ...ordinals(config.nodes).flatMap((n) => [`${nodeName(n)}/kubelet`, `${nodeName(n)}/lib`])])
     await copyFolder(`${paths.hosts}/${part}`, `${growing}/hosts/${part}`);
   const { items } = await client.list<corev1.PersistentVolume>(resources.persistentVolumes);

@@ -37,6 +37,7 @@ import { Fabric } from "./fabric.js";
 import { Gateway } from "./gateway.js";
 import { Hardships } from "./hardships.js";
 import { ingressArgs, ingressProcess } from "./ingress.js";
+import { prepareNodeDisk } from "./node-disk.js";
 import { nodeArgs, ownProgram, programFile } from "./own-programs.js";
 import { relay } from "./relay.js";
 import { run } from "./run.js";
@@ -338,6 +339,7 @@ export class Supervisor {
       ...(this.config.nodeCPUs === undefined ? {} : { cpus: this.config.nodeCPUs }),
     };
     for (const name of ["runtime", "kubelet", "manifests", "log/pods"]) mkdirSync(`${folder}/${name}`, { recursive: true });
+    if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(folder, this.config.nodeDiskBytes);
     if (this.config.containerRuntime === "containerd")
       writeContainerdConfig(folder, `http://${addresses.address}:${addresses.registryPort}`);
     const capsule = await Capsule.start({ labID: this.config.id, host, folder, cgroups: this.#cgroups, limits });

@@ -92,12 +92,19 @@ export function addFaults(program: Command, context: ProgramContext): void {
 
   program
     .command("press <node>")
-    .description("keep processors of a node busy and fill its memory; without an option: end that")
+    .description("keep processors of a node busy, fill its memory or its disk; without an option: end that")
     .option("--cpu <number>", "processors", parseCount)
     .option("--memory <bytes>", "memory, such as 512Mi", parseBytes)
+    .option("--disk <bytes>", "room on its disk, or all that is left; in a lab with --node-disk", parseBytes)
     .option("--for <duration>", "end it after so long", parseMilliseconds)
-    .action((node: string, { cpu, memory, ...rest }: { cpu?: number; memory?: number; for?: number }) =>
-      context.change("/press", { node, cpus: cpu?.toString(), memoryBytes: memory?.toString(), ...lasting(rest) }),
+    .action((node: string, { cpu, memory, disk, ...rest }: { cpu?: number; memory?: number; disk?: number; for?: number }) =>
+      context.change("/press", {
+        node,
+        cpus: cpu?.toString(),
+        memoryBytes: memory?.toString(),
+        diskBytes: disk?.toString(),
+        ...lasting(rest),
+      }),
     );
 
   program

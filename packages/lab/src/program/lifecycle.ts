@@ -37,6 +37,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .option("--container-runtime <name>", "embedded or containerd (default embedded)", parseRuntime)
     .option("--node-memory <bytes>", "memory of each node, such as 2Gi (default: the machine's)", parseBytes)
     .option("--node-cpus <number>", "processors of each node (default: the machine's)", Number)
+    .option("--node-disk <bytes>", "disk of each node for what its pods keep there, such as 1Gi (default: the machine's)", parseBytes)
     .option(
       "--publish <port>",
       "port on 127.0.0.1 for a Service: 8080:30080 (its node port) or 8080:shop/web:80; may be repeated",
@@ -66,13 +67,14 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .option("--config <file>", "read options from a YAML file, by the names of their flags, such as node-memory: 2Gi; flags count for more")
     .action(async (given: Record<string, unknown>, command: Command) => {
       const { up } = await import("../commands/up.js");
-      const { config, nodeMemory, evictionAfter, nodeGroup: nodeGroups, ...rest } = withSettings(given, command);
+      const { config, nodeMemory, nodeDisk, evictionAfter, nodeGroup: nodeGroups, ...rest } = withSettings(given, command);
       await up({
         // Whole test suites say so once for all their labs.
         ...(process.env["LENJ_PULL_THROUGH"] === "off" ? { pullThrough: false } : {}),
         ...{ state: context.state(), ...rest },
         ...(nodeGroups === undefined ? {} : { nodeGroups: nodeGroups as readonly string[] }),
         ...(nodeMemory === undefined ? {} : { nodeMemoryBytes: nodeMemory as number }),
+        ...(nodeDisk === undefined ? {} : { nodeDiskBytes: nodeDisk as number }),
         ...(evictionAfter === undefined ? {} : { evictionAfterSeconds: evictionAfter as number }),
       });
     });

@@ -25,6 +25,7 @@ export interface Pressure {
   /** Processors that it keeps busy. */
   readonly cpus?: number;
   readonly memoryBytes?: number;
+  readonly diskBytes?: number;
 }
 
 export interface Fault {

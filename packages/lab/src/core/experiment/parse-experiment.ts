@@ -142,9 +142,13 @@ function readDisk(reader: FieldReader): DiskQuality {
 }
 
 function readPressure(reader: FieldReader): Pressure {
-  const [cpus, memoryBytes] = [reader.count("cpu", 1, 64), reader.bytes("memory")];
-  if (cpus === undefined && memoryBytes === undefined) reader.problems.push(`${reader.path} must say how: cpu or memory`);
-  return { ...(cpus === undefined ? {} : { cpus }), ...(memoryBytes === undefined ? {} : { memoryBytes }) };
+  const [cpus, memoryBytes, diskBytes] = [reader.count("cpu", 1, 64), reader.bytes("memory"), reader.bytes("storage")];
+  if ((cpus ?? memoryBytes ?? diskBytes) === undefined) reader.problems.push(`${reader.path} must say how: cpu, memory or storage`);
+  return {
+    ...(cpus === undefined ? {} : { cpus }),
+    ...(memoryBytes === undefined ? {} : { memoryBytes }),
+    ...(diskBytes === undefined ? {} : { diskBytes }),
+  };
 }
 
 function readLink(reader: FieldReader): LinkQuality | undefined {
