@@ -1,4 +1,4 @@
-import { SeededRandom, silentLogger } from "@lenj/base";
+import { type LogFields, type Logger, SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { type Informer, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import { FakeApiClient, settle } from "@lenj/client/testing";
@@ -17,13 +17,15 @@ async function start(plan: (object: KubeObject) => Plan) {
   const client = new FakeApiClient({ clock });
   const informers = new InformerFactory({ client, clock, random: new SeededRandom(1), freeze: true });
   const events: string[] = [];
+  const lines: (LogFields | undefined)[] = [];
+  const logger: Logger = { ...silentLogger, child: () => logger, info: (_message, fields) => void lines.push(fields) };
   const services = informers.informer(resources.services);
   const configMaps = informers.informer(resources.configMaps);
   const loop = defineController(
     {
       client,
       clock,
-      logger: silentLogger,
+      logger,
       recorder: () => ({ event: (about, type, reason, message) => events.push(`${type} ${reason} ${about.kind} ${message}`) }),
       queueMetrics: () => noQueueMetrics,
     },
@@ -56,7 +58,7 @@ async function start(plan: (object: KubeObject) => Plan) {
     await informers.close();
     await client.close();
   };
-  return { client, configMaps, events, pass, close };
+  return { client, configMaps, events, lines, pass, close };
 }
 
 const configMap = (name: string): KubeObject => ({ metadata: { namespace: "shop", name } });
@@ -70,6 +72,22 @@ const create = (name: string, because = "the test wants it") =>
   }) as const;
 
 describe("defineController()", () => {
+  it("C4 logs a look that decided something once, and none that changed nothing", async () => {
+    const conditions = [{ type: "Stocked", status: "True", reason: "Made" }];
+    const run = await start((object) => ({
+      actions: "status" in object ? [] : [create("a"), create("b")],
+      status: () => ({ conditions }),
+    }));
+    await run.client.create(resources.services, service());
+    await run.pass(0);
+    await run.client.patch(resources.services, key, { type: "merge", body: { metadata: { labels: { a: "b" } } } });
+    await run.pass(1_000);
+    expect(run.lines).toEqual([
+      { kind: "Service", object: "shop/web", outcome: "create configmaps: the test wants it; Stocked is True (Made)" },
+    ]);
+    await run.close();
+  });
+
   it("does what was planned in order, tells, and then writes the status", async () => {
     const run = await start(() => ({
       actions: [create("a"), { verb: "delete", resource: resources.configMaps, object: configMap("gone"), because: "it is in the way" }],

@@ -3,6 +3,7 @@
 // C1. Nothing is planned before all caches are complete, nor before they show the last writes for that name (WriteHorizon).
 // C2. Actions come first, then the status, which knows how they ended; then a failure leads to another try with backoff.
 // C3. Changes reach a name by `watches`: an object's state before a change counts, too, so that nobody keeps what left them.
+// C4. A look that decides something leaves one line of the log, under the kind and name of its object: `lenj why` quotes it.
 import { type Clock, type Logger, untilWall } from "@lenj/base";
 import {
   type ApiClient,
@@ -17,6 +18,7 @@ import {
 import { ReconcileLoop, type ReconcileResult } from "../loop/reconcile-loop.js";
 import type { QueueMetrics } from "../queue/queue-metrics.js";
 import { executeActions } from "./executor.js";
+import { formatOutcome } from "./outcome.js";
 import type { ActionFailure, Plan, PlannedEvent } from "./plan.js";
 import { isSameStatus } from "./same-status.js";
 import { WriteHorizon } from "./write-horizon.js";
@@ -152,6 +154,8 @@ export function defineController<Observed extends { readonly object: KubeObject 
     );
     if (isPointless) return undefined;
     const status = plan.status?.(failure, written);
+    const outcome = formatOutcome({ plan, failure, statusBefore: (object as { status?: unknown }).status, status });
+    if (outcome !== undefined) logger.info("Decided", { kind: definition.kind, object: key, outcome });
     if (status !== undefined)
       await writeStatus(key, object, { status, annotations: failure === undefined ? plan.annotations : {} }, signal);
     if (failure !== undefined) throw failure.error;

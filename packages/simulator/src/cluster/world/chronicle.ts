@@ -44,7 +44,10 @@ export class Chronicle {
     const logger: Logger = {
       error: note,
       warn: note,
-      info: note,
+      // A controller's summary repeats the reasons below.
+      info: (message, fields) => {
+        if (message !== "Decided") note(message, fields);
+      },
       debug: (message, fields) => {
         if (fields?.["because"] !== undefined) note(message, fields);
       },
