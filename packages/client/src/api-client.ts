@@ -35,6 +35,12 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
+export interface GetOptions extends CallOptions {
+  readonly subresource?: string;
+  /** Parameters that only an extension server knows. Those are reached over REST; no other way carries them. */
+  readonly query?: Readonly<Record<string, string>>;
+}
+
 export interface SelectOptions {
   /** Absent: all namespaces. */
   readonly namespace?: string;
@@ -100,11 +106,7 @@ export interface DeleteOptions extends CallOptions {
  * ApiError code 0 reason "Unavailable", when no answer came.
  */
 export interface ApiClient {
-  get<T extends KubeObject>(
-    gvr: GroupVersionResource,
-    key: ObjectKey,
-    options?: CallOptions & { readonly subresource?: string },
-  ): Promise<T>;
+  get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, options?: GetOptions): Promise<T>;
   list<T extends KubeObject>(gvr: GroupVersionResource, options?: ListOptions): Promise<ListResult<T>>;
   /** Ends when the server ends the stream; throws when it breaks. Leaving the loop cancels the watch. */
   watch<T extends KubeObject>(gvr: GroupVersionResource, options?: WatchOptions): AsyncIterable<WatchEvent<T>>;
@@ -118,11 +120,7 @@ export interface ApiClient {
 
 /** An ApiClient that gives what its resources hold: a Deployment for `resources.deployments`. */
 export interface TypedApiClient extends ApiClient {
-  get<T extends KubeObject>(
-    resource: TypedResource<T>,
-    key: ObjectKey,
-    options?: CallOptions & { readonly subresource?: string },
-  ): Promise<T>;
+  get<T extends KubeObject>(resource: TypedResource<T>, key: ObjectKey, options?: GetOptions): Promise<T>;
   list<T extends KubeObject>(resource: TypedResource<T>, options?: ListOptions): Promise<ListResult<T>>;
   watch<T extends KubeObject>(resource: TypedResource<T>, options?: WatchOptions): AsyncIterable<WatchEvent<T>>;
   patch<T extends KubeObject>(resource: TypedResource<T>, key: ObjectKey, patch: Patch, options?: WriteOptions): Promise<T>;

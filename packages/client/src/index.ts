@@ -3,6 +3,7 @@ export type {
   CallOptions,
   CreateOptions,
   DeleteOptions,
+  GetOptions,
   GroupVersionResource,
   KubeObject,
   ListOptions,

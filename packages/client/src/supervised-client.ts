@@ -12,6 +12,7 @@ import type {
   CallOptions,
   CreateOptions,
   DeleteOptions,
+  GetOptions,
   GroupVersionResource,
   KubeObject,
   ListOptions,
@@ -59,7 +60,7 @@ export class SupervisedApiClient implements ApiClient {
     this.#logger = options.logger ?? silentLogger;
   }
 
-  get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, options?: CallOptions & { subresource?: string }): Promise<T> {
+  get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, options?: GetOptions): Promise<T> {
     return this.#call((client) => client.get<T>(gvr, key, options), options);
   }
   list<T extends KubeObject>(gvr: GroupVersionResource, options?: ListOptions): Promise<ListResult<T>> {

@@ -6,6 +6,7 @@ import type {
   CallOptions,
   CreateOptions,
   DeleteOptions,
+  GetOptions,
   GroupVersionResource,
   KubeObject,
   ListOptions,
@@ -75,14 +76,10 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     return new RestApiClient(this.#config, this.#clock, { http: this.#connection.http, token });
   }
 
-  get<T extends KubeObject>(
-    gvr: GroupVersionResource,
-    key: ObjectKey,
-    options?: CallOptions & { readonly subresource?: string },
-  ): Promise<T> {
+  get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, options?: GetOptions): Promise<T> {
     return this.#json<T>({
       method: "GET",
-      path: resourcePath(gvr, { ...key, subresource: options?.subresource }),
+      path: resourcePath(gvr, { ...key, subresource: options?.subresource, query: options?.query ?? {} }),
       signal: options?.signal,
     });
   }

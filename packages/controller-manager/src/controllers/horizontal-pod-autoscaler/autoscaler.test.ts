@@ -157,6 +157,65 @@ describe("planAutoscaler()", () => {
     });
   });
 
+  const metric = { name: "requests" };
+  const describedObject = { apiVersion: "v1", kind: "Service", name: "web" };
+  const withSidecar = (name: string): corev1.Pod => ({
+    ...pod(name),
+    spec: { containers: [...(pod(name).spec?.containers ?? []), { name: "sidecar", resources: { requests: { cpu: "900m" } } }] },
+  });
+
+  it.each<[string, autoscalingv2.MetricSpec, Reading, object]>([
+    [
+      "what a pod uses of a resource",
+      { type: "Resource", resource: { name: "cpu", target: { type: "AverageValue", averageValue: "60m" } } },
+      samples({ a: 80, b: 100 }),
+      { resource: { name: "cpu", current: { averageValue: "90m" } } },
+    ],
+    [
+      "one container's share of its own request",
+      {
+        type: "ContainerResource",
+        containerResource: { name: "cpu", container: "main", target: { type: "Utilization", averageUtilization: 60 } },
+      },
+      samples({ a: 80, b: 100 }),
+      { containerResource: { name: "cpu", container: "main", current: { averageUtilization: 90, averageValue: "90m" } } },
+    ],
+    [
+      "a metric of pods",
+      { type: "Pods", pods: { metric, target: { type: "AverageValue", averageValue: "10" } } },
+      samples({ a: 10_000, b: 20_000 }),
+      { pods: { metric, current: { averageValue: "15" } } },
+    ],
+    [
+      "an object's value",
+      { type: "Object", object: { metric, describedObject, target: { type: "Value", value: "100" } } },
+      { total: 150_000 },
+      { object: { metric, describedObject, current: { value: "150" } } },
+    ],
+    [
+      "an object's value for each pod",
+      { type: "Object", object: { metric, describedObject, target: { type: "AverageValue", averageValue: "50" } } },
+      { total: 150_000 },
+      { object: { metric, describedObject, current: { averageValue: "75" } } },
+    ],
+    [
+      "an external value",
+      { type: "External", external: { metric, target: { type: "Value", value: "100" } } },
+      { total: 150_000 },
+      { external: { metric, current: { value: "150" } } },
+    ],
+  ])("grows by half where %s is half as much again as wanted, and shows it", (_what, spec, reading, shown) => {
+    const { size, status } = outcome(observed({ spec: { metrics: [spec] }, pods: ["a", "b"].map(withSidecar), readings: [reading] }));
+    expect(size).toEqual({ replicas: 3 });
+    expect(status.currentMetrics).toEqual([{ type: spec.type, ...shown }]);
+  });
+
+  it("has a tolerance for each direction where its behaviour names one", () => {
+    const behavior = { scaleUp: { tolerance: "10m" }, scaleDown: { tolerance: "600m", stabilizationWindowSeconds: 0 } };
+    const sizeAt = (value: number): unknown => outcome(observed({ spec: { behavior }, readings: [samples({ a: value, b: value })] })).size;
+    expect([52, 25, 15].map(sizeAt)).toEqual([{ replicas: 3 }, undefined, { replicas: 1 }]);
+  });
+
   it("counts young pods as idle when it grows, so that they are not doubled", () => {
     const young = pod("b", {
       startTime: secondsAgo(20),

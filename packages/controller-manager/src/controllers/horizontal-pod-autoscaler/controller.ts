@@ -1,6 +1,6 @@
 // HorizontalPodAutoscaler controller: keeps the number of pods in step with their work.
 import { parseLabelSelector, semanticEqual } from "@lenj/apimachinery";
-import { objectName, resources } from "@lenj/client";
+import { objectName, qualifiedResource, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -65,13 +65,15 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
       const { namespace = "", uid = "" } = object.metadata ?? {};
       const target = await readTarget(object, signal);
       const selector = "scale" in target ? (target.scale.status?.selector ?? "") : "";
-      const names = new Map<string, string>();
-      for (const { object: metric } of object.spec?.metrics ?? [])
-        if (metric !== undefined) names.set(metric.describedObject.kind, (await find(metric.describedObject, signal))?.resource ?? "");
+      const names = new Map<autoscalingv2.CrossVersionObjectReference, string>();
+      for (const described of (object.spec?.metrics ?? []).flatMap((metric) => metric.object?.describedObject ?? [])) {
+        const entry = await find(described, signal);
+        if (entry !== undefined) names.set(described, qualifiedResource(entry));
+      }
       const scope = {
         namespace,
         selector,
-        resourceOf: ({ kind }: autoscalingv2.CrossVersionObjectReference) => names.get(kind) || undefined,
+        resourceOf: (described: autoscalingv2.CrossVersionObjectReference) => names.get(described),
       };
       const selected =
         selector === "" ? [] : pods.lister.list(namespace).filter(({ metadata }) => parseLabelSelector(selector).matches(metadata?.labels));

@@ -35,7 +35,7 @@ export interface MetricScope {
   readonly namespace: string;
   /** Of the target's pods, as the scale subresource has it. */
   readonly selector: string;
-  /** Plural of the kind that an object metric describes. */
+  /** Of the kind that an object metric describes, with its group: "ingresses.networking.k8s.io". */
   readonly resourceOf: (reference: autoscalingv2.CrossVersionObjectReference) => string | undefined;
 }
 
@@ -63,7 +63,7 @@ export async function readMetric(
       if (items.length === 0) throw new Error("no metrics returned from external metrics API");
       return { total: items.reduce((sum, { value }) => sum + milliOf(value), 0) };
     }
-    return await readCustom(client, { namespace, resourceOf }, spec, signal);
+    return await readCustom(client, { namespace, selector, resourceOf }, spec, signal);
   } catch (error) {
     if (signal.aborted) throw error;
     return { error: `unable to get metrics: ${(error as Error).message}` };
@@ -72,18 +72,27 @@ export async function readMetric(
 
 async function readCustom(
   client: ApiClient,
-  { namespace, resourceOf }: Omit<MetricScope, "selector">,
+  { namespace, selector, resourceOf }: MetricScope,
   spec: autoscalingv2.MetricSpec,
   signal: AbortSignal,
 ): Promise<Reading> {
   const metric = (spec.pods ?? spec.object)?.metric;
   if (metric === undefined) throw new Error(`a metric of type ${spec.type} says nothing`);
-  if (metric.selector !== undefined) throw new Error("selectors of custom metrics are not supported");
   const described = spec.object?.describedObject;
   const resource = described === undefined ? "pods" : resourceOf(described);
   if (resource === undefined) throw new Error(`no matches for kind ${JSON.stringify(described?.kind)}`);
-  const key = { namespace, name: described?.name ?? "*" };
-  const { items = [] } = await client.get<MetricValueList>({ ...CUSTOM, resource }, key, { subresource: metric.name, signal });
+  const query = {
+    ...(described === undefined && { labelSelector: selector }),
+    metricLabelSelector: compileLabelSelector(metric.selector ?? {}).toString(),
+  };
+  // Of namespaces an autoscaler may ask about its own alone, whose metrics stand where those of its objects do.
+  const { items = [] } = await (resource === "namespaces"
+    ? client.get<MetricValueList>({ ...CUSTOM, resource: "metrics" }, { namespace, name: metric.name }, { query, signal })
+    : client.get<MetricValueList>(
+        { ...CUSTOM, resource },
+        { namespace, name: described?.name ?? "*" },
+        { subresource: metric.name, query, signal },
+      ));
   if (items.length === 0) throw new Error("no metrics returned from custom metrics API");
   if (described !== undefined) return { total: milliOf(items[0]?.value) };
   return {
