@@ -8,26 +8,35 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { parseAllDocuments } from "yaml";
 import { runPods } from "../testing/run-pods.js";
 import { startTestCluster } from "../testing/test-cluster.js";
+import { createCronJobController } from "./cronjob/controller.js";
 import { createDaemonSetController } from "./daemonset/controller.js";
 import { createDeploymentController } from "./deployment/controller.js";
 import { createJobController } from "./job/controller.js";
 import { createReplicaSetController } from "./replicaset/controller.js";
+import { createReplicationController } from "./replication/controller.js";
 import { createStatefulSetController } from "./statefulset/controller.js";
 
 const kinds: Readonly<Record<string, GroupVersionResource>> = {
+  CronJob: resources.cronJobs,
   DaemonSet: resources.daemonSets,
   Deployment: resources.deployments,
   Job: resources.jobs,
+  ReplicaSet: resources.replicaSets,
+  ReplicationController: resources.replicationControllers,
   StatefulSet: resources.statefulSets,
 };
 const controllers = [
+  createCronJobController,
   createDaemonSetController,
   createDeploymentController,
   createJobController,
   createReplicaSetController,
+  createReplicationController,
   createStatefulSetController,
 ];
 const roundsMax = 30;
+/** A CronJob is never done: it is watched for two minutes, in longer rounds. */
+const cron = { roundMs: 20_000, roundsMax: 7 };
 
 /** Pods of Jobs begin to run, and end a round later. */
 async function workPods(client: TestServer): Promise<void> {
@@ -58,17 +67,18 @@ async function playRollout(input: string): Promise<string> {
   if (object === undefined) throw new Error("no object");
   const key = { namespace: "shop", name: object.metadata?.name ?? "" };
   const resource = kinds[object.kind] as GroupVersionResource;
+  const isCron = object.kind === "CronJob";
   for (const change of [undefined, ...changes]) {
     lines.push(change === undefined ? `create ${object.kind}` : `change ${JSON.stringify(change)}`);
     if (change === undefined) await cluster.client.create(resource, { ...object, metadata: key });
     else await cluster.client.patch(resource, key, { type: "merge", body: change });
-    for (let round = 1, quiet = 0; quiet < 4 && round < roundsMax; round++) {
+    for (let round = 1, quiet = 0; quiet < 4 && round < (isCron ? cron.roundsMax : roundsMax); round++) {
       const before = lines.length;
       lines.push(` round ${round}`);
-      await cluster.pass(1_000);
+      await cluster.pass(isCron ? cron.roundMs : 1_000);
       quiet = lines.length === before + 1 ? quiet + 1 : 0;
       if (lines.length === before + 1) lines.pop();
-      await (object.kind === "Job" ? workPods(cluster.client) : runPods(cluster.client));
+      await (object.kind === "Job" || isCron ? workPods(cluster.client) : runPods(cluster.client));
     }
   }
   await cluster.close();
