@@ -54,7 +54,7 @@ const textOf = (value: unknown): string => (typeof value === "string" ? value : 
 function decisionOf(message: string, fields: LogFields): Omit<Decision, "atMs"> | undefined {
   const pod = textOf(fields["pod"]);
   if (message === "Bound pod") return { verb: "bind", resource: "pods", object: pod, because: `${textOf(fields["node"])} suits it best` };
-  if (message === "Unable to schedule pod") return { verb: "wait", resource: "pods", object: pod, because: textOf(fields["message"]) };
+  if (message === "Unable to schedule pod") return { verb: "wait", resource: "pods", object: pod, because: textOf(fields["reason"]) };
   const because = textOf(fields["because"]);
   if (because === "") return undefined;
   const object = textOf(fields["object"]);

@@ -72,6 +72,14 @@ describe("NodeResourcesFit", () => {
     );
     expect(fits({ containers: [container("c", "900m")], overhead: { cpu: "200m" } })).toBe(false);
   });
+
+  it("takes what the pod asks for as a whole in place of its containers' sum, resource by resource", () => {
+    const reasons = (cpu: string, requests: Record<string, string>): unknown =>
+      reasonsOf(nodeResourcesFit, pod({ requests, spec: { resources: { requests: { cpu } } } }), snapshotOf([node("n")]))["n"];
+    expect(reasons("1", { cpu: "600m" })).toBeUndefined();
+    expect(reasons("2", { cpu: "600m" })).toEqual(["Insufficient cpu"]);
+    expect(reasons("1", { memory: "2Gi" })).toEqual(["Insufficient memory"]);
+  });
 });
 
 describe("NodeName", () => {

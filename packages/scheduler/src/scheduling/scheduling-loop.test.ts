@@ -2,15 +2,16 @@ import { TestServer } from "@lenj/apiserver/testing";
 import { SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { InformerFactory, resources } from "@lenj/client";
-import { settle } from "@lenj/client/testing";
+import { FaultyClient, settle } from "@lenj/client/testing";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { Registry } from "prom-client";
 import { parseExtenders } from "../core/extender-settings.js";
+import type { Profile } from "../core/profiles.js";
 import { defaultPlugins } from "../plugins/index.js";
 import { Extender, type ExtenderTransport } from "./extender.js";
 import { SchedulingLoop } from "./scheduling-loop.js";
 
-async function start(nodes: readonly string[], extenders: readonly Extender[] = []) {
+async function start(nodes: readonly string[], extenders: readonly Extender[] = [], more: readonly Profile[] = []) {
   const clock = new ManualClock();
   const client = await TestServer.start({ clock });
   const random = new SeededRandom(1);
@@ -21,10 +22,11 @@ async function start(nodes: readonly string[], extenders: readonly Extender[] = 
       metadata: { name },
       status: { allocatable: { cpu: "1", memory: "1Gi", pods: "10", "example.com/snow": "1" } },
     } as corev1.Node);
+  const link = new FaultyClient(client, { clock });
   const loop = new SchedulingLoop({
-    ...{ client, informers, clock, random, logger: silentLogger, metrics: new Registry() },
+    ...{ client: link, informers, clock, random, logger: silentLogger, metrics: new Registry() },
     recorder: () => ({ event: (about, _, reason) => events.push(`${reason} ${about.name}`) }),
-    profiles: [{ schedulerName: "default-scheduler", plugins: defaultPlugins, isPreempting: true }],
+    profiles: [{ schedulerName: "default-scheduler", plugins: defaultPlugins, isPreempting: true }, ...more],
     initialBackoffMs: 1_000,
     maxBackoffMs: 10_000,
     extenders,
@@ -44,7 +46,7 @@ async function start(nodes: readonly string[], extenders: readonly Extender[] = 
     await client.close();
   };
   const read = (name: string) => client.objects<corev1.Pod>(resources.pods).find(({ metadata }) => metadata?.name === name);
-  return { client, events, pass, close, read };
+  return { client, link, events, pass, close, read };
 }
 
 const pod = (name: string, priority: number, cpu = "800m", spec: Partial<corev1.PodSpec> = {}): corev1.Pod => ({
@@ -114,6 +116,56 @@ describe("scheduling loop", () => {
     await client.delete(resources.pods, { namespace: "shop", name: "urgent" }, { gracePeriodSeconds: 0 });
     await pass(2_000);
     expect(read("next")?.spec?.nodeName).toBe("n1");
+    await close();
+  });
+
+  it("places each pod by the profile that it names, and leaves those of other schedulers alone", async () => {
+    const careless = defaultPlugins.filter(({ name }) => name !== "NodeResourcesFit");
+    const { client, events, pass, close, read } = await start(
+      ["n1"],
+      [],
+      [{ schedulerName: "careless", plugins: careless, isPreempting: false }],
+    );
+    await client.seed(resources.pods, pod("plain", 0, "5"), pod("bold", 0, "5", { schedulerName: "careless" }));
+    await client.seed(resources.pods, pod("foreign", 0, "0", { schedulerName: "other" }));
+    await pass(0);
+    expect(["plain", "bold", "foreign"].map((name) => read(name)?.spec?.nodeName)).toEqual([undefined, "n1", undefined]);
+    expect(events.sort()).toEqual(["FailedScheduling plain", "Scheduled bold"]);
+    await close();
+  });
+
+  it("tries a refused pod again only after a change that can help it", async () => {
+    const { client, events, pass, close, read } = await start(["n1"]);
+    const label = async (disk: string): Promise<void> => {
+      await client.patch(resources.nodes, { name: "n1" }, { type: "merge", body: { metadata: { labels: { disk } } } });
+      await pass(20_000);
+    };
+    await client.seed(resources.pods, pod("picky", 0, "100m", { nodeSelector: { disk: "ssd" } }));
+    await pass(0);
+    await label("hdd");
+    expect(events).toEqual(["FailedScheduling picky"]);
+    await label("ssd");
+    expect(read("picky")?.spec?.nodeName).toBe("n1");
+    await close();
+  });
+
+  it("B2 binds others while a binding is under way, and gives its room away when it fails", async () => {
+    const { client, link, pass, close, read } = await start(["n1"]);
+    let refuse = (_error: Error): void => {};
+    const refusal = new Promise<never>((_resolve, reject) => {
+      refuse = reject;
+    });
+    const create = link.create.bind(link);
+    link.create = (resource, object, options) => (options?.name === "slow" ? refusal : create(resource, object, options));
+    const nodes = (): unknown[] => ["slow", "small", "rival"].map((name) => read(name)?.spec?.nodeName);
+    await client.seed(resources.pods, pod("slow", 0));
+    await pass(0);
+    await client.seed(resources.pods, pod("small", 0, "100m"), pod("rival", 0));
+    await pass(2_000);
+    expect(nodes()).toEqual([undefined, "n1", undefined]);
+    refuse(new Error("no answer"));
+    await pass(0);
+    expect(nodes()).toEqual([undefined, "n1", "n1"]);
     await close();
   });
 

@@ -229,7 +229,7 @@ export class SchedulingLoop {
     const message = formatFitMessage(snapshot.nodes.length, rejections, unhelpful, this.#releaseClaim(pod, plugins, snapshot));
     const rejectedBy = new Set([...rejections.values()].map((rejection) => rejection.plugin));
     this.#queue.requeueRejected(queued.key, rejectedBy, plan !== undefined || this.#preemptor.isEvictingFor(queued.key));
-    logger.info("Unable to schedule pod", { pod: queued.key, message });
+    logger.info("Unable to schedule pod", { pod: queued.key, reason: message });
     recorder.event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
     if (plan !== undefined) {
       this.#metrics.onPreemption(plan.victims.length);
