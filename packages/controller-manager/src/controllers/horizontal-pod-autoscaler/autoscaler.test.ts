@@ -240,6 +240,7 @@ describe("planAutoscaler()", () => {
     };
     const of = (total: number) => outcome(observed({ spec: { metrics: [cpu, queue] }, readings: [{ error: "no answer" }, { total }] }));
     expect(of(60_000).size).toEqual({ replicas: 4 });
+    expect(of(60_000).status.currentMetrics?.map(({ type }) => type)).toEqual(["", "External"]);
     expect(of(5_000)).toMatchObject({
       size: undefined,
       conditions: ["AbleToScale=True SucceededGetScale", "ScalingActive=False FailedGetResourceMetric"],

@@ -152,7 +152,8 @@ function chooseByMetrics(
     (most, next) => (most === undefined || next.replicas > most.replicas ? next : most),
     undefined,
   );
-  const statuses = proposals.map(({ status }) => status);
+  // kubectl pairs them with the spec by position: one that failed leaves an empty place.
+  const statuses = answers.map((answer) => ("status" in answer ? answer.status : ({ type: "" } as unknown as autoscalingv2.MetricStatus)));
   const events = failures.map(({ reason, message }) => warning(reason, message));
   const [failure] = failures;
   // Part of the metrics is enough to grow by, not to shrink by.

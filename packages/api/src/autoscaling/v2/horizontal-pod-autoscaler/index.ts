@@ -32,7 +32,7 @@ export const horizontalPodAutoscaler = defineResource<autoscalingv2.HorizontalPo
 function formatTargets({ spec, status }: autoscalingv2.HorizontalPodAutoscaler): string {
   const texts = (spec?.metrics ?? []).map((metric, position) => {
     const source = metric.resource ?? metric.containerResource;
-    if (source === undefined) return "<unknown>/<auto>";
+    if (source === undefined) return formatOtherTarget(metric, status?.currentMetrics?.[position]);
     const current = (status?.currentMetrics?.[position]?.resource ?? status?.currentMetrics?.[position]?.containerResource)?.current;
     if (source.target.averageUtilization !== undefined)
       return `${source.name}: ${current?.averageUtilization === undefined ? "<unknown>" : `${current.averageUtilization}%`}/${source.target.averageUtilization}%`;
@@ -40,4 +40,13 @@ function formatTargets({ spec, status }: autoscalingv2.HorizontalPodAutoscaler):
   });
   if (texts.length === 0) return "<none>";
   return texts.slice(0, 2).join(", ") + (texts.length > 2 ? ` + ${texts.length - 2} more...` : "");
+}
+
+/** Of pods, an object, or something outside the cluster. */
+function formatOtherTarget({ pods, object, external }: autoscalingv2.MetricSpec, shown: autoscalingv2.MetricStatus | undefined): string {
+  const target = (pods ?? object ?? external)?.target;
+  if (target === undefined) return "<unknown type>";
+  const current = (shown?.pods ?? shown?.object ?? shown?.external)?.current;
+  if (target.averageValue === undefined) return `${current?.value ?? "<unknown>"}/${target.value ?? "<auto>"}`;
+  return `${current?.averageValue ?? "<unknown>"}/${target.averageValue}${pods === undefined ? " (avg)" : ""}`;
 }
