@@ -1,11 +1,11 @@
 // Why a pod runs where it does, or nowhere: what every plugin says of every node, and the least that would have to change. Pure.
 import type { policyv1 } from "@lenj/proto/k8s";
 import { scoreNodes } from "./cycle.js";
-import { prepareFilters } from "./filtering.js";
+import { prepareFilters, rejectionBesideNominated } from "./filtering.js";
 import type { Plugin, Rejection } from "./framework.js";
 import { type NodeInfo, type NodeSnapshot, type PlacedPod, placePod } from "./node-snapshot.js";
-import { type PreemptionPlan, planPreemption } from "./preemption.js";
-import { remedyFor } from "./remedies.js";
+import { choosePreemption, findPreemptions, type PreemptionPlan, preemptionObstacle } from "./preemption.js";
+import { lackOf, remedyFor } from "./remedies.js";
 
 export interface NodeVerdict {
   readonly node: string;
@@ -18,7 +18,9 @@ export interface NodeVerdict {
 
 export interface Placement {
   readonly verdicts: readonly NodeVerdict[];
-  /** Whose room the pod would get. */
+  /** Nodes on which less important pods could make room. */
+  readonly candidates: readonly PreemptionPlan[];
+  /** Whose room the pod would get; nobody's where it may not take any. */
   readonly preemption: PreemptionPlan | undefined;
   /** All of them together make one node take the pod; none where one does, or where nothing is known to help. */
   readonly remedies: readonly string[];
@@ -31,14 +33,18 @@ export function explainPlacement(
   budgets: readonly policyv1.PodDisruptionBudget[] = [],
 ): Placement {
   const placed = placePod(pod);
-  const { filters, refusal } = prepareFilters(placed, snapshot, plugins);
-  const rejectionsOf = (node: NodeInfo): Rejection[] =>
-    refusal !== undefined
-      ? [refusal]
-      : filters.flatMap(({ plugin, state }) => {
-          const rejection = plugin.filter?.(placed, node, state);
-          return rejection === undefined ? [] : [{ plugin: plugin.name, ...rejection }];
-        });
+  const known = prepareFilters(placed, snapshot, plugins);
+  const rejectionsOf = (node: NodeInfo): Rejection[] => {
+    if (known.refusal !== undefined) return [known.refusal];
+    const own = known.filters.flatMap(({ plugin, state }) => {
+      const rejection = plugin.filter?.(placed, node, state);
+      return rejection === undefined ? [] : [{ plugin: plugin.name, ...rejection }];
+    });
+    const kept = own.length === 0 ? rejectionBesideNominated(known, node) : undefined;
+    return kept === undefined
+      ? own
+      : [{ ...kept, reasons: kept.reasons.map((reason) => `${reason} beside the pods for which room is kept`) }];
+  };
   const rejected = new Map(snapshot.nodes.map((node) => [node.name, rejectionsOf(node)]));
   const feasible = snapshot.nodes.filter(({ name }) => rejected.get(name)?.length === 0);
   const scores = plugins
@@ -50,20 +56,29 @@ export function explainPlacement(
     const total = [...own.values()].reduce((sum, score) => sum + score, 0);
     return { node: node.name, rejections: rejected.get(node.name) ?? [], scores: own, total };
   });
-  if (feasible.length > 0) return { verdicts, preemption: undefined, remedies: [] };
+  if (feasible.length > 0) return { verdicts, candidates: [], preemption: undefined, remedies: [] };
   const first = new Map([...rejected].flatMap(([name, [rejection]]) => (rejection === undefined ? [] : [[name, rejection] as const])));
+  const candidates = findPreemptions(placed, snapshot, first, plugins, budgets, { startOffset: 0 });
   return {
     verdicts,
-    preemption: planPreemption(placed, snapshot, first, plugins, budgets),
+    candidates,
+    preemption: preemptionObstacle(pod, false) === undefined ? choosePreemption(candidates) : undefined,
     remedies: findRemedies(placed, snapshot.nodes, rejected),
   };
 }
 
-/** The shortest list that answers everything one node has against the pod. */
+/** The shortest list that answers everything one node has against the pod; of nodes that have the same against it, that which lacks least. */
 function findRemedies(pod: PlacedPod, nodes: readonly NodeInfo[], rejected: ReadonlyMap<string, readonly Rejection[]>): string[] {
   const complete = nodes.flatMap((node) => {
-    const remedies = (rejected.get(node.name) ?? []).map((rejection) => remedyFor(rejection, pod, node));
-    return remedies.some((remedy) => remedy === undefined) ? [] : [[...new Set(remedies as string[])]];
+    const rejections = rejected.get(node.name) ?? [];
+    const remedies = rejections.map((rejection) => remedyFor(rejection, pod, node));
+    if (remedies.includes(undefined)) return [];
+    return {
+      remedies: [...new Set(remedies as string[])],
+      plugins: rejections.map(({ plugin }) => plugin).join(),
+      lack: lackOf(pod, node),
+    };
   });
-  return complete.sort((a, b) => a.length - b.length)[0] ?? [];
+  const [shortest] = complete.sort((a, b) => a.remedies.length - b.remedies.length);
+  return complete.filter(({ plugins }) => plugins === shortest?.plugins).sort((a, b) => a.lack - b.lack)[0]?.remedies ?? [];
 }

@@ -2,6 +2,7 @@
 import { findUntolerated } from "@lenj/api/node-selection";
 import type { Rejection } from "./framework.js";
 import type { NodeInfo, PlacedPod } from "./node-snapshot.js";
+import { amountOf } from "./pod-resources.js";
 
 type Remedy = (pod: PlacedPod, node: NodeInfo, rejection: Rejection) => string | undefined;
 
@@ -23,16 +24,16 @@ const remedies: Readonly<Record<string, Remedy>> = {
   NodeName: (_, { name }) => `name ${name} in the pod's spec.nodeName, or no node`,
   NodePorts: ({ hostPorts }, { name }) =>
     `use other host ports than ${hostPorts.map(({ port }) => port).join(", ")}: another pod has them on ${name}`,
-  NodeResourcesFit: ({ requests: { actual } }, { name, allocatable, requested, allocatablePods, pods }) => {
-    const [milliCPU, memoryBytes] = [allocatable.milliCPU - requested.milliCPU, allocatable.memoryBytes - requested.memoryBytes];
-    const asks = [
-      ...(actual.milliCPU > milliCPU ? [`${Math.max(0, milliCPU)}m of cpu (it asks for ${actual.milliCPU}m)`] : []),
-      ...(actual.memoryBytes > memoryBytes
-        ? [`${mebibytes(Math.max(0, memoryBytes))} of memory (it asks for ${mebibytes(actual.memoryBytes)})`]
-        : []),
+  NodeResourcesFit: (pod, node) => {
+    const { name, allocatablePods, pods } = node;
+    const asks = shortagesOf(pod, node).map(
+      ({ resource, left, wanted }) => `${formatAmount(resource, left)} of ${resource} (it asks for ${formatAmount(resource, wanted)})`,
+    );
+    const parts = [
+      ...(pods.length >= allocatablePods ? [`end a pod on ${name}: it has all ${allocatablePods} that it may`] : []),
+      ...(asks.length === 0 ? [] : [`ask for at most ${asks.join(" and ")}, which ${name} has left`]),
     ];
-    if (pods.length >= allocatablePods) return `end a pod on ${name}: it has all ${allocatablePods} that it may`;
-    return asks.length === 0 ? undefined : `ask for at most ${asks.join(" and ")}, which ${name} has left`;
+    return parts.length === 0 ? undefined : parts.join("; and ");
   },
   InterPodAffinity: () => "loosen the pod's affinity to other pods, or theirs to it",
   PodTopologySpread: () => "raise maxSkew of the pod's topologySpreadConstraints, or make them ScheduleAnyway",
@@ -44,6 +45,28 @@ export function remedyFor(rejection: Rejection, pod: PlacedPod, node: NodeInfo):
   return remedies[rejection.plugin]?.(pod, node, rejection);
 }
 
-function mebibytes(bytes: number): string {
-  return `${Math.floor(bytes / 2 ** 20)}Mi`;
+/** The shares of its requests that the pod would have to do without on the node, added up. */
+export function lackOf(pod: PlacedPod, node: NodeInfo): number {
+  return shortagesOf(pod, node).reduce((sum, { left, wanted }) => sum + 1 - left / wanted, 0);
+}
+
+interface Shortage {
+  readonly resource: string;
+  readonly left: number;
+  readonly wanted: number;
+}
+
+function shortagesOf({ requests: { actual } }: PlacedPod, { allocatable, requested }: NodeInfo): Shortage[] {
+  return ["cpu", "memory", "ephemeral-storage", ...actual.scalars.keys()]
+    .map((resource) => ({
+      resource,
+      left: Math.max(0, amountOf(allocatable, resource) - amountOf(requested, resource)),
+      wanted: amountOf(actual, resource),
+    }))
+    .filter(({ left, wanted }) => wanted > left);
+}
+
+function formatAmount(resource: string, amount: number): string {
+  if (resource === "cpu") return `${amount}m`;
+  return resource.includes("/") ? String(amount) : `${Math.floor(amount / 2 ** 20)}Mi`;
 }
