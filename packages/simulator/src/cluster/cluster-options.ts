@@ -18,6 +18,8 @@ export interface ClusterSimulationOptions {
   /** What all of them have, whatever else is drawn for each. */
   readonly traits: Partial<App>;
   readonly hasQuotas: boolean;
+  /** Somebody gives work to the controllers that apps give none (`workload/errands.ts`). */
+  readonly hasErrands: boolean;
   /** Events are half of all writes, and nobody acts on them: most runs do without. */
   readonly keepsEvents: boolean;
   /** Between two things that a tenant does. */
@@ -108,5 +110,6 @@ export function deriveClusterOptions(seed: number): ClusterSimulationOptions {
     healMs: 1_200_000,
     faultEveryMs: oneOf(2_000, 5_000, 12_000),
     faults: faults.length > 0 ? faults : ["killServer"],
+    hasErrands: random.below(3) === 0,
   };
 }

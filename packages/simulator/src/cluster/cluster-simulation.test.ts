@@ -17,6 +17,12 @@ describe("runClusterSimulation()", () => {
     120_000,
   );
 
+  it("brings errands to their end, and leaves nothing of those that are called off", async () => {
+    const { violation, story, judged } = await runClusterSimulation({ ...quick(3), hasErrands: true, chaosMs: 60_000 });
+    expect({ violation, story }).toEqual({ violation: undefined, story: [] });
+    expect(judged["Errands"]).toBeGreaterThan(10);
+  }, 120_000);
+
   it.each([
     ["two-leaders", "Completions", 1],
     ["lost-update", "Lost update", 2],

@@ -8,6 +8,7 @@ import { View } from "./checkers/view.js";
 import type { ClusterSimulationOptions } from "./cluster-options.js";
 import { ClusterNemesis, type Crew } from "./faults/cluster-nemesis.js";
 import type { ClusterPlant } from "./plants/cluster-plant.js";
+import { Clerk } from "./workload/clerk.js";
 import { Operator } from "./workload/operator.js";
 import { Tenant } from "./workload/tenant.js";
 import { APIServerHost } from "./world/api-server-host.js";
@@ -48,7 +49,9 @@ export async function runClusterSimulation(
   options: ClusterSimulationOptions,
   settings: { readonly plant?: ClusterPlant; readonly onLine?: (line: string) => void } = {},
 ): Promise<ClusterResult> {
-  const run = new ClusterRun({ ...options, ...settings.plant?.corner }, settings.plant);
+  const { plant } = settings;
+  // Planted bugs are in what apps need: errands would only take time.
+  const run = new ClusterRun({ ...options, ...(plant !== undefined && { hasErrands: false, ...plant.corner }) }, plant);
   run.world.chronicle.onLine = settings.onLine;
   return run.finish();
 }
@@ -58,6 +61,7 @@ class ClusterRun {
   readonly crew: Crew;
   readonly nemesis: ClusterNemesis;
   readonly tenants: readonly Tenant[];
+  readonly clerk: Clerk | undefined;
   readonly #views = new Map<ComponentHost, View>();
   readonly #judged: Readonly<Record<string, number>>;
   #healedMs = 0;
@@ -96,6 +100,7 @@ class ClusterRun {
     };
     const podsMax = Math.floor((options.nodes * options.podsPerNode - 2) / (options.tenants * options.appsPerTenant));
     this.tenants = Array.from({ length: options.tenants }, (_, number) => new Tenant(world, number + 1, podsMax));
+    this.clerk = options.hasErrands ? new Clerk(world) : undefined;
     this.nemesis = new ClusterNemesis(world, this.crew);
     this.#judged = watchRules(world);
   }
@@ -118,7 +123,7 @@ class ClusterRun {
       healedMs: this.#healedMs,
       writes: ledger.length,
       faults: Object.fromEntries(this.nemesis.counts),
-      judged: this.#judged,
+      judged: { ...this.#judged, Errands: this.clerk?.count ?? 0 },
     };
     for (const host of this.#hosts()) host.release();
     return result;
@@ -155,11 +160,13 @@ class ClusterRun {
     for (const host of this.#hosts()) host.start();
     crew.operator.start();
     for (const tenant of this.tenants) void tenant.run();
+    void this.clerk?.run();
     await this.#advance(calmMs);
     nemesis.start();
     while (world.loop.nowMs < options.chaosMs) await this.#advance(checkEveryMs);
     nemesis.stop();
     for (const tenant of this.tenants) tenant.stop();
+    this.clerk?.stop();
     await this.#comeTogether();
   }
 
@@ -179,7 +186,7 @@ class ClusterRun {
         const lack = view.lacks();
         if (lack !== undefined) return lack;
       }
-      return convergence.lacks();
+      return convergence.lacks() ?? this.clerk?.lacks();
     };
     while (loop.nowMs < startedMs + this.options.healMs) {
       await this.#advance(checkEveryMs);

@@ -6,7 +6,7 @@ import { startWallMs } from "../../world/process.js";
 import { appKinds } from "../workload/manifests.js";
 import { operatorName } from "../workload/operator.js";
 import { idOf, type Ledger, promptMs } from "../world/ledger.js";
-import { isActive, isGoing, isOver, isReady, ownerOf, replicasOf } from "./facts.js";
+import { isActive, isGoing, isOver, isReady, replicasOf } from "./facts.js";
 import { controllers, holds, type Rule, viewAgeMs } from "./rule.js";
 
 /** What a budget allows is as old as its controller's last look: one may die, and the next waits for the lead. */
@@ -33,12 +33,10 @@ export const clusterRules: Readonly<Record<string, Rule>> = {
     const last = (before as corev1.Pod | undefined)?.spec?.nodeName;
     if (node === last) return undefined;
     if (last !== undefined) return `it moves from ${last} to ${node}`;
-    if (ownerOf(after)?.kind === "DaemonSet") return undefined;
+    if (!takesRoom(after as corev1.Pod)) return undefined;
     const nodes = ledger.statesSince<corev1.Node>(`Node ${node}`, atMs - viewAgeMs);
     const room = Math.max(0, ...nodes.map(({ status }) => Number(status?.allocatable?.["cpu"] ?? 0)));
-    const pods = ledger
-      .list<corev1.Pod>("Pod")
-      .filter((pod) => pod.spec?.nodeName === node && !isOver(pod) && ownerOf(pod)?.kind !== "DaemonSet");
+    const pods = ledger.list<corev1.Pod>("Pod").filter((pod) => pod.spec?.nodeName === node && !isOver(pod) && takesRoom(pod));
     return pods.length > room ? `it is pod ${pods.length} on ${node}, which has room for ${room}` : holds;
   },
 
@@ -125,6 +123,9 @@ export const clusterRules: Readonly<Record<string, Rule>> = {
     return claim?.metadata?.uid === uid && claim !== undefined && !isGoing(claim) ? `it is taken away, and ${name} needs it` : holds;
   },
 };
+
+/** Those of DaemonSets and errands ask for no processor, all others for one. */
+const takesRoom = ({ spec }: corev1.Pod): boolean => spec?.containers[0]?.resources?.requests?.["cpu"] !== undefined;
 
 /** One that should have ended long ago, on a lost node say, is not held against its namespace. */
 function isCharged(pod: corev1.Pod, atMs: number): boolean {

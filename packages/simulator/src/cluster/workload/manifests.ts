@@ -41,6 +41,14 @@ export const resourceOf: Readonly<Record<AppKind, GroupVersionResource>> = {
 export const parallelismMax = 2;
 /** Pods leave a node that is lost, or tainted like one, after this time. */
 const lostNodeSeconds = 10;
+export const lostNodeTolerations: corev1.Toleration[] = ["not-ready", "unreachable"].map(
+  (key): corev1.Toleration => ({
+    key: `node.kubernetes.io/${key}`,
+    operator: "Exists",
+    effect: "NoExecute",
+    tolerationSeconds: lostNodeSeconds,
+  }),
+);
 export const folderClass = "folders";
 
 export function manifestOf(app: App): KubeObject {
@@ -112,14 +120,7 @@ function templateOf({ name, kind, version, hasClaims }: App): corev1.PodTemplate
     ...(kind !== "DaemonSet" && { resources: { requests: { cpu: "1" } } }),
     ...(hasClaims && { volumeMounts: [{ name: "data", mountPath: "/data" }] }),
   };
-  const tolerations = ["not-ready", "unreachable"].map(
-    (key): corev1.Toleration => ({
-      key: `node.kubernetes.io/${key}`,
-      operator: "Exists",
-      effect: "NoExecute",
-      tolerationSeconds: lostNodeSeconds,
-    }),
-  );
+  const tolerations = lostNodeTolerations;
   if (kind !== "Job" && kind !== "CronJob") return { metadata, spec: { containers: [container], tolerations } };
   return { metadata, spec: { restartPolicy: "Never", containers: [container], tolerations } };
 }
