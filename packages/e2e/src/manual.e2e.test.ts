@@ -3,6 +3,33 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { describeLab, eventually, Lab, repository } from "./lab.js";
 import { Reader } from "./reader.js";
 
+/** Nothing of it can come up: its claim has a class that does not exist. */
+const stuck = `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: shop }
+spec: { storageClassName: none, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: shop }
+spec:
+  selector: { matchLabels: { app: shop } }
+  template:
+    metadata: { labels: { app: shop } }
+    spec: { containers: [{ name: web, image: "lenj.local/web:1" }], volumes: [{ name: data, persistentVolumeClaim: { claimName: shop } }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: shop }
+spec: { selector: { app: shop }, ports: [{ port: 80 }] }
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: { name: shop }
+spec: { maxReplicas: 3, scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: shop } }
+`;
+
 describeLab("the manual", () => {
   let lab: Lab;
   let reader: Reader;
@@ -42,6 +69,19 @@ describeLab("the manual", () => {
     await reader.watch("lenj logs node-1/kubelet -f", /"message"|level/);
     await lab.must(["run", "web-0", "--image=lenj.local/web:9"]);
     await eventually("the reason", async () => (await reader.type("lenj why pod/web-0")).includes("lenj.local/web:9"));
+    const wrote = (process: string, words: string): RegExp => new RegExp(`^ *${process} wrote in line \\d+, \\d{4}-\\S+: ${words}`, "m");
+    await lab.must(["create", "namespace", "stuck"]);
+    await lab.apply(stuck, "-n", "stuck");
+    for (const [about, line] of [
+      ["deployment/shop", wrote("scheduler-1", "Unable to schedule pod .*unbound immediate")],
+      ["deployment/shop", wrote("controller-manager-1", 'Decided controller="deployment"')],
+      ["pvc/shop", wrote("controller-manager-1", "Decided .*ProvisioningFailed")],
+      ["service/shop", wrote("controller-manager-1", "Decided .*create endpointslices")],
+      ["hpa/shop", wrote("controller-manager-1", "Decided .*FailedGetResourceMetric")],
+    ] as const)
+      await eventually(`${line} of ${about}`, async () => line.test(await lab.mustLenj("why", about, "-n", "stuck")));
+    expect(await reader.type("lenj why deployment/shop -n stuck")).toContain("there is no StorageClass none");
+    await lab.must(["delete", "namespace", "stuck", "--wait=false"]);
     expect(await reader.type("lenj kubectl get pods")).toMatch(/^web-0 +0\/1 /m);
     expect(await reader.type("kubectl describe pod NAME", { NAME: "web-0" })).toMatch(/web:9.*`lenj image pull/);
   }, 240_000);
@@ -133,6 +173,11 @@ describeLab("the manual", () => {
     const pod = "apiVersion: v1\nkind: Pod\nmetadata: { name: planned }\nspec: { containers: [{ name: a, image: a }] }\n";
     writeFileSync(`${reader.folder}/cluster.yaml`, `${now}---\n${pod}`);
     expect(await reader.type("lenj place cluster.yaml")).toMatch(/planned.*node-\d/);
+    await reader.type("kubectl get nodes,pods,namespaces,services,pvc,pv,storageclasses,priorityclasses,pdb -A -o yaml > cluster.yaml");
+    const tainted = (name: string): string =>
+      `apiVersion: v1\nkind: Node\nmetadata: { name: ${name} }\nspec: { taints: [{ key: repair, effect: NoSchedule }] }\n---\n`;
+    writeFileSync(`${reader.folder}/more.yaml`, `${tainted("node-1")}${tainted("node-3")}${pod}`);
+    expect(await reader.type("lenj place cluster.yaml more.yaml")).toContain("pod default/planned goes to node-2, one of 1 that take it");
     expect(await reader.type("lenj store snapshot save lab.db")).toContain("Snapshot saved at");
     const etcdctl = 'eval "$(lenj env)"; ETCDCTL_ENDPOINTS="$(echo $ETCDCTL_ENDPOINTS | cut -d, -f1)" etcdctl';
     expect(await reader.type("etcdctl snapshot save", { etcdctl, save: "save etcd.db" })).toContain("Snapshot saved at etcd.db");

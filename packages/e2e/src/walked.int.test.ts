@@ -6,7 +6,9 @@ import { repository } from "./lab.js";
 const pages = [
   "README.md",
   "deploy/README.md",
-  ...["commands", "compared", "dashboard", "experiments", "images", "time-travel", "troubleshooting"].map((name) => `docs/${name}.md`),
+  ...["commands", "compared", "dashboard", "experiments", "images", "time-travel", "troubleshooting", "why"].map(
+    (name) => `docs/${name}.md`,
+  ),
 ];
 
 /** What a test cannot type as it stands there, and the test that does the same. */

@@ -4,6 +4,7 @@ import { SystemClock, silentLogger } from "@lenj/base";
 import { createApiClient, type KubeObject, loadKubeconfig, qualifiedResource } from "@lenj/client";
 import { formatCause } from "../core/why/cause.js";
 import { explain } from "../core/why/index.js";
+import { findLine } from "../core/why/log-line.js";
 import { ClusterView, viewed } from "../core/why/view.js";
 import { readOwnLab } from "../drivers/lab-state.js";
 import { logFileOf } from "../drivers/supervisor.js";
@@ -19,15 +20,13 @@ export async function why(about: string, options: { readonly state: string; read
       viewed.map(async (resource) => [qualifiedResource(resource), (await client.list<KubeObject>(resource)).items] as const),
     );
     const cause = explain(about, options.namespace, new ClusterView(new Map(lists)));
-    process.stdout.write(formatCause(cause, (name, needle) => lastLine(logFileOf(paths, name), needle)));
+    process.stdout.write(formatCause(cause, (decider) => findLine(readLog(logFileOf(paths, decider.process)), decider)));
   } finally {
     await client.close();
   }
 }
 
-function lastLine(file: string, needle: string): string | undefined {
-  if (!existsSync(file)) return undefined;
-  return readFileSync(file, "utf8")
-    .split("\n")
-    .findLast((line) => line.includes(needle));
+/** Pretend nodes, and those of other machines, have none here. */
+function readLog(file: string): string {
+  return existsSync(file) ? readFileSync(file, "utf8") : "";
 }

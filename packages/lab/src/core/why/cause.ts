@@ -1,5 +1,6 @@
 // One link of a chain of causes, and how it is printed. Pure.
-import type { KubeObject } from "@lenj/client";
+import { type KubeObject, objectName } from "@lenj/client";
+import type { Decider } from "./log-line.js";
 import type { ClusterView } from "./view.js";
 
 export interface Cause {
@@ -7,31 +8,42 @@ export interface Cause {
   /** When it began to be so: a time of the API. */
   readonly since?: string;
   readonly causes?: readonly Cause[];
-  /** The process that decided, and a word that its log has about it. */
-  readonly process?: string;
-  readonly needle?: string;
+  readonly decidedBy?: Decider;
   /** What would help. */
   readonly remedies?: readonly string[];
 }
 
-/** `lineOf` finds the last line of a process's log that has the word. */
-export function formatCause(cause: Cause, lineOf: (process: string, needle: string) => string | undefined, depth = 0): string {
+/** `controllers`: those that count, where several look at the kind. */
+export function byController(kind: string, object: KubeObject, controllers?: readonly string[]): Decider {
+  return {
+    process: "controller-manager-1",
+    fields: { kind: [kind], object: [objectName(object)], ...(controllers !== undefined && { controller: controllers }) },
+  };
+}
+
+export function sinceCreation({ metadata }: KubeObject): Pick<Cause, "since"> {
+  return metadata?.creationTimestamp === undefined ? {} : { since: metadata.creationTimestamp };
+}
+
+/** `lineOf` finds what the process that decided wrote about it last. */
+export function formatCause(cause: Cause, lineOf: (decider: Decider) => string | undefined, depth = 0): string {
   const indent = "  ".repeat(depth);
-  const line = cause.process === undefined || cause.needle === undefined ? undefined : lineOf(cause.process, cause.needle);
+  const line = cause.decidedBy && lineOf(cause.decidedBy);
   return [
     `${indent}${depth === 0 ? "" : "- "}${cause.text}${cause.since === undefined ? "" : `, since ${cause.since}`}\n`,
     ...(cause.causes ?? []).map((next) => formatCause(next, lineOf, depth + 1)),
     ...(cause.remedies ?? []).map((remedy) => `${indent}  > ${remedy}\n`),
-    ...(line === undefined ? [] : [`${indent}  ${cause.process ?? ""} wrote: ${line}\n`]),
+    ...(line === undefined ? [] : [`${indent}  ${cause.decidedBy?.process ?? ""} wrote in ${line}\n`]),
   ].join("");
 }
 
 const warningsMax = 3;
 
-/** The last things that somebody warned of, and when. */
+/** The last things that somebody warned of, each reason once, and when. */
 export function warningCauses(object: KubeObject, view: ClusterView): Cause[] {
   return view
     .warnings(object)
+    .filter((event, position, all) => all.findIndex(({ reason }) => reason === event.reason) === position)
     .slice(0, warningsMax)
     .map(({ reason = "", message = "", count = 1, lastTimestamp, eventTime }) => {
       const times = [count > 1 ? `${count} times` : "", lastTimestamp ?? eventTime ?? ""].filter((part) => part !== "").join(", last ");

@@ -2,7 +2,7 @@
 import { claimNamesOf, selectedNode } from "@lenj/api/volume-matching";
 import { resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
-import { type Cause, warningCauses } from "./cause.js";
+import { byController, type Cause, sinceCreation, warningCauses } from "./cause.js";
 import type { ClusterView } from "./view.js";
 
 /** `whyPod` goes on from a claim that waits for its first pod to what that pod waits for. */
@@ -13,13 +13,20 @@ export function whyClaim(claim: corev1.PersistentVolumeClaim, view: ClusterView,
   const className = spec?.storageClassName ?? "";
   const storageClass = view.get<storagev1.StorageClass>(resources.storageClasses, undefined, className);
   const node = metadata?.annotations?.[selectedNode];
-  const since = metadata?.creationTimestamp;
   const text = `${about} is ${status?.phase ?? "Pending"}`;
-  const link = { text, ...(since !== undefined && { since }), process: "controller-manager-1", needle: metadata?.name ?? "" };
+  const link = {
+    text,
+    ...sinceCreation(claim),
+    decidedBy: byController("PersistentVolumeClaim", claim, ["claims", "volume_folder_claims"]),
+  };
   const because = (cause: string, causes: readonly Cause[] = []): Cause => ({
     ...link,
     causes: [{ text: cause, causes }, ...warningCauses(claim, view)],
   });
+  if (spec?.volumeName) {
+    const isThere = view.get(resources.persistentVolumes, undefined, spec.volumeName) !== undefined;
+    return because(`it asks for the volume ${spec.volumeName}${isThere ? "" : ", which does not exist"}`);
+  }
   if (className === "") return because("it names no StorageClass and there is no default one: it waits for a volume that suits it");
   if (storageClass === undefined) return because(`there is no StorageClass ${className}`);
   if (storageClass.volumeBindingMode !== "WaitForFirstConsumer" || node !== undefined)

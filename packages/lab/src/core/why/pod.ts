@@ -1,32 +1,49 @@
 // Why a pod is where it is and as it is. Pure.
 import { claimNamesOf } from "@lenj/api/volume-matching";
-import { resources } from "@lenj/client";
-import type { corev1, policyv1, resourcev1, storagev1 } from "@lenj/proto/k8s";
-import { createNodeInfo, explainPlacement, type NodeSnapshot, type NodeVerdict, placePod } from "@lenj/scheduler/core";
-import { classOfResource, defaultPlugins, usesOf } from "@lenj/scheduler/plugins";
-import { type Cause, warningCauses } from "./cause.js";
+import { objectName, resources } from "@lenj/client";
+import type { corev1, policyv1, storagev1 } from "@lenj/proto/k8s";
+import { explainPlacement, type NodeSnapshot, type NodeVerdict, type PreemptionPlan, priorityOf } from "@lenj/scheduler/core";
+import { defaultPlugins } from "@lenj/scheduler/plugins";
+import { type Cause, sinceCreation, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
-import { type ClusterView, deviceResources } from "./view.js";
+import type { Decider } from "./log-line.js";
+import { snapshotOf } from "./scheduler-view.js";
+import type { ClusterView } from "./view.js";
+
+/** A few pods say what the others would. */
+const PODS_MAX = 3;
+
+export const isReady = ({ status }: corev1.Pod): boolean =>
+  status?.conditions?.some(({ type, status: holds }) => type === "Ready" && holds === "True") === true;
+
+/** Others take the place of pods that ended. */
+export const isLive = ({ status }: corev1.Pod): boolean => status?.phase !== "Succeeded" && status?.phase !== "Failed";
+
+const byProcess = (process: string, pod: corev1.Pod): Decider => ({ process, fields: { pod: [objectName(pod)] } });
+
+/** Of those that are not as they should be. */
+export function podCauses(pods: readonly corev1.Pod[], view: ClusterView): Cause[] {
+  const waiting = pods.filter((pod) => !isReady(pod) && pod.status?.phase !== "Succeeded");
+  return waiting.slice(0, PODS_MAX).map((pod) => whyPod(pod, view));
+}
 
 export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
-  const { namespace = "", name = "" } = pod.metadata ?? {};
-  const about = `pod ${namespace}/${name}`;
-  if (!pod.spec?.nodeName) return whyUnscheduled(pod, about, view);
+  const about = `pod ${objectName(pod)}`;
+  if (!pod.spec?.nodeName) return whyHeldBack(pod) ?? whyUnscheduled(pod, view, snapshotOf(view));
   const node = view.get<corev1.Node>(resources.nodes, undefined, pod.spec.nodeName);
   const ready = node?.status?.conditions?.find(({ type }) => type === "Ready");
-  const isReady = pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
-  const process = `${pod.spec.nodeName}/kubelet`;
+  const decidedBy = byProcess(`${pod.spec.nodeName}/kubelet`, pod);
   if (pod.metadata?.deletionTimestamp !== undefined)
     return {
       text: `${about} is being deleted since ${pod.metadata.deletionTimestamp}`,
-      process,
-      needle: name,
+      decidedBy,
       causes: deletionCauses(pod, node),
       remedies: isWaitingFor(node, pod)
         ? [`if ${pod.spec.nodeName} is off and stays so: kubectl taint node ${pod.spec.nodeName} ${outOfService}=nodeshutdown:NoExecute`]
         : [],
     };
-  if (isReady) return { text: `${about} runs on ${pod.spec.nodeName} and is ready`, causes: [] };
+  if (isReady(pod))
+    return { text: `${about} runs on ${pod.spec.nodeName} and is ready`, ...sinceOf(pod, "Ready"), causes: [placementCause(pod, view)] };
   if (pod.status?.phase === "Succeeded") return { text: `${about} has ended well`, causes: [] };
   const causes: Cause[] = [
     ...(node === undefined ? [{ text: `its node ${pod.spec.nodeName} does not exist any more` }] : []),
@@ -45,7 +62,7 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
     phase === "Failed"
       ? `${about} has failed on ${pod.spec.nodeName}${reason === undefined ? "" : `: ${reason}${message === "" ? "" : `, ${message}`}`}`
       : `${about} is on ${pod.spec.nodeName}, ${phase}, and not ready`;
-  return { text, ...sinceOf(pod, "Ready"), process, needle: name, causes };
+  return { text, ...sinceOf(pod, "Ready"), decidedBy, causes };
 }
 
 /** Since when a condition is as it is; a pod without it has been so from the start. */
@@ -93,49 +110,76 @@ function containerCauses({ spec, status }: corev1.Pod): Cause[] {
   });
 }
 
-function whyUnscheduled(pod: corev1.Pod, about: string, view: ClusterView): Cause {
-  const { name = "" } = pod.metadata ?? {};
+/** Why the scheduler does not even try a pod; undefined: it does. */
+export function whyHeldBack(pod: corev1.Pod): Cause | undefined {
+  const about = `pod ${objectName(pod)} has no node`;
   const own = pod.spec?.schedulerName ?? "default-scheduler";
-  if (own !== "default-scheduler") return { text: `${about} has no node: it waits for the scheduler ${own}`, causes: [] };
-  const gates = (pod.spec?.schedulingGates ?? []).map((gate) => gate.name);
-  if (gates.length > 0)
-    return {
-      text: `${about} has no node: the scheduler does not look at it`,
-      causes: gates.map((gate) => ({ text: `the scheduling gate ${gate} is closed` })),
-    };
+  if (own !== "default-scheduler") return { text: `${about}: it waits for the scheduler ${own}`, ...sinceCreation(pod) };
+  const causes = (pod.spec?.schedulingGates ?? []).map(({ name }) => ({ text: `the scheduling gate ${name} is closed` }));
+  return causes.length === 0 ? undefined : { text: `${about}: the scheduler does not look at it`, ...sinceCreation(pod), causes };
+}
+
+export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: NodeSnapshot): Cause {
+  const about = `pod ${objectName(pod)}`;
   const budgets = view.list<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets);
-  const { verdicts, preemption, remedies } = explainPlacement(pod, snapshotOf(view), defaultPlugins, budgets);
-  const free = verdicts.filter(({ rejections }) => rejections.length === 0).sort((a, b) => b.total - a.total);
+  const { verdicts, candidates, preemption, remedies } = explainPlacement(pod, snapshot, defaultPlugins, budgets);
+  const free = verdicts.filter(({ rejections }) => rejections.length === 0);
   if (verdicts.length === 0) return { text: `${about} has no node: there are none`, causes: [] };
+  const link = { ...sinceOf(pod, "PodScheduled"), decidedBy: byProcess("scheduler-1", pod) };
   if (free.length > 0)
     return {
       text: `${about} has no node yet, though ${free.length} of ${verdicts.length} would take it: the scheduler has not got to it`,
-      ...{ process: "scheduler-1", needle: name },
-      causes: free.map((verdict) => ({ text: `${verdict.node} scores ${formatScores(verdict)}` })),
+      ...link,
+      causes: verdictCauses(verdicts),
     };
   return {
     text: `${about} has no node: none of ${verdicts.length} takes it`,
+    ...link,
+    causes: [...verdictCauses(verdicts), ...claimCauses(pod, view), ...preemptionCauses(pod, candidates, preemption)],
+    remedies,
+  };
+}
+
+/** How a pod that has its node came there, and what would be said of each node if it were new. */
+function placementCause(pod: corev1.Pod, view: ClusterView): Cause {
+  const { nodeName, ...spec } = pod.spec ?? { containers: [] };
+  const unplaced = { metadata: pod.metadata ?? {}, spec };
+  const others = view.with<corev1.Pod>(resources.pods, (other) => (other === pod ? unplaced : other));
+  return {
+    text: `it has ${nodeName ?? ""}`,
     ...sinceOf(pod, "PodScheduled"),
-    ...{ process: "scheduler-1", needle: name },
-    causes: [...refusalCauses(verdicts), ...claimCauses(pod, view)],
-    remedies: [
-      ...(preemption === undefined
-        ? []
-        : [
-            `room is being made on ${preemption.node}: less important pods go (${preemption.victims.map((victim) => victim.metadata?.name ?? "").join(", ")})`,
-          ]),
-      ...remedies,
+    decidedBy: byProcess("scheduler-1", pod),
+    causes: [
+      { text: "if it were placed now", causes: verdictCauses(explainPlacement(unplaced, snapshotOf(others), defaultPlugins).verdicts) },
     ],
   };
 }
 
-/** What would meet the pod anywhere is said once. */
-function refusalCauses(verdicts: readonly NodeVerdict[]): Cause[] {
+function preemptionCauses(pod: corev1.Pod, candidates: readonly PreemptionPlan[], chosen: PreemptionPlan | undefined): Cause[] {
+  if (candidates.length === 0) return [];
+  const text =
+    chosen === undefined
+      ? `less important pods could make room, but its preemptionPolicy is ${pod.spec?.preemptionPolicy ?? ""}`
+      : `less important pods can make room, with the least harm on ${chosen.node}`;
+  const causes = candidates.map(({ node, victims, violations }) => ({
+    text: `${node}: ${victims.map((victim) => `${objectName(victim)} (priority ${priorityOf(victim)})`).join(", ")}${violations === 0 ? "" : `; ${violations} against a disruption budget`}`,
+  }));
+  return [{ text, causes }];
+}
+
+/** The best node first, those that refuse last. What would meet the pod anywhere is said once. */
+function verdictCauses(verdicts: readonly NodeVerdict[]): Cause[] {
   const everywhere = verdicts[0]?.rejections.find(({ isPodWide }) => isPodWide === true);
   if (everywhere !== undefined) return [{ text: `${everywhere.reasons.join(", ")} (${everywhere.plugin})` }];
-  return verdicts.map(({ node, rejections }) => ({
-    text: `${node}: ${rejections.map(({ plugin, reasons }) => `${reasons.join(", ")} (${plugin})`).join("; ")}`,
-  }));
+  const rankOf = ({ rejections, total }: NodeVerdict): number => (rejections.length === 0 ? total : -1);
+  return [...verdicts]
+    .sort((a, b) => rankOf(b) - rankOf(a))
+    .map((verdict) => ({
+      text:
+        verdict.rejections.length === 0
+          ? `${verdict.node} scores ${formatScores(verdict)}`
+          : `${verdict.node}: ${verdict.rejections.map(({ plugin, reasons }) => `${reasons.join(", ")} (${plugin})`).join("; ")}`,
+    }));
 }
 
 /** Claims that need a volume before the pod can have a node. */
@@ -151,40 +195,4 @@ function claimCauses(pod: corev1.Pod, view: ClusterView): Cause[] {
 function formatScores({ total, scores }: NodeVerdict): string {
   const parts = [...scores].filter(([, score]) => score > 0).map(([plugin, score]) => `${plugin} ${score}`);
   return `${total}${parts.length === 0 ? "" : ` (${parts.join(", ")})`}`;
-}
-
-export function snapshotOf(view: ClusterView): NodeSnapshot {
-  const pods = view.list<corev1.Pod>(resources.pods).filter(({ status }) => status?.phase !== "Succeeded" && status?.phase !== "Failed");
-  const nodes = view
-    .list<corev1.Node>(resources.nodes)
-    .map((node) => createNodeInfo(node, pods.filter(({ spec }) => spec?.nodeName === node.metadata?.name).map(placePod)));
-  return {
-    nodes,
-    namespaceLabels: (namespace) => view.get(resources.namespaces, undefined, namespace)?.metadata?.labels,
-    services: (namespace) => view.list(resources.services, namespace),
-    devices: devicesOf(view),
-    volumes: {
-      claim: (namespace, name) => view.get(resources.persistentVolumeClaims, namespace, name),
-      volume: (name) => view.get(resources.persistentVolumes, undefined, name),
-      volumes: () => view.list(resources.persistentVolumes),
-      storageClass: (name) => view.get(resources.storageClasses, undefined, name),
-    },
-  };
-}
-
-function devicesOf(view: ClusterView): NonNullable<NodeSnapshot["devices"]> {
-  const claims = view.list<resourcev1.ResourceClaim>(deviceResources.claims);
-  const uses = claims.flatMap(({ status }) => usesOf(status?.allocation));
-  const inUse = new Set(uses.flatMap(({ device, capacity }) => (capacity === undefined ? [device] : [])));
-  return {
-    claim: (namespace, name) => view.get(deviceResources.claims, namespace, name),
-    deviceClass: (name) => view.get(deviceResources.classes, undefined, name),
-    classOfResource: (resource) => classOfResource(resource, view.list(deviceResources.classes)),
-    // What a try left behind is gone before anybody can ask.
-    extendedClaim: () => undefined,
-    slices: () => view.list(deviceResources.slices),
-    isInUse: (device) => inUse.has(device),
-    uses: () => uses,
-    isPending: () => false,
-  };
 }

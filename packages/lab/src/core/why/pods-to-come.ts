@@ -2,29 +2,47 @@
 import { findKind } from "@lenj/api";
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
-import { daemonPod, fitsOf, nodeOf } from "@lenj/controller-manager/core";
+import { claimsOf, daemonPod, fitsOf, memberPod, nodeOf } from "@lenj/controller-manager/core";
 import type { appsv1, batchv1, corev1 } from "@lenj/proto/k8s";
+import { admitted } from "./admission.js";
+import { isLive } from "./pod.js";
 import type { ClusterView } from "./view.js";
 
-const hasEnded = ({ status }: corev1.Pod): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
 const isOwned = ({ metadata }: KubeObject): boolean => metadata?.ownerReferences?.some(({ controller }) => controller === true) === true;
 
-/** The cluster with them, each without a node yet. */
+/** The cluster with them, each without a node yet, and with their claims. Throws an Error for one that would be refused. */
 export function withPodsToCome(view: ClusterView): ClusterView {
   const roots = <T extends KubeObject>(resource: GroupVersionResource): readonly T[] =>
     view.list<T>(resource).filter((object) => !isOwned(object));
-  const replicated = [resources.deployments, resources.replicaSets, resources.statefulSets].flatMap((resource) =>
-    roots<appsv1.Deployment | appsv1.ReplicaSet | appsv1.StatefulSet>(resource).flatMap((owner) => {
+  const replicated = [resources.deployments, resources.replicaSets].flatMap((resource) =>
+    roots<appsv1.Deployment | appsv1.ReplicaSet>(resource).flatMap((owner) => {
       const { replicas = 1, selector, template } = owner.spec ?? {};
       return missing(owner, template, replicas, livePods(view, owner, selector));
     }),
   );
+  const controlled = roots<corev1.ReplicationController>(resources.replicationControllers).flatMap((owner) => {
+    const { replicas = 1, selector = {}, template } = owner.spec ?? {};
+    return missing(owner, template, replicas, livePods(view, owner, { matchLabels: selector }));
+  });
+  const members = roots<appsv1.StatefulSet>(resources.statefulSets).flatMap((set) => {
+    const { replicas = 1, ordinals, selector, template = {} } = set.spec ?? {};
+    const there = new Set(livePods(view, set, selector).map(({ metadata }) => metadata?.name));
+    return Array.from({ length: replicas }, (_, offset) => (ordinals?.start ?? 0) + offset)
+      .filter((ordinal) => !there.has(`${set.metadata?.name ?? ""}-${ordinal}`))
+      .map((ordinal) => ({
+        pod: ready(memberPod(set, ordinal, { template, revision: "" }), set, String(ordinal)),
+        claims: [...claimsOf(set, ordinal).values()],
+      }));
+  });
+  const claims = members
+    .flatMap((member) => member.claims)
+    .filter(({ metadata }) => view.get(resources.persistentVolumeClaims, metadata?.namespace, metadata?.name ?? "") === undefined);
   const worked = roots<batchv1.Job>(resources.jobs).flatMap((job) => {
     const { parallelism = 1, completions = parallelism, suspend, template } = job.spec ?? {};
     const { succeeded = 0, conditions = [] } = job.status ?? {};
     const isOver =
       suspend === true || conditions.some(({ type, status }) => (type === "Complete" || type === "Failed") && status === "True");
-    const running = view.ownedBy<corev1.Pod>(resources.pods, job).filter((pod) => !hasEnded(pod));
+    const running = view.ownedBy<corev1.Pod>(resources.pods, job).filter(isLive);
     return missing(job, template, isOver ? 0 : Math.min(parallelism, completions - succeeded), running);
   });
   const daemons = roots<appsv1.DaemonSet>(resources.daemonSets).flatMap((set) => {
@@ -35,14 +53,13 @@ export function withPodsToCome(view: ClusterView): ClusterView {
       .filter((node) => fits(node).shouldRun && !taken.has(node.metadata?.name))
       .map(({ metadata: { name = "" } = {} }) => ready(daemonPod(set, name, ""), set, name));
   });
-  return view.adding(resources.pods, [...replicated, ...worked, ...daemons]);
+  const pods = [...replicated, ...controlled, ...members.map(({ pod }) => pod), ...worked, ...daemons];
+  return admitted(view.adding(resources.pods, pods).adding(resources.persistentVolumeClaims, claims));
 }
 
 function livePods(view: ClusterView, { metadata }: KubeObject, selector: appsv1.ReplicaSetSpec["selector"] | undefined): corev1.Pod[] {
   const matches = compileLabelSelector(selector ?? {});
-  return view
-    .list<corev1.Pod>(resources.pods, metadata?.namespace)
-    .filter((pod) => !hasEnded(pod) && matches.matches(pod.metadata?.labels));
+  return view.list<corev1.Pod>(resources.pods, metadata?.namespace).filter((pod) => isLive(pod) && matches.matches(pod.metadata?.labels));
 }
 
 function missing(

@@ -28,6 +28,9 @@ export const viewed: readonly GroupVersionResource[] = [
   resources.persistentVolumeClaims,
   resources.persistentVolumes,
   resources.storageClasses,
+  resources.csiNodes,
+  resources.csiDrivers,
+  resources.csiStorageCapacities,
   resources.podDisruptionBudgets,
   ...Object.values(deviceResources),
 ];
