@@ -5,8 +5,8 @@ import type { BenchCluster } from "./cluster.js";
 import type { Figure } from "./figures.js";
 import { grow } from "./growth.js";
 
-/** What is asked beside the deletion goes on for so long before and after it: what it left to do is part of it. */
-const beforeMs = 500;
+const warmUpMs = 3_000;
+/** What is asked beside the deletion goes on for so long after it: what it left to do is part of it. And as long without any, to compare. */
 const afterMs = 10_000;
 const askEveryMs = 5;
 const waitMsMax = 60_000;
@@ -17,23 +17,35 @@ export async function deletionFigures(cluster: BenchCluster, keys: number): Prom
   try {
     await grow(clients, 0, keys);
     await cluster.untilQuiet();
-    const requests = {
-      put: new Asked(clients, (client) => client.put(other)),
-      "linearizable range": new Asked(clients, (client) => client.range({ key: other.key })),
-    };
-    await sleep(beforeMs);
-    const startedMs = performance.now();
-    await (clients[0] as EtcdClient).deleteRange({ key: Buffer.from("key/"), rangeEnd: Buffer.from("key0") }, { timeoutMs: waitMsMax });
-    const tookMs = performance.now() - startedMs;
-    await sleep(afterMs);
+    await longestWaits(clients, () => sleep(warmUpMs));
+    const without = await longestWaits(clients, () => sleep(afterMs));
+    let tookMs = 0;
+    const [putMs, rangeMs] = await longestWaits(clients, async () => {
+      const startedMs = performance.now();
+      await (clients[0] as EtcdClient).deleteRange({ key: Buffer.from("key/"), rangeEnd: Buffer.from("key0") }, { timeoutMs: waitMsMax });
+      tookMs = performance.now() - startedMs;
+      await sleep(afterMs);
+    });
+    const figure = (name: string, value: number): Figure => ({ name, unit: "ms", value, better: "less" });
     const what = `one deletion of ${keys} keys`;
-    const figures: Figure[] = [{ name: `${what}: its answer`, unit: "ms", value: tookMs, better: "less" }];
-    for (const [name, asked] of Object.entries(requests))
-      figures.push({ name: `${what}: longest wait of a ${name} beside it`, unit: "ms", value: await asked.close(), better: "less" });
-    return figures;
+    return [
+      figure(`${what}: its answer`, tookMs),
+      figure(`${what}: longest wait of a put beside it`, putMs),
+      figure(`${what}: longest wait of a linearizable range beside it`, rangeMs),
+      figure("longest wait of either in as long a time without a deletion", Math.max(...without)),
+    ];
   } finally {
     await Promise.all(clients.map((client) => client.close()));
   }
+}
+
+/** Of a put and of a linearizable range, while `run` runs. */
+async function longestWaits(clients: readonly EtcdClient[], run: () => Promise<void>): Promise<[number, number]> {
+  const puts = new Asked(clients, (client) => client.put(other));
+  const ranges = new Asked(clients, (client) => client.range({ key: other.key }));
+  const close = (): Promise<[number, number]> => Promise.all([puts.close(), ranges.close()]);
+  await run().finally(close);
+  return await close();
 }
 
 /** The same request again and again, at each member, without regard to whether the last was answered. */
