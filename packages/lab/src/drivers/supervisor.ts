@@ -12,7 +12,7 @@ import type { LabStatus, NodeStatus, ProcessStatus } from "../core/control.js";
 import type { LinkQuality } from "../core/experiment/experiment.js";
 import type { HostFlow } from "../core/host-flows.js";
 import { machineBridgeAddress } from "../core/machines/link.js";
-import { allocatorEnvironment } from "../core/node-flags.js";
+import { allocatorEnvironmentOf } from "../core/node-flags.js";
 import { withSkew } from "../core/skewed-clock.js";
 import type { StoreStatus } from "../core/store-status.js";
 import {
@@ -391,7 +391,7 @@ export class Supervisor {
   ): { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean } {
     const program = spec.program ?? process.execPath;
     const args = spec.program === undefined ? this.#programOf(spec, others) : [...spec.args];
-    const env = processEnvironment();
+    const env = { ...processEnvironment(), ...allocatorEnvironmentOf(spec.kind) };
     const host = this.#host(spec.host);
     if (host.kind === "control-plane") {
       return { program: "nsenter", args: [`--net=/run/netns/${host.name}`, "--", program, ...args], env, entersPidNamespace: false };
@@ -438,7 +438,7 @@ const pairOf = (a: string, b: string): string => [a, b].sort().join(" ");
 
 function processEnvironment(): NodeJS.ProcessEnv {
   const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin", TZ = "UTC" } = process.env;
-  return { PATH, HOME: "/root", TZ, ...allocatorEnvironment };
+  return { PATH, HOME: "/root", TZ };
 }
 
 export class UnknownNameError extends Error {

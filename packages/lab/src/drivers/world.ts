@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import type { SupervisorStart } from "../core/control.js";
-import { allocatorEnvironment } from "../core/node-flags.js";
+import { allocatorEnvironmentOf } from "../core/node-flags.js";
 import { podRangesOf } from "../core/topology.js";
 import { removeCgroups } from "./cgroups.js";
 import { addGuardRoutes, removeGuardRoutes } from "./guard-routes.js";
@@ -55,7 +55,7 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
       process.execPath,
       ...nodeArgs(["supervisor"], programFile("lab/dist/supervise.js")),
     ],
-    { detached: true, stdio: ["ignore", log, log, "ipc"], env: { ...process.env, ...allocatorEnvironment } },
+    { detached: true, stdio: ["ignore", log, log, "ipc"], env: { ...process.env, ...allocatorEnvironmentOf("supervisor") } },
   );
   closeSync(log);
   if (child.pid === undefined) throw new Error("Cannot start the supervisor: unshare could not be run");
