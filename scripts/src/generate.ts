@@ -1,7 +1,8 @@
 // Generates packages/proto/src/gen from /proto: buf and ts-proto for the wires, our own emitters for the Kubernetes types.
 // A stamp over all inputs makes an unchanged run a no-op.
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -30,17 +31,23 @@ const parts = [
   { name: "k8s", inputs: ["proto/k8s", "buf.yaml", "scripts/dist"], run: generateKubernetes },
 ];
 
-for (const part of parts) {
-  const stampPath = join(gen, `${part.name}.stamp`);
-  const stamp = hashInputs(part.inputs);
-  if (existsSync(stampPath) && readFileSync(stampPath, "utf8") === stamp) continue;
-  part.run(join(gen, part.name));
-  writeFileSync(stampPath, stamp);
-}
+const bufOptions = { cwd: root, env: { ...process.env, PATH: `${root}node_modules/.bin:${process.env["PATH"] ?? ""}` } };
 
-function generateWire(target: string): void {
+await Promise.all(
+  parts.map(async (part) => {
+    const stampPath = join(gen, `${part.name}.stamp`);
+    const stamp = hashInputs(part.inputs);
+    if (existsSync(stampPath) && readFileSync(stampPath, "utf8") === stamp) return;
+    await part.run(join(gen, part.name));
+    writeFileSync(stampPath, stamp);
+  }),
+);
+
+async function generateWire(target: string): Promise<void> {
   rmSync(target, { recursive: true, force: true });
-  buf(["generate"]);
+  // Half of all the work, in a process of its own: the other parts are made meanwhile.
+  const [code] = (await once(spawn("buf", ["generate"], { ...bufOptions, stdio: "inherit" }), "exit")) as [number | null];
+  if (code !== 0) process.exit(code ?? 1);
   // What the JSON gateway needs to know of etcd's messages.
   const image = buf(["build", "--path", "proto/etcd", "--as-file-descriptor-set", "--exclude-source-info", "-o", "-#format=binpb"]);
   writeFileSync(join(target, "etcd-descriptors.ts"), `export const etcdDescriptorSet =\n  "${image.toString("base64")}";\n`);
@@ -73,12 +80,7 @@ function generateKubernetes(target: string): void {
 
 /** Runs buf at the root and returns what it printed; exits with its status when it fails. */
 function buf(args: string[]): Buffer {
-  const result = spawnSync("buf", args, {
-    cwd: root,
-    stdio: ["ignore", "pipe", "inherit"],
-    maxBuffer: 64 << 20,
-    env: { ...process.env, PATH: `${root}node_modules/.bin:${process.env["PATH"] ?? ""}` },
-  });
+  const result = spawnSync("buf", args, { ...bufOptions, stdio: ["ignore", "pipe", "inherit"], maxBuffer: 64 << 20 });
   if (result.status !== 0) process.exit(result.status ?? 1);
   return result.stdout;
 }
