@@ -43,9 +43,11 @@ export async function deletionFigures(cluster: BenchCluster, keys: number): Prom
 async function longestWaits(clients: readonly EtcdClient[], run: () => Promise<void>): Promise<[number, number]> {
   const puts = new Asked(clients, (client) => client.put(other));
   const ranges = new Asked(clients, (client) => client.range({ key: other.key }));
-  const close = (): Promise<[number, number]> => Promise.all([puts.close(), ranges.close()]);
-  await run().finally(close);
-  return await close();
+  const ran = run();
+  await ran.catch(() => {}); // Thrown below, once nobody asks any more.
+  const waits = await Promise.all([puts.close(), ranges.close()]);
+  await ran;
+  return waits;
 }
 
 /** The same request again and again, at each member, without regard to whether the last was answered. */
