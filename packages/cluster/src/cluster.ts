@@ -55,6 +55,9 @@ const definitionPollMs = 10;
 
 /** Resolves when namespaces and service accounts are there and all nodes are ready. */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  const groups = (options.nodeGroups ?? []).map(parseNodeGroup);
+  const real = groups.find(({ isReal }) => isReal);
+  if (real !== undefined) throw new Error(`Node group ${real.name} has kind=real, which needs a lab: nodes of this cluster only pretend`);
   if (options.clock === "real" && options.startTime !== undefined)
     throw new Error('Cannot set startTime: with clock "real" the cluster has the machine\'s time');
   const pace = options.clock === "real" ? new RealPace(new SystemClock()) : new VirtualPace(startMsOf(options));
@@ -77,7 +80,6 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     return node;
   };
   for (const settings of wanted) addNode(settings);
-  const groups = (options.nodeGroups ?? []).map(parseNodeGroup);
   const autoscaler =
     groups.length === 0
       ? undefined

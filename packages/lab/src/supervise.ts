@@ -6,11 +6,12 @@ import { createLogger } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { LabStatus, SupervisorStart } from "./core/control.js";
 import { formatPublishedPort, publishedListener } from "./core/published-port.js";
-import { fabric, plural } from "./core/topology.js";
+import { fabric, nodesOf, plural } from "./core/topology.js";
 import { bringUp, isNodeReady, Progress, readStores } from "./drivers/bring-up.js";
 import { serveControl } from "./drivers/control-server.js";
 import { keepDNSEndpoints } from "./drivers/dns-endpoints.js";
 import { EventLog } from "./drivers/event-log.js";
+import { GroupNodes } from "./drivers/group-nodes.js";
 import { IngressOnDemand } from "./drivers/ingress.js";
 import { readLab } from "./drivers/lab-state.js";
 import { LoadBalancerPorts } from "./drivers/load-balancer-ports.js";
@@ -64,11 +65,13 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const wishes = new ImageWishes();
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
   supervisor.addCloser(() => ports.close());
+  const groupNodes = new GroupNodes({ supervisor, client, clock, signal: stop.signal });
   const closeControl = await serveControl(`${paths.sockets}/control.sock`, {
     supervisor,
     wishes,
     ports,
     refusals,
+    groupNodes,
     status,
     progress: () => progress.follow(),
     stop: () => stop.abort(new Error("Asked to stop")),
@@ -99,7 +102,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       if (target === undefined) supervisor.addRelay(name, server);
       else supervisor.addCloser(relay(server, () => publishedAddress(client, target)));
     });
-    progress.step(`world: network and ${plural(config.nodes, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
+    progress.step(`world: network and ${plural(nodesOf(config).length, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
     supervisor.startAll();
     await bringUp({ supervisor, config, client, clock, progress, signal: stop.signal });
     if (published.length > 0) {
@@ -109,6 +112,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     supervisor.addCloser(recordAnswers({ status, client, clock, events, logs: paths.logs }));
     void keepDNSEndpoints(config.dnsReplicas ?? 1, { client, clock, logger, signal: stop.signal });
     progress.ready();
+    groupNodes.start().catch((error: unknown) => logger.warn("Nodes of groups that were ended stay in the cluster", { error }));
     // A crash may have left some.
     await refusals.clear();
     ingress.watch();

@@ -10,7 +10,7 @@ import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { ClusterCache } from "@lenj/scheduler/assembly";
 import { createNodeInfo, type NodeSnapshot, priorityOf } from "@lenj/scheduler/core";
 import { type Growth, planGrowth } from "./core/grow.js";
-import { groupLabel, type NodeGroup, templateNode } from "./core/node-group.js";
+import { groupLabel, type NodeGroup, pretendLabel, templateNode } from "./core/node-group.js";
 import { findUnneeded } from "./core/shrink.js";
 import { isLeaving, NodeRemoval } from "./node-removal.js";
 
@@ -20,6 +20,8 @@ export interface NodeProvider {
   add(name: string, group: NodeGroup): Promise<void>;
   /** Resolves when nothing runs there any more. */
   remove(name: string): Promise<void>;
+  /** Nodes that outlive the autoscaler, also those that have not joined the cluster yet. Absent: none do. */
+  list?(): Promise<readonly { readonly name: string; readonly group: string }[]>;
 }
 
 export interface AutoscalerOptions {
@@ -29,7 +31,7 @@ export interface AutoscalerOptions {
   readonly logger: Logger;
   readonly provider: NodeProvider;
   readonly groups: readonly NodeGroup[];
-  /** How long a node must not have been needed before it goes. */
+  /** How long a node must not have been needed before it goes, unless its group says so. */
   readonly unneededMs: number;
 }
 
@@ -112,17 +114,26 @@ export class Autoscaler {
   /** When something is due although nothing changes. */
   #nextInMs(): number | undefined {
     if (this.#ownNodes().some(isLeaving)) return drainLookMs;
-    const { clock, unneededMs } = this.#options;
-    const first = Math.min(...this.#unneededSinceMs.values());
-    return Number.isFinite(first) ? Math.max(first + unneededMs - clock.monotonicMs(), drainLookMs) : undefined;
+    const firstMs = Math.min(...[...this.#unneededSinceMs].map(([name, sinceMs]) => sinceMs + this.#idleMsOf(name)));
+    return Number.isFinite(firstMs) ? Math.max(firstMs - this.#options.clock.monotonicMs(), drainLookMs) : undefined;
   }
 
-  /** Nodes of an earlier start go on; those of groups that are no more, or are smaller now, go. */
+  #idleMsOf(name: string): number {
+    return this.#running.get(name)?.idleMs ?? this.#options.unneededMs;
+  }
+
+  /** Nodes of an earlier start go on; those of groups that are no more, or are smaller or of the other kind now, go. */
   async #resume(signal: AbortSignal): Promise<void> {
+    const { groups, provider } = this.#options;
+    for (const node of (await provider.list?.()) ?? []) {
+      const group = groups.find(({ name }) => name === node.group);
+      if (group !== undefined) this.#running.set(node.name, group);
+    }
     for (const node of this.#nodes.lister.list()) {
-      const group = this.#options.groups.find(({ name }) => name === node.metadata?.labels?.[groupLabel]);
-      const name = node.metadata?.name ?? "";
-      if (node.metadata?.labels?.[groupLabel] === undefined) continue;
+      const { name = "", labels = {} } = node.metadata ?? {};
+      if (labels[groupLabel] === undefined || this.#running.has(name)) continue;
+      const isReal = labels[pretendLabel] === undefined;
+      const group = groups.find((one) => one.name === labels[groupLabel] && (one.isReal === true) === isReal);
       if (group !== undefined && this.#sizeOf(group) < group.max) await this.#add(group, name);
       else await this.#removal.forget(name, signal);
     }
@@ -150,7 +161,7 @@ export class Autoscaler {
   }
 
   async #shrink(snapshot: NodeSnapshot, signal: AbortSignal): Promise<void> {
-    const { clock, random, unneededMs } = this.#options;
+    const { clock, random } = this.#options;
     const ready = this.#ownNodes().filter((node) => isReady(node) && !isLeaving(node));
     const nowMs = clock.monotonicMs();
     const unneeded = findUnneeded(
@@ -163,7 +174,7 @@ export class Autoscaler {
       if (!this.#unneededSinceMs.has(name)) this.#unneededSinceMs.set(name, nowMs);
       const group = this.#running.get(name);
       const node = this.#nodes.lister.get(undefined, name);
-      if (nowMs - (this.#unneededSinceMs.get(name) ?? nowMs) < unneededMs || group === undefined || node === undefined) continue;
+      if (nowMs - (this.#unneededSinceMs.get(name) ?? nowMs) < this.#idleMsOf(name) || group === undefined || node === undefined) continue;
       const leaving = this.#ownNodes().filter(
         (other) => isLeaving(other) && this.#running.get(other.metadata?.name ?? "") === group,
       ).length;

@@ -1,34 +1,47 @@
 #!/usr/bin/env node
-// lenj-node-autoscaler: groups of pretend nodes that grow when pods cannot be placed, and shrink when nobody needs their nodes.
+// lenj-node-autoscaler: groups of nodes that grow when pods cannot be placed, and shrink when nobody needs their nodes.
 import { runComponent, serveHealth } from "@lenj/component-base";
 import { PretendFleet } from "@lenj/kubelet/pretend-fleet";
-import { Autoscaler } from "./autoscaler.js";
+import { Autoscaler, type NodeProvider } from "./autoscaler.js";
 import { labelsOf } from "./core/node-group.js";
+import { createLabNodes } from "./drivers/lab-nodes.js";
 import { autoscalerFlags, groupsOf, validateAutoscalerFlags } from "./options.js";
 
 await runComponent({
   name: "lenj-node-autoscaler",
-  description: "Adds pretend nodes to a cluster when pods cannot be placed, and removes those that nobody needs.",
+  description: "Adds nodes, pretend ones or those of a lab, to a cluster when pods cannot be placed, and removes those that nobody needs.",
   flags: autoscalerFlags,
   validate: validateAutoscalerFlags,
   start: async (options, context) => {
     const { clock, random, logger, health, metrics } = context;
     const fleet = await PretendFleet.open(options, context);
     const healthServer = await serveHealth({ address: options.healthzBindAddress, port: options.healthzPort, health, metrics });
+    const closing = new AbortController();
+    const lab = options.supervisorSocket === "" ? undefined : createLabNodes(options.supervisorSocket, closing.signal);
+    const pretenders = new Set<string>();
+    const provider: NodeProvider = {
+      add: async (name, group) => {
+        if (group.isReal === true) return lab?.add(name, group);
+        pretenders.add(name);
+        await fleet.add({ name, capacity: group.capacity, labels: labelsOf(group), taints: group.taints }).start();
+      },
+      remove: async (name) => (pretenders.delete(name) ? fleet.remove(name) : lab?.remove(name)),
+      ...(lab !== undefined && { list: lab.list }),
+    };
     const autoscaler = new Autoscaler({
       ...{ client: fleet.client, clock, random, logger },
       groups: groupsOf(options),
       unneededMs: options.scaleDownUnneededTime,
-      provider: {
-        add: (name, group) => fleet.add({ name, capacity: group.capacity, labels: labelsOf(group), taints: group.taints }).start(),
-        remove: (name) => fleet.remove(name),
-      },
+      provider,
     });
     autoscaler.start();
     return {
       failed: autoscaler.failed,
       close: async () => {
-        await autoscaler.close();
+        // A request to the supervisor may be under way.
+        const closed = autoscaler.close();
+        closing.abort();
+        await closed;
         await healthServer.close();
         await fleet.close();
       },

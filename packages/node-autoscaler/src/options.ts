@@ -1,4 +1,4 @@
-// Flags of the process that scales groups of pretend nodes.
+// Flags of the process that scales groups of nodes.
 import { durationFlag, type FlagValues, intFlag, stringFlag } from "@lenj/component-base";
 import { type NodeGroup, parseNodeGroup } from "./core/node-group.js";
 
@@ -7,6 +7,7 @@ export const autoscalerFlags = {
   "node-groups": stringFlag(
     "Groups, separated by spaces, each a name with limits and what a node has: small,max=5,cpu=2,memory=4Gi large,max=2,cpu=16,label:disk=ssd,taint:big=yes:NoSchedule",
   ),
+  "supervisor-socket": stringFlag("Socket of the lab's supervisor, which makes the nodes of groups with kind=real"),
   "scale-down-unneeded-time": durationFlag("How long a node must not have been needed before it goes", 60_000),
   "node-address-range": stringFlag("Where the nodes' addresses are taken from; this host answers at all of them", "10.200.192.0/18"),
   port: intFlag("Port of the nodes' servers", 10250),
@@ -32,6 +33,8 @@ export function validateAutoscalerFlags(options: AutoscalerFlags): string[] {
     if (options[flag] === "") problems.push(`--${flag.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)} is required`);
   try {
     const names = groupsOf(options).map(({ name }) => name);
+    if (options.supervisorSocket === "" && groupsOf(options).some(({ isReal }) => isReal))
+      problems.push("--supervisor-socket is required for groups with kind=real");
     const twice = names.find((name, position) => names.indexOf(name) !== position);
     if (twice !== undefined) problems.push(`--node-groups names ${twice} twice`);
   } catch (error) {

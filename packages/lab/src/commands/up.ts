@@ -2,13 +2,16 @@
 
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import type { Server } from "node:net";
+import { availableParallelism, totalmem } from "node:os";
 import { SystemClock } from "@lenj/base";
 import type { IPFamily } from "../arguments.js";
 import { groupByProcess } from "../core/compact.js";
+import { keptNodes, realGroupsOf, realGroupsProblem } from "../core/group-nodes.js";
 import { formatPublishedPort, type PublishedPort, publishedListener } from "../core/published-port.js";
 import { describeProblems, requiredPrograms, rootlessLimits } from "../core/requirements.js";
 import type { ContainerRuntime, LabConfig } from "../core/topology.js";
 import { ordinals, planTopology, plural } from "../core/topology.js";
+import { detectCgroups } from "../drivers/cgroups.js";
 import { ControlClient } from "../drivers/control-client.js";
 import { refuseContainers } from "../drivers/control-of.js";
 import { rememberLab } from "../drivers/known-labs.js";
@@ -220,7 +223,6 @@ async function openListeners(
     const apiservers = options.apiservers ?? last?.apiservers ?? 1;
     const dnsReplicas = options.dnsReplicas ?? last?.dnsReplicas ?? 1;
     const pretendNodes = options.pretendNodes ?? last?.pretendNodes ?? 0;
-    const nodeGroups = options.nodeGroups ?? last?.nodeGroups ?? [];
     const hasOutside = options.outside ?? last?.hasOutside ?? false;
     if (hasOutside && !isRoot()) throw new Error("Only root can let a lab out through this machine: --outside needs `lenj up` as root");
     const pullThrough = options.pullThrough ?? last?.pullThrough ?? true;
@@ -241,7 +243,7 @@ async function openListeners(
       ...(pretendNodes === 0 ? {} : { pretendNodes }),
       ...(pullThrough ? {} : { pullThrough }),
       ...(hasOutside ? { hasOutside } : {}),
-      ...(nodeGroups.length === 0 ? {} : { nodeGroups }),
+      ...groupsOf(options, last),
       ...(isCompact ? { isCompact } : {}),
       ...(hasIPv6 ? { hasIPv6 } : {}),
       ...(last?.joinAddress === undefined ? {} : { joinAddress: last.joinAddress }),
@@ -252,6 +254,20 @@ async function openListeners(
     if (existing === undefined) rmSync(options.state, { recursive: true, force: true });
     throw error;
   }
+}
+
+/** Throws Error where this machine cannot have the real nodes that they may grow to. */
+function groupsOf(options: UpOptions, last: LabConfig | undefined): Pick<LabConfig, "nodeGroups" | "groupNodes"> {
+  const nodeGroups = options.nodeGroups ?? last?.nodeGroups ?? [];
+  const real = realGroupsOf(nodeGroups);
+  if (real.length === 0) return nodeGroups.length === 0 ? {} : { nodeGroups };
+  const problem = realGroupsProblem(real, {
+    cpus: availableParallelism(),
+    memoryBytes: totalmem(),
+    hasCgroups: detectCgroups() !== undefined,
+  });
+  if (problem !== undefined) throw new Error(problem);
+  return { nodeGroups, groupNodes: keptNodes(last?.groupNodes ?? [], real) };
 }
 
 const nodeDiskBytesMin = 16 * 2 ** 20;

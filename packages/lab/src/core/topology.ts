@@ -3,8 +3,9 @@
 // Everything about a lab follows from its LabConfig, so that `up` after a crash starts the same cluster again.
 
 import { type ClockSpeed, formatClockSpeed } from "@lenj/base";
-import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
+import { keptMemory, type NodeGroup, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import { compacted } from "./compact.js";
+import { type GroupNode, kubeletArgsOf, realGroupsOf } from "./group-nodes.js";
 import type { MachineLink } from "./machines/link.js";
 import type { PublishedPort } from "./published-port.js";
 
@@ -40,8 +41,10 @@ export interface LabConfig {
   readonly dnsReplicas?: number;
   /** Nodes that only pretend to run pods, beside the others; undefined: none. */
   readonly pretendNodes?: number;
-  /** Groups of such nodes that grow and shrink with their pods, as `--node-group` has them. */
+  /** Groups of nodes that grow and shrink with their pods, as `--node-group` has them. */
   readonly nodeGroups?: readonly string[];
+  /** The real nodes that these groups have now. */
+  readonly groupNodes?: readonly GroupNode[];
   /** Its hosts are containers, which an engine starts and ends (deploy/docker-compose.yml). */
   readonly containers?: true;
   /** The cluster's time of day goes faster than the machine's. */
@@ -201,6 +204,21 @@ export const plural = (count: number, noun: string): string => `${count} ${noun}
 /** 1, 2, ... count. */
 export const ordinals = (count: number): number[] => Array.from({ length: count }, (_, offset) => offset + 1);
 
+export interface LabNode extends Pick<Host, "name" | "address"> {
+  /** Absent: it is one of `--nodes`. */
+  readonly group?: NodeGroup;
+}
+
+/** All that are capsules of a lab on its own machine. */
+export function nodesOf({ nodes, nodeGroups, groupNodes = [] }: Pick<LabConfig, "nodes" | "nodeGroups" | "groupNodes">): LabNode[] {
+  return [
+    ...ordinals(nodes).map((n) => ({ name: nodeName(n), address: nodeAddress(n) })),
+    ...realGroupsOf(nodeGroups).flatMap((group) =>
+      groupNodes.filter((node) => node.group === group.name).map((node) => ({ ...node, group })),
+    ),
+  ];
+}
+
 export function planTopology(config: LabConfig, paths: LabPaths): Topology {
   const { apiservers = 1, dnsReplicas = 1, member } = config;
   if (member !== undefined) {
@@ -214,7 +232,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     { name: "scheduler-1", address: schedulerAddress, kind: "control-plane" },
     { name: "controller-manager-1", address: controllerManagerAddress, kind: "control-plane" },
     ...ordinals(dnsReplicas).map((n) => ({ name: `dns-${n}`, address: dnsAddress(n), kind: "control-plane" as const })),
-    ...ordinals(config.nodes).map((n) => ({ name: nodeName(n), address: nodeAddress(n), kind: "node" as const })),
+    ...nodesOf(config).map(({ name, address }) => ({ name, address, kind: "node" as const })),
     ...(config.pretendNodes === undefined
       ? []
       : [{ name: "pretend-nodes", address: pretendAddress, kind: "control-plane" as const, range: pretendRange }]),
@@ -229,7 +247,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     controllerManagerProcess(config, paths),
     schedulerProcess(paths),
     ...ordinals(dnsReplicas).map((n) => dnsProcess(n, config, paths)),
-    ...ordinals(config.nodes).flatMap((n) => nodeProcesses({ name: nodeName(n), address: nodeAddress(n) }, config, paths)),
+    ...nodesOf(config).flatMap((node) => nodeProcesses(node, config, paths)),
     ...(config.pretendNodes === undefined ? [] : [pretendProcess(config.pretendNodes, paths)]),
     ...(config.nodeGroups === undefined ? [] : [autoscalerProcess(config.nodeGroups, paths)]),
   ];
@@ -433,6 +451,7 @@ function autoscalerProcess(groups: readonly string[], paths: LabPaths): ProcessS
     args: [
       `--kubeconfig=${paths.kubeconfigs}/node-autoscaler`,
       `--node-groups=${groups.join(" ")}`,
+      ...(realGroupsOf(groups).length === 0 ? [] : [`--supervisor-socket=${paths.sockets}/control.sock`]),
       `--node-address-range=${groupRange}`,
       `--client-ca-file=${paths.pki}/ca.crt`,
       `--tls-cert-file=${paths.pki}/node-autoscaler.crt`,
@@ -450,7 +469,7 @@ export const shutdownSeconds = { total: 30, critical: 10 } as const;
 
 export const containerdSocket = "unix:///run/containerd/containerd.sock";
 
-function nodeProcesses({ name, address }: Pick<Host, "name" | "address">, config: LabConfig, paths: LabPaths): ProcessSpec[] {
+function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, paths: LabPaths): ProcessSpec[] {
   const folder = `${paths.hosts}/${name}`;
   const embedded: ProcessSpec = {
     name: `${name}/runtime`,
@@ -488,8 +507,9 @@ function nodeProcesses({ name, address }: Pick<Host, "name" | "address">, config
       `--shutdown-grace-period=${shutdownSeconds.total}s`,
       `--shutdown-grace-period-critical-pods=${shutdownSeconds.critical}s`,
       // How full the machine's own disk is, is no reason to end the lab's pods.
-      `--eviction-hard=memory.available<100Mi${config.nodeDiskBytes === undefined ? "" : ",nodefs.available<10%,nodefs.inodesFree<5%"}`,
+      `--eviction-hard=memory.available<${keptMemory}${config.nodeDiskBytes === undefined ? "" : ",nodefs.available<10%,nodefs.inodesFree<5%"}`,
       "--image-gc-high-threshold=100",
+      ...(group === undefined ? [] : kubeletArgsOf(group)),
       // Where there is no authority that a start could renew certificates with.
       ...(config.member === undefined ? [] : ["--rotate-certificates"]),
     ],

@@ -3,12 +3,13 @@ import { connect } from "node:net";
 import type { Clock } from "@lenj/base";
 import { delay } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
+import { groupLabel } from "@lenj/node-autoscaler/groups";
 import type { corev1 } from "@lenj/proto/k8s";
 import { clusterObjects } from "../core/cluster-objects.js";
 import type { ProgressEvent } from "../core/control.js";
 import { ingressObjects } from "../core/ingress-objects.js";
 import { parseStoreStatus, type StoreStatus } from "../core/store-status.js";
-import { type LabConfig, nodeAddress, nodeName, ordinals, plural, storeAddress, storePorts } from "../core/topology.js";
+import { type LabConfig, nodesOf, ordinals, plural, storeAddress, storePorts } from "../core/topology.js";
 import { ensureObject } from "./ensure-object.js";
 import { readPage } from "./read-page.js";
 import type { Supervisor } from "./supervisor.js";
@@ -93,7 +94,10 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   const nodes = await until(options, () => readyNodes(options));
   const pretended = await until(options, () => readyPretendNodes(options));
   await routePodNetworks(options, nodes);
-  const names = nodes.filter((node) => !isPretend(node)).map((node) => node.metadata?.name);
+  // Those that a smaller group has lost are Ready by what they said last.
+  const isLost = ({ metadata }: corev1.Node): boolean =>
+    metadata?.labels?.[groupLabel] !== undefined && !nodesOf(config).some(({ name }) => name === metadata.name);
+  const names = nodes.filter((node) => !isPretend(node) && !isLost(node)).map((node) => node.metadata?.name);
   progress.step(`nodes: ${names.join(", ")}${pretended === 0 ? "" : ` and ${plural(pretended, "pretend node")}`} Ready`);
   await until(options, () => controlPlaneLeads(options));
   progress.step("scheduler and controller-manager: lead");
@@ -151,10 +155,10 @@ async function readyNodes(options: BringUpOptions): Promise<corev1.Node[] | unde
   try {
     const { items } = await options.client.list<corev1.Node>(resources.nodes, { signal: options.signal });
     const ready = items.filter(isNodeReady);
-    const expected = ordinals(options.config.nodes);
-    if (!expected.every((n) => ready.some((node) => node.metadata?.name === nodeName(n)))) return undefined;
+    const expected = nodesOf(options.config);
+    if (!expected.every(({ name }) => ready.some((node) => node.metadata?.name === name))) return undefined;
     // After `down` and `up` the cluster takes nodes for Ready, by what they said last, before their kubelets are there.
-    const answers = await Promise.all(expected.map((n) => isListening(nodeAddress(n), kubeletPort)));
+    const answers = await Promise.all(expected.map(({ address }) => isListening(address, kubeletPort)));
     return answers.every(Boolean) ? ready : undefined;
   } catch {
     return undefined;
@@ -189,9 +193,9 @@ async function readyPretendNodes({ client, clock, config, signal }: BringUpOptio
 }
 
 async function routePodNetworks(options: BringUpOptions, nodes: readonly corev1.Node[]): Promise<void> {
-  for (const n of ordinals(options.config.nodes)) {
-    const podCIDRs = nodes.find((node) => node.metadata?.name === nodeName(n))?.spec?.podCIDRs ?? [];
-    await options.supervisor.routePods(podCIDRs, nodeAddress(n));
+  for (const { name, address } of nodesOf(options.config)) {
+    const podCIDRs = nodes.find((node) => node.metadata?.name === name)?.spec?.podCIDRs ?? [];
+    await options.supervisor.routePods(podCIDRs, address);
   }
 }
 

@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import { dirname } from "node:path";
 import type { LabStatus, ProgressEvent } from "../core/control.js";
 import type { ImageWishes } from "../images/wishes.js";
+import type { GroupNodes } from "./group-nodes.js";
 import { changeLab, type LabChange } from "./lab-changes.js";
 import type { LoadBalancerPorts } from "./load-balancer-ports.js";
 import type { Refusals } from "./refusals.js";
@@ -22,6 +23,8 @@ export interface ControlHandlers {
   readonly refusals: Pick<Refusals, "refuse" | "accept">;
   /** Says what the lab has then. */
   readonly scale: (nodes: number) => Promise<string>;
+  /** Absent: this is a node of another machine's lab. */
+  readonly groupNodes?: Pick<GroupNodes, "list" | "add" | "remove">;
 }
 
 /** Listens on `socketPath`. Returns the function that stops. */
@@ -58,11 +61,17 @@ export async function serveControl(socketPath: string, handlers: ControlHandlers
 async function handle(
   request: IncomingMessage,
   response: ServerResponse,
-  { supervisor, status, progress, stop, scale, wishes, ports, refusals }: ControlHandlers,
+  { supervisor, status, progress, stop, scale, wishes, ports, refusals, groupNodes }: ControlHandlers,
   undoing: Set<NodeJS.Timeout>,
 ): Promise<void> {
   const url = new URL(request.url ?? "/", "http://lab");
   const parameter = (name: string): string | undefined => url.searchParams.get(name) ?? undefined;
+  if (url.pathname === "/group-nodes" && groupNodes !== undefined) {
+    if (request.method === "PUT") await groupNodes.add(parameter("name") ?? "", parameter("group") ?? "");
+    if (request.method === "DELETE") await groupNodes.remove(parameter("name") ?? "");
+    answer(response, groupNodes.list());
+    return;
+  }
   switch (`${request.method} ${url.pathname}`) {
     case "GET /status":
       answer(response, await status());

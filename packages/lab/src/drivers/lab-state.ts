@@ -52,6 +52,11 @@ export function writeLab(lab: Lab): void {
   renameSync(`${file}.tmp`, file);
 }
 
+/** Changes a part of what is kept, whatever others have written of the rest meanwhile. */
+export function updateLab(paths: LabPaths, change: Partial<LabConfig>): void {
+  writeLab({ config: { ...readLab(paths.state).config, ...change }, paths });
+}
+
 /** Pid, in the machine's view, of the process that holds the lab's namespaces; undefined when none is alive. */
 export function readWorldPid(lab: Lab): number | undefined {
   const file = `${lab.paths.state}/world.pid`;

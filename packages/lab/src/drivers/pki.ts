@@ -13,8 +13,7 @@ import {
   groupNodesMax,
   type LabConfig,
   type LabPaths,
-  nodeAddress,
-  nodeName,
+  nodesOf,
   ordinals,
   pretendNodeAddresses,
   storeAddress,
@@ -100,7 +99,7 @@ function leaves(config: LabConfig): Leaf[] {
     client("scheduler", "system:kube-scheduler"),
     client("dns", "system:serviceaccount:kube-system:coredns", "system:serviceaccounts"),
     client("ingress", `system:serviceaccount:${ingressAccount.namespace}:${ingressAccount.name}`, "system:serviceaccounts"),
-    ...ordinals(config.nodes).flatMap((n) => nodeLeaves(nodeName(n), nodeAddress(n))),
+    ...nodesOf(config).flatMap(({ name, address }) => nodeLeaves(name, address)),
   ];
 }
 
@@ -149,11 +148,12 @@ export async function makeNodeCredentials(
   paths: Pick<LabPaths, "pki" | "kubeconfigs">,
   node: { readonly name: string; readonly address: string },
   nowMs: number,
+  apiserver: string = apiserverAddress(1),
 ): Promise<void> {
   const authority = readKeyed(`${paths.pki}/ca`);
   for (const leaf of nodeLeaves(node.name, node.address)) {
     writeKeyed(`${paths.pki}/${leaf.file}`, await issueCertificate(authority, { ...leaf, validDays: leafDays, nowMs }));
-    writeKubeconfigOf(paths, leaf.file, apiserverAddress(1));
+    writeKubeconfigOf(paths, leaf.file, apiserver);
   }
 }
 
@@ -166,13 +166,7 @@ function writeKubeconfigOf(paths: Pick<LabPaths, "pki" | "kubeconfigs">, user: s
 }
 
 function writeKubeconfigs(config: LabConfig, paths: LabPaths): void {
-  const users = [
-    "controller-manager",
-    "scheduler",
-    "dns",
-    "ingress",
-    ...ordinals(config.nodes).flatMap((n) => [nodeName(n), `${nodeName(n)}-proxy`]),
-  ];
+  const users = ["controller-manager", "scheduler", "dns", "ingress", ...nodesOf(config).flatMap(({ name }) => [name, `${name}-proxy`])];
   for (const user of users) writeKubeconfigOf(paths, user, clusterAddress(config));
   write(`${paths.kubeconfigs}/admin-inside`, kubeconfigOf(paths, "admin", { server: serverOf(clusterAddress(config)) }));
   write(

@@ -11,7 +11,7 @@ const label = "lenj.dev/fault";
 /** Whom a process is to the api-server. Undefined: it asks nothing of it. */
 function subjectsOf(process: string): object[] | undefined {
   const user = (name: string): object => ({ kind: "User", user: { name } });
-  const kubelet = /^(node-\d+)\/kubelet$/.exec(process)?.[1];
+  const kubelet = /^([a-z0-9-]+-\d+)\/kubelet$/.exec(process)?.[1];
   if (kubelet !== undefined) return [user(`system:node:${kubelet}`)];
   if (/^scheduler-\d+$/.test(process)) return [user("system:kube-scheduler")];
   // Each controller has a service account of its own.

@@ -4,7 +4,7 @@ import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } fr
 import type { corev1 } from "@lenj/proto/k8s";
 import { nodeAddress, nodeName, ordinals, plural, podCIDROf } from "../core/topology.js";
 import { isNodeReady } from "./bring-up.js";
-import { writeLab } from "./lab-state.js";
+import { updateLab } from "./lab-state.js";
 import { ensureCredentials } from "./pki.js";
 import type { Supervisor } from "./supervisor.js";
 
@@ -30,13 +30,13 @@ export async function scaleNodes({ supervisor, client, clock }: ScaleOptions, co
   const changed = ordinals(Math.max(count, config.nodes)).slice(Math.min(count, config.nodes));
   if (count < config.nodes) {
     for (const n of changed.reverse()) await drain(client, clock, nodeName(n));
-    await supervisor.setNodes(next);
-    writeLab({ config: next, paths });
+    await supervisor.setNodes({ nodes: count });
+    updateLab(paths, { nodes: count });
     for (const n of changed) await client.delete(resources.nodes, { name: nodeName(n) }).catch(unlessGone);
   } else {
     await ensureCredentials(next, paths, clock.wallMs());
-    writeLab({ config: next, paths });
-    await supervisor.setNodes(next);
+    updateLab(paths, { nodes: count });
+    await supervisor.setNodes({ nodes: count });
     for (const n of changed) {
       await supervisor.routePods(await untilReady(client, clock, nodeName(n)), nodeAddress(n));
     }

@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { PublishedPort } from "../core/published-port.js";
-import { type LabConfig, type LabPaths, nodeName, ordinals, storeAddress, storePorts } from "../core/topology.js";
+import { type LabConfig, type LabPaths, nodesOf, ordinals, storeAddress, storePorts } from "../core/topology.js";
 import type { Lab } from "./lab-state.js";
 import { ownProgram } from "./own-programs.js";
 import { run } from "./run.js";
@@ -48,7 +48,7 @@ export async function saveSnapshot(name: string, { lab: { config, paths }, clien
   // What pods wrote to volumes and nodes with a file system of their own may be in memory yet.
   if (config.nodeDiskBytes !== undefined || readdirSync(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk")))
     await run("sync", []);
-  for (const part of ["volumes", ...ordinals(config.nodes).flatMap((n) => [`${nodeName(n)}/kubelet`, `${nodeName(n)}/lib`])])
+  for (const part of ["volumes", ...nodesOf(config).flatMap((node) => [`${node.name}/kubelet`, `${node.name}/lib`])])
     await copyFolder(`${paths.hosts}/${part}`, `${growing}/hosts/${part}`);
   const { items } = await client.list<corev1.PersistentVolume>(resources.persistentVolumes);
   const boundVolumes = items.filter((volume) => JSON.stringify(volume.spec).includes(`"${paths.hosts}/`));

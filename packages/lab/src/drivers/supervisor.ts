@@ -7,6 +7,7 @@
 
 import { mkdirSync } from "node:fs";
 import type { Server } from "node:net";
+import { sizeOf } from "@lenj/node-autoscaler/groups";
 import { groupByProcess } from "../core/compact.js";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../core/control.js";
 import type { LinkQuality } from "../core/experiment/experiment.js";
@@ -22,6 +23,7 @@ import {
   type Host,
   type LabConfig,
   type LabPaths,
+  nodesOf,
   type ProcessSpec,
   planTopology,
   shutdownSeconds,
@@ -45,6 +47,8 @@ import { StoreReplacement } from "./store-replacement.js";
 import { SupervisedProcess } from "./supervised-process.js";
 
 const stopGraceMs = 5_000;
+
+export type NodeChange = Partial<Pick<LabConfig, "nodes" | "groupNodes">>;
 
 export class Supervisor {
   #topology: Topology;
@@ -191,9 +195,10 @@ export class Supervisor {
     return this.#inTurn(() => this.#powerOn(node));
   }
 
-  /** Powers on the nodes that `config` has more than the lab, and takes away those that it has no more. */
-  setNodes(config: LabConfig): Promise<void> {
+  /** Powers on the nodes that the lab has more after `change`, and takes away those that it has no more. */
+  setNodes(change: NodeChange): Promise<void> {
     return this.#inTurn(async () => {
+      const config = { ...this.#config, ...change };
       const next = planTopology(config, this.paths);
       const isIn = (hosts: readonly Host[], { name }: Host): boolean => hosts.some((host) => host.name === name);
       for (const host of this.#topology.hosts.filter((one) => !isIn(next.hosts, one))) {
@@ -334,9 +339,11 @@ export class Supervisor {
 
   async #powerOnCapsule(host: Host): Promise<void> {
     const folder = `${this.paths.hosts}/${host.name}`;
+    const group = nodesOf(this.config).find(({ name }) => name === host.name)?.group;
     const limits = {
       ...(this.config.nodeMemoryBytes === undefined ? {} : { memoryBytes: this.config.nodeMemoryBytes }),
       ...(this.config.nodeCPUs === undefined ? {} : { cpus: this.config.nodeCPUs }),
+      ...(group === undefined ? {} : sizeOf(group)),
     };
     for (const name of ["runtime", "kubelet", "manifests", "log/pods"]) mkdirSync(`${folder}/${name}`, { recursive: true });
     if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(folder, this.config.nodeDiskBytes);

@@ -56,7 +56,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .option("--pretend-nodes <number>", "nodes beside the others whose pods only pretend to run, up to 1000 (default 0)", parsePretendNodes)
     .option(
       "--node-group <group>",
-      "pretend nodes that come when pods find no place, and go again: small,max=5,cpu=2,memory=4Gi,label:disk=ssd; may be repeated, none ends them",
+      "nodes that come when pods find no place, and go again: small,max=5,cpu=2,memory=4Gi,label:disk=ssd; they pretend, unless it has kind=real; may be repeated, none ends them",
       parseGroups,
     )
     .option("--ip-families <families>", "addresses of nodes, pods and Services: ipv4 or ipv4,ipv6 (default ipv4)", parseIPFamilies)

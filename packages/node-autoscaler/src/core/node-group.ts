@@ -1,5 +1,5 @@
 // Nodes that are alike, of which there may be more or fewer. Pure.
-import { isQualifiedName, Quantity } from "@lenj/apimachinery";
+import { isLabelValue, isQualifiedName, Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export interface NodeGroup {
@@ -10,25 +10,36 @@ export interface NodeGroup {
   readonly capacity: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly corev1.Taint[];
+  /** Its nodes run their pods. Absent: they pretend to. */
+  readonly isReal?: true;
+  /** How long one of its nodes must not have been needed before it goes. Absent: as the autoscaler has it. */
+  readonly idleMs?: number;
 }
 
 export const groupLabel = "lenj.dev/node-group";
+export const pretendLabel = "lenj.dev/pretend";
 
 /** Labels of the group's nodes beside those that every node has. */
-export const labelsOf = ({ name, labels }: NodeGroup): Record<string, string> => ({
-  "lenj.dev/pretend": "true",
+export const labelsOf = ({ name, labels, isReal }: NodeGroup): Record<string, string> => ({
+  ...(isReal === true ? {} : { [pretendLabel]: "true" }),
   [groupLabel]: name,
   ...labels,
 });
 
 const defaultCapacity = { cpu: "4", memory: "8Gi", pods: "110", "ephemeral-storage": "100Gi" };
+/** All that a real node can be given. */
+const realCapacity = { cpu: "1", memory: "1Gi", pods: "110" };
+/** Its own agents live on that, too. */
+const realCapacityMin = { cpu: "250m", memory: "512Mi", pods: "1" };
+/** What a real node's kubelet keeps from pods, for it evicts them when less is left. */
+export const keptMemory = "100Mi";
 const nodesMax = 1_000;
 const defaultMax = 10;
 const effects = ["NoSchedule", "PreferNoSchedule", "NoExecute"] as const;
 
 /**
- * "big,max=10,cpu=8,memory=16Gi,label:disk=ssd,taint:gpu=yes:NoSchedule": a name, then limits, labels, taints and what each node has.
- * Throws Error with what is wrong.
+ * "big,max=10,cpu=8,memory=16Gi,label:disk=ssd,taint:gpu=yes:NoSchedule": a name, then limits, labels, taints and what each node has;
+ * "kind=real" for nodes that run their pods, "idle=5m" for how long one stays that nobody needs. Throws Error with what is wrong.
  */
 export function parseNodeGroup(text: string): NodeGroup {
   const [name = "", ...settings] = text.split(",");
@@ -37,7 +48,9 @@ export function parseNodeGroup(text: string): NodeGroup {
   };
   if (!/^[a-z0-9]([a-z0-9-]{0,30}[a-z0-9])?$/.test(name)) fail("it begins with its name, of small letters, digits and hyphens");
   const limits = { min: 0, max: defaultMax };
-  const capacity: Record<string, string> = { ...defaultCapacity };
+  const isReal = settings.includes("kind=real");
+  let idleMs: number | undefined;
+  const capacity: Record<string, string> = { ...(isReal ? realCapacity : defaultCapacity) };
   const labels: Record<string, string> = {};
   const taints: corev1.Taint[] = [];
   for (const setting of settings) {
@@ -45,7 +58,10 @@ export function parseNodeGroup(text: string): NodeGroup {
     if (key === "min" || key === "max") {
       if (!/^\d+$/.test(value) || Number(value) > nodesMax) fail(`${key} must be a number from 0 to ${nodesMax}`);
       limits[key] = Number(value);
-    } else if (key.startsWith("label:")) labels[key.slice("label:".length)] = value;
+    } else if (key === "kind") {
+      if (value !== (isReal ? "real" : "pretend")) fail("kind must be either real or pretend");
+    } else if (key === "idle") idleMs = parseIdleMs(value) ?? fail("idle must be a duration, such as 30s or 5m");
+    else if (key.startsWith("label:")) labels[key.slice("label:".length)] = value;
     else if (key.startsWith("taint:")) {
       const [content = "", wanted] = value.split(":");
       const effect = effects.find((known) => known === wanted) ?? fail(`the effect of ${setting} must be one of ${effects.join(", ")}`);
@@ -58,7 +74,46 @@ export function parseNodeGroup(text: string): NodeGroup {
   for (const key of [...Object.keys(labels), ...taints.map((taint) => taint.key ?? "")])
     if (isQualifiedName(key).length > 0) fail(`${JSON.stringify(key)} is no name of a label or taint`);
   if (limits.min > limits.max) fail("min is greater than max");
-  return { name, ...limits, capacity, labels, taints };
+  const problem = isReal ? (realCapacityProblem(capacity) ?? realLabelProblem(labels, taints)) : undefined;
+  if (problem !== undefined) fail(problem);
+  return { name, ...limits, capacity, labels, taints, ...(isReal && { isReal }), ...(idleMs !== undefined && { idleMs }) };
+}
+
+function parseIdleMs(text: string): number | undefined {
+  const [, count, unit] = /^([1-9]\d{0,2})(s|m|h)$/.exec(text) ?? [];
+  return count === undefined ? undefined : Number(count) * { s: 1_000, m: 60_000, h: 3_600_000 }[unit as "s"];
+}
+
+const amountOf = (quantity = "0"): number => Number(Quantity.parse(quantity).milliValue()) / 1_000;
+
+/** What each node of the group has, in numbers. */
+export function sizeOf({ capacity }: Pick<NodeGroup, "capacity">): {
+  readonly cpus: number;
+  readonly memoryBytes: number;
+  readonly pods: number;
+} {
+  return {
+    cpus: amountOf(capacity["cpu"]),
+    memoryBytes: Math.floor(amountOf(capacity["memory"])),
+    pods: Math.floor(amountOf(capacity["pods"])),
+  };
+}
+
+function realCapacityProblem(capacity: NodeGroup["capacity"]): string | undefined {
+  const other = Object.keys(capacity).find((name) => !Object.hasOwn(realCapacity, name));
+  if (other !== undefined) return `real nodes cannot be given ${other}, only cpu, memory and pods`;
+  const short = Object.entries(realCapacityMin).find(([name, least]) => amountOf(capacity[name]) < amountOf(least));
+  return short && `real nodes need at least ${short.join("=")}`;
+}
+
+/** A kubelet that the api-server refuses for one of these would never join. */
+function realLabelProblem(labels: NodeGroup["labels"], taints: NodeGroup["taints"]): string | undefined {
+  const isKubernetes = (key: string): boolean => /(^|\.)(kubernetes|k8s)\.io\//.test(key);
+  const isOwn = (key: string): boolean => /^(node\.kubernetes\.io\/.*|topology\.kubernetes\.io\/(zone|region))$/.test(key);
+  const foreign = Object.keys(labels).find((key) => key === pretendLabel || key === groupLabel || (isKubernetes(key) && !isOwn(key)));
+  if (foreign !== undefined) return `real nodes may not give themselves the label ${foreign}`;
+  const wrong = [...Object.values(labels), ...taints.map(({ value = "" }) => value)].find((value) => isLabelValue(value).length > 0);
+  return wrong === undefined ? undefined : `${JSON.stringify(wrong)} is no value of a label or taint`;
 }
 
 function isQuantity(text: string): boolean {
@@ -74,5 +129,6 @@ function isQuantity(text: string): boolean {
 export function templateNode(group: NodeGroup, name: string): corev1.Node {
   const { capacity, taints } = group;
   const labels = { "kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64", ...labelsOf(group) };
-  return { metadata: { name, labels }, spec: { taints: [...taints] }, status: { capacity, allocatable: capacity } } as corev1.Node;
+  const allocatable = group.isReal === true ? { ...capacity, memory: String(sizeOf(group).memoryBytes - amountOf(keptMemory)) } : capacity;
+  return { metadata: { name, labels }, spec: { taints: [...taints] }, status: { capacity, allocatable } } as corev1.Node;
 }

@@ -92,3 +92,22 @@ describe("findUnneeded()", () => {
     expect(unneeded([node("a", [pod("1", ownedBy("DaemonSet"))])], ["a"])).toEqual(["a"]);
   });
 });
+
+describe("a group of real nodes", () => {
+  it("counts with the memory that a kubelet leaves to pods, and does not say that it pretends", () => {
+    const group = parseNodeGroup("work,kind=real,memory=600Mi,idle=2m");
+    expect(group).toMatchObject({ isReal: true, idleMs: 120_000 });
+    const { metadata, status } = templateNode(group, "work-1");
+    expect(status?.allocatable).toEqual({ cpu: "1", memory: String(500 * 2 ** 20), pods: "110" });
+    expect(metadata?.labels?.["lenj.dev/pretend"]).toBeUndefined();
+  });
+
+  it.each([
+    ["a,kind=virtual", "kind must be either real or pretend"],
+    ["a,idle=10", "idle must be a duration"],
+    ["a,example.com/gpu=1,kind=real", "real nodes cannot be given example.com/gpu"],
+    ["a,kind=real,memory=100Mi", "real nodes need at least memory=512Mi"],
+    ["a,kind=real,label:node-role.kubernetes.io/big=yes", "may not give themselves the label node-role.kubernetes.io/big"],
+    ["a,kind=real,label:disk=no good", '"no good" is no value of a label'],
+  ])("refuses %s", (text, problem) => expect(() => parseNodeGroup(text)).toThrow(problem));
+});
