@@ -36,6 +36,14 @@ export function parseRate(text: string): number {
   return rate;
 }
 
+/** "2025-03-09T04:00:00Z", in milliseconds since 1970. */
+export function parseTimeMs(text: string): number {
+  const timeMs = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
+  if (Number.isNaN(timeMs))
+    throw new InvalidArgumentError("Must be a time with its zone, such as 2025-03-09T04:00:00Z or 2025-03-30T01:30+01:00.");
+  return timeMs;
+}
+
 export type IPFamily = "ipv4" | "ipv6";
 
 /** "ipv4" or "ipv4,ipv6": hosts of a lab always have IPv4 addresses. */

@@ -7,6 +7,7 @@ import { SystemClock } from "@lenj/base";
 import type { IPFamily } from "../arguments.js";
 import { groupByProcess } from "../core/compact.js";
 import { keptNodes, realGroupsOf, realGroupsProblem } from "../core/group-nodes.js";
+import { type ClockWish, describeClock, isOtherClock, planClock } from "../core/lab-clock.js";
 import { formatPublishedPort, type PublishedPort, publishedListener } from "../core/published-port.js";
 import { describeProblems, requiredPrograms, rootlessLimits } from "../core/requirements.js";
 import type { ContainerRuntime, LabConfig } from "../core/topology.js";
@@ -29,7 +30,7 @@ import { ImageStore } from "../images/image-store.js";
 import { hasExamples } from "./examples.js";
 import { refreshKubeconfig } from "./kubeconfig.js";
 
-export interface UpOptions {
+export interface UpOptions extends ClockWish {
   readonly state: string;
   readonly nodes?: number;
   readonly storeReplicas?: number;
@@ -47,8 +48,6 @@ export interface UpOptions {
   readonly publish?: readonly PublishedPort[];
   /** 0: none from now on. */
   readonly pretendNodes?: number;
-  /** How many times as fast as the machine's the cluster's time of day goes. */
-  readonly clock?: number;
   /** Whether images that nodes ask for are pulled on the machine's side. */
   readonly pullThrough?: boolean;
   /** Whether pods and nodes reach what the machine reaches. */
@@ -139,9 +138,7 @@ function differencesOf(options: UpOptions, config: LabConfig): string[] {
     ...(differs(options.pretendNodes, config.pretendNodes ?? 0) ? [plural(config.pretendNodes ?? 0, "pretend node")] : []),
     ...(differs(options.nodeGroups?.join(" "), (config.nodeGroups ?? []).join(" ")) ? ["other --node-group"] : []),
     ...(differs(options.ipFamilies?.join(), familiesOf(config)) ? [`--ip-families ${familiesOf(config)}`] : []),
-    ...(differs(options.clock, config.clock?.rate ?? 1)
-      ? [config.clock === undefined ? "the machine's clock" : `--clock x${config.clock.rate}`]
-      : []),
+    ...(isOtherClock(options, config.clock) ? [describeClock(config.clock)] : []),
     ...(differs(options.compact, config.isCompact ?? false) ? ["another --compact"] : []),
     ...(differs(options.outside, config.hasOutside ?? false) ? ["another --outside"] : []),
     ...(differs(options.pullThrough, config.pullThrough ?? true) ? ["another --pull-through"] : []),
@@ -191,9 +188,9 @@ async function openListeners(
     throw new Error(
       `This lab's addresses are ${familiesOf(last)}; \`lenj down --purge\` first to make one with --ip-families ${options.ipFamilies}`,
     );
-  if (last !== undefined && options.clock !== undefined && options.clock !== last.clock?.rate)
+  if (last !== undefined && isOtherClock(options, last.clock))
     throw new Error("Objects of this lab have times of another clock; `lenj down --purge` first to make one with --clock");
-  const clock = last?.clock ?? (options.clock === undefined ? undefined : { rate: options.clock, sinceMs: new SystemClock().wallMs() });
+  const clock = last?.clock ?? planClock(options, new SystemClock().wallMs());
   if (clock !== undefined && options.containerRuntime === "containerd")
     throw new Error("containerd knows the machine's time only: --clock needs the embedded runtime");
   const nodeDiskBytes = nodeDiskOf(options, last);

@@ -10,5 +10,5 @@ export function withSkew(args: readonly string[], skewMs: number | undefined): r
   if (skewMs === undefined) return args;
   const given = args.find((arg) => arg.startsWith(flag));
   const speed = parseClockSpeed(given?.slice(flag.length) ?? "") ?? { rate: 1, sinceMs: 0 };
-  return [...args.filter((arg) => arg !== given), `${flag}${formatClockSpeed({ ...speed, skewMs })}`];
+  return [...args.filter((arg) => arg !== given), `${flag}${formatClockSpeed({ ...speed, skewMs: (speed.skewMs ?? 0) + skewMs })}`];
 }

@@ -47,7 +47,7 @@ export interface LabConfig {
   readonly groupNodes?: readonly GroupNode[];
   /** Its hosts are containers, which an engine starts and ends (deploy/docker-compose.yml). */
   readonly containers?: true;
-  /** The cluster's time of day goes faster than the machine's. */
+  /** The cluster's time of day goes faster than the machine's, or began at another time. */
   readonly clock?: ClockSpeed;
   /** Nodes, pods and Services have IPv6 addresses, too. */
   readonly hasIPv6?: true;

@@ -14,6 +14,7 @@ import {
   parseReplicas,
   parseRuntime,
   parseSeconds,
+  parseTimeMs,
 } from "../arguments.js";
 import { readSettings } from "../core/settings-file.js";
 import { stateOfName } from "../drivers/known-labs.js";
@@ -53,6 +54,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
       "how fast the cluster's time of day goes, such as x60, for CronJobs and whatever else waits for a time; containers keep the machine's",
       parseRate,
     )
+    .option("--clock-start <time>", "what a new lab's clock shows as it starts, such as 2025-03-09T04:00:00Z (default: now)", parseTimeMs)
     .option("--pretend-nodes <number>", "nodes beside the others whose pods only pretend to run, up to 1000 (default 0)", parsePretendNodes)
     .option(
       "--node-group <group>",
