@@ -320,4 +320,40 @@ describe("horizontal pod autoscaler", () => {
     expect(status).toMatchObject({ currentReplicas: 1, desiredReplicas: 3, conditions: [{ reason: "SucceededRescale" }, {}, {}] });
     await cluster.close();
   });
+
+  it("is inactive while the selector of another autoscaler's target takes one of its pods", async () => {
+    const cluster = await startTestCluster({
+      controllers: [createHorizontalPodAutoscaler],
+      between: (inner: ApiClient, clock) => new MeteredClient(inner, { clock }),
+    });
+    const { client } = cluster;
+    const namespace = "default";
+    const selectors = { web: { app: "web" }, canary: { track: "canary" }, other: { app: "other" } };
+    const addPod = (name: string, labels: Record<string, string>): Promise<unknown> =>
+      client.seed(resources.pods, { metadata: { namespace, name, labels }, spec: { containers: [{ name: "main" }] } } as KubeObject);
+    for (const [name, labels] of Object.entries(selectors)) {
+      const template = { metadata: { labels }, spec: { containers: [{ name: "main", image: "web:1" }] } };
+      const spec = { replicas: 1, selector: { matchLabels: labels }, template };
+      await client.seed<appsv1.Deployment>(resources.deployments, { metadata: { namespace, name }, spec, status: { replicas: 1 } });
+      await addPod(name, labels);
+      await client.create(resources.horizontalPodAutoscalers, {
+        metadata: { namespace, name },
+        spec: { scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name }, minReplicas: 1, maxReplicas: 5 },
+      } as KubeObject);
+    }
+    const ambiguous = async (): Promise<unknown> => {
+      await cluster.pass(16_000);
+      const { items } = await client.list<autoscalingv2.HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers);
+      return items.flatMap(({ status }) => status?.conditions?.find(({ reason }) => reason === "AmbiguousSelector")?.message ?? []).sort();
+    };
+    expect(await ambiguous()).toEqual([]);
+    await addPod("both", { ...selectors.web, ...selectors.canary });
+    expect(await ambiguous()).toEqual([
+      "pods by selector app=web are controlled by multiple HPAs: [default/canary default/web]",
+      "pods by selector track=canary are controlled by multiple HPAs: [default/canary default/web]",
+    ]);
+    await client.delete(resources.horizontalPodAutoscalers, { namespace, name: "canary" });
+    expect(await ambiguous()).toEqual([]);
+    await cluster.close();
+  });
 });

@@ -1,6 +1,6 @@
 // HorizontalPodAutoscaler controller: keeps the number of pods in step with their work.
 import { parseLabelSelector, semanticEqual } from "@lenj/apimachinery";
-import { objectName, qualifiedResource, resources } from "@lenj/client";
+import { qualifiedResource, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -8,6 +8,7 @@ import type { CatalogEntry } from "../../core/resource-catalog.js";
 import { AutoscalerMemory } from "./memory.js";
 import { readMetric } from "./metrics-reader.js";
 import { planAutoscaler, type ScaleTarget } from "./plan.js";
+import { findRivals } from "./rivals.js";
 
 const CATALOG_AGE_MAX_MS = 30_000;
 
@@ -65,6 +66,8 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
       const { namespace = "", uid = "" } = object.metadata ?? {};
       const target = await readTarget(object, signal);
       const selector = "scale" in target ? (target.scale.status?.selector ?? "") : "";
+      const parsed = selector === "" ? undefined : parseLabelSelector(selector);
+      memory.onTargetRead(uid, parsed);
       const names = new Map<autoscalingv2.CrossVersionObjectReference, string>();
       for (const described of (object.spec?.metrics ?? []).flatMap((metric) => metric.object?.describedObject ?? [])) {
         const entry = await find(described, signal);
@@ -75,14 +78,16 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
         selector,
         resourceOf: (described: autoscalingv2.CrossVersionObjectReference) => names.get(described),
       };
-      const selected =
-        selector === "" ? [] : pods.lister.list(namespace).filter(({ metadata }) => parseLabelSelector(selector).matches(metadata?.labels));
+      const selected = parsed === undefined ? [] : pods.lister.list(namespace).filter(({ metadata }) => parsed.matches(metadata?.labels));
+      const neighbours = autoscalers.lister
+        .list(namespace)
+        .map((autoscaler) => ({ autoscaler, selector: memory.selectorOf(autoscaler.metadata?.uid ?? "") }));
       const nowMs = clock.wallMs();
       return {
         object,
         target,
         pods: selected,
-        rivals: rivalsOf(object),
+        rivals: findRivals(object, selected, neighbours),
         readings:
           selector === "" ? [] : await Promise.all((object.spec?.metrics ?? []).map((metric) => readMetric(client, scope, metric, signal))),
         history: memory.of(uid, "scale" in target ? (target.scale.spec?.replicas ?? 0) : 0, nowMs),
@@ -103,12 +108,4 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
       };
     },
   });
-
-  /** Two autoscalers of one target would undo each other's work. */
-  function rivalsOf(object: autoscalingv2.HorizontalPodAutoscaler): string[] {
-    const targetOf = ({ spec }: autoscalingv2.HorizontalPodAutoscaler): string =>
-      `${spec?.scaleTargetRef.kind}/${spec?.scaleTargetRef.name}`;
-    const same = autoscalers.lister.list(object.metadata?.namespace).filter((other) => targetOf(other) === targetOf(object));
-    return same.length > 1 ? same.map(objectName) : [];
-  }
 }

@@ -1,6 +1,7 @@
-// What autoscalers asked for and did lately: windows and rates look back on it.
+// What autoscalers asked for and did lately: windows and rates look back on it. And which pods each counts.
 //
 // AM1. A new autoscaler starts with the number of pods that it finds: it does not scale down at once after a restart.
+import type { Selector } from "@lenj/apimachinery";
 import type { History, Recommendation, Rescale } from "./behavior.js";
 
 /** The longest window that a behaviour may have. */
@@ -8,6 +9,17 @@ const AGE_MAX_MS = 3_600_000;
 
 export class AutoscalerMemory {
   readonly #histories = new Map<string, { recommendations: Recommendation[]; rescales: Rescale[] }>();
+  readonly #selectors = new Map<string, Selector>();
+
+  selectorOf(uid: string): Selector | undefined {
+    return this.#selectors.get(uid);
+  }
+
+  /** Undefined: its target is not there, or selects nothing. */
+  onTargetRead(uid: string, selector: Selector | undefined): void {
+    if (selector === undefined) this.#selectors.delete(uid);
+    else this.#selectors.set(uid, selector);
+  }
 
   of(uid: string, current: number, nowMs: number): History {
     const known = this.#histories.get(uid);
@@ -28,7 +40,7 @@ export class AutoscalerMemory {
   }
 
   forgetOthers(uids: ReadonlySet<string>): void {
-    for (const uid of this.#histories.keys()) if (!uids.has(uid)) this.#histories.delete(uid);
+    for (const known of [this.#histories, this.#selectors]) for (const uid of known.keys()) if (!uids.has(uid)) known.delete(uid);
   }
 }
 

@@ -1,0 +1,25 @@
+// Which autoscalers count the same pods, and would undo each other's work. Pure.
+// Source: pkg/controller/podautoscaler/horizontal.go validateAndParseSelector.
+import type { Selector } from "@lenj/apimachinery";
+import { objectName } from "@lenj/client";
+import type { autoscalingv2, corev1 } from "@lenj/proto/k8s";
+
+type Autoscaler = autoscalingv2.HorizontalPodAutoscaler;
+
+export interface Neighbour {
+  readonly autoscaler: Autoscaler;
+  /** Of its target, when that was last read; undefined: it has none, or was not read yet. */
+  readonly selector: Selector | undefined;
+}
+
+const targetOf = ({ spec }: Autoscaler): string => `${spec?.scaleTargetRef.kind}/${spec?.scaleTargetRef.name}`;
+
+/** Names of all in its namespace that have the target of `object` or select one of its `pods`, itself included; none where it is alone. */
+export function findRivals(object: Autoscaler, pods: readonly corev1.Pod[], neighbours: readonly Neighbour[]): string[] {
+  const rivals = neighbours.filter(
+    ({ autoscaler, selector }) =>
+      targetOf(autoscaler) === targetOf(object) ||
+      (selector !== undefined && pods.some(({ metadata }) => selector.matches(metadata?.labels))),
+  );
+  return rivals.length > 1 ? rivals.map(({ autoscaler }) => objectName(autoscaler)).sort() : [];
+}
