@@ -36,13 +36,15 @@ export function createLegacyTokenCleaner(context: ControllerContext): Controller
     });
     return parseTime(map?.data?.["since"]);
   };
+  const secretsOf = ({ metadata, secrets: named = [] }: corev1.ServiceAccount): string[] =>
+    named.map(({ name }) => `${metadata?.namespace}/${name}`);
   return defineController(context, {
     apiVersion: "v1",
     kind: "Secret",
     name: "legacy_token_cleaner",
     component: "legacy-service-account-token-cleaner",
     resource: resources.secrets,
-    watches: [watch(secrets, itself), watch(accounts), watch(pods)],
+    watches: [watch(secrets, itself), watch(accounts, secretsOf), watch(pods)],
     observe: async (key, signal) => {
       const object = secrets.lister.getByKey(key);
       if (object === undefined || object.metadata?.deletionTimestamp !== undefined) return undefined;

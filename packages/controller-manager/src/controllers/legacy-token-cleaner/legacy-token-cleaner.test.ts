@@ -86,3 +86,19 @@ it("spares tokens that pods name, and those made by hand", async () => {
   expect(writes.filter((write) => !write.endsWith("/unused"))).toEqual(["patch secrets/mounted", "patch secrets/by-hand"]);
   await cluster.close();
 });
+
+it("looks at a token again when it learns that its account names it", async () => {
+  const cluster = await startTestCluster({ controllers: [createLegacyTokenCleaner], config: { legacyTokenCleanUpPeriodMs: 1_000 } });
+  const { client } = cluster;
+  const name = "kube-apiserver-legacy-service-account-token-tracking";
+  await client.create(resources.configMaps, { metadata: { namespace: "kube-system", name }, data: { since: "1970-01-01" } });
+  const key = { namespace, name: "robot" };
+  const { metadata } = await client.create<corev1.ServiceAccount>(resources.serviceAccounts, { metadata: key });
+  const annotations = { "kubernetes.io/service-account.name": "robot", "kubernetes.io/service-account.uid": metadata?.uid ?? "" };
+  await client.create(resources.secrets, { metadata: { ...key, annotations }, type: "kubernetes.io/service-account-token" });
+  await cluster.pass(3_000);
+  await client.patch(resources.serviceAccounts, key, { type: "merge", body: { secrets: [{ name: "robot" }] } });
+  await cluster.pass(1_000);
+  expect(cluster.writes()).toContain("patch secrets/robot");
+  await cluster.close();
+});
