@@ -9,7 +9,13 @@ import { WebhookClient } from "@lenj/apiserver/webhook-client";
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import type { ApiClient, DiscoveryClient } from "@lenj/client";
 import { HealthChecks } from "@lenj/component-base";
-import { createControllerManager, defaultConfig, type VolumeFolders } from "@lenj/controller-manager/assembly";
+import {
+  type ControllerManagerConfig,
+  createControllerManager,
+  defaultConfig,
+  type Notary,
+  type VolumeFolders,
+} from "@lenj/controller-manager/assembly";
 import { type LeaderElectorOptions, LeadersClient, noQueueMetrics, runAsLeader } from "@lenj/controller-runtime";
 import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { createScheduler } from "@lenj/scheduler/assembly";
@@ -30,6 +36,9 @@ export interface ServerPorts extends ProcessPorts {
 export interface ControllerPorts extends ProcessPorts {
   readonly client: ApiClient;
   readonly discovery: Pick<DiscoveryClient, "discover">;
+  readonly notary?: Notary;
+  /** In place of the defaults. */
+  readonly config?: Partial<ControllerManagerConfig>;
 }
 
 export interface ControlProcess {
@@ -91,7 +100,7 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
               : { outcome: "none" },
         },
         authorizer: { authorize: () => ({ decision: "allow", reason: "" }) },
-        reviews: new Map(),
+        reviews: new Map([["authorization.k8s.io/subjectaccessreviews", ({ object }) => ({ ...object, status: { allowed: true } })]]),
         documents: [],
         hooks: [],
         close: async () => {},
@@ -128,7 +137,7 @@ const pretendFolders: VolumeFolders = {
 
 /** `candidate`: its name among several controller-managers, of which one works. Absent: it is the only one. */
 export function startControllers(ports: ControllerPorts, candidate?: string): ControlProcess {
-  const config = { ...defaultConfig, clusterCIDRs: ["10.240.0.0/12"], loadBalancerRange: "10.200.64.0/18" };
+  const config = { ...defaultConfig, clusterCIDRs: ["10.240.0.0/12"], loadBalancerRange: "10.200.64.0/18", ...ports.config };
   const leader = new LeadersClient(ports.client, ports.clock);
   const client = candidate === undefined ? ports.client : leader;
   const manager = createControllerManager({ ...ports, client, queueMetrics: () => noQueueMetrics, volumeFolders: pretendFolders }, config);

@@ -9,11 +9,13 @@ import type { Registry } from "prom-client";
 import type { ControllerManagerConfig } from "./config.js";
 import type { Controller, ControllerContext } from "./controller-context.js";
 import { createControllers } from "./controller-registry.js";
+import type { Notary } from "./controllers/certificates/controllers.js";
 import type { VolumeFolders } from "./controllers/volume-folders/controller.js";
 import { Identities } from "./identity/identities.js";
 import { CatalogSource } from "./observe/catalog-source.js";
 
 export { type ControllerManagerConfig, defaultConfig } from "./config.js";
+export type { Notary } from "./controllers/certificates/controllers.js";
 export type { VolumeFolders } from "./controllers/volume-folders/controller.js";
 
 export interface ControllerManagerPorts {
@@ -29,6 +31,8 @@ export interface ControllerManagerPorts {
   readonly metrics?: Registry;
   /** Where provisioned volumes are; without them claims wait for volumes that somebody else makes. */
   readonly volumeFolders?: VolumeFolders | undefined;
+  /** In place of real cryptography, which works on other threads and in the machine's time. */
+  readonly notary?: Notary | undefined;
 }
 
 export interface ControllerManager {
@@ -45,7 +49,7 @@ export function createControllerManager(
   config: ControllerManagerConfig,
   selection: readonly string[] = ["*"],
 ): ControllerManager {
-  const { client, clientOf, discovery, clock, random, logger, queueMetrics, metrics, volumeFolders } = ports;
+  const { client, clientOf, discovery, clock, random, logger, queueMetrics, metrics, volumeFolders, notary } = ports;
   const informers = new InformerFactory({ client, clock, random, logger });
   const identities = new Identities({ clock, random, logger }, client, clientOf);
   const context: Omit<ControllerContext, "client" | "recorder"> = {
@@ -58,6 +62,7 @@ export function createControllerManager(
     queueMetrics,
     metrics,
     volumeFolders,
+    notary,
   };
   const watchdogs = new TaskGroup();
   let controllers: readonly Controller[] = [];

@@ -4,6 +4,7 @@ import type { ApiClient, EventRecorder, InformerFactory } from "@lenj/client";
 import type { QueueMetrics } from "@lenj/controller-runtime";
 import type { Registry } from "prom-client";
 import type { ControllerManagerConfig } from "./config.js";
+import type { Notary } from "./controllers/certificates/controllers.js";
 import type { VolumeFolders } from "./controllers/volume-folders/controller.js";
 import type { CatalogSource } from "./observe/catalog-source.js";
 
@@ -22,6 +23,8 @@ export interface ControllerContext {
   readonly metrics?: Registry | undefined;
   /** Undefined: this cluster has no place for them. */
   readonly volumeFolders?: VolumeFolders | undefined;
+  /** Undefined: real cryptography, with the authority that `config` names. */
+  readonly notary?: Notary | undefined;
 }
 
 /** A controller that was created but does nothing before `start()`. */

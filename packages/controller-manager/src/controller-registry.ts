@@ -119,7 +119,7 @@ export const controllerRegistry: readonly RegistryEntry[] = [
     alias: "csrsigning",
     account: "certificate-controller",
     create: createCSRSigner,
-    isConfigured: ({ config }) => config.clusterSigningCertFile !== "",
+    isConfigured: ({ config, notary }) => config.clusterSigningCertFile !== "" || notary !== undefined,
   },
   {
     name: "certificatesigningrequest-cleaner-controller",

@@ -20,6 +20,8 @@ export interface ClusterSimulationOptions {
   readonly hasQuotas: boolean;
   /** Somebody gives work to the controllers that apps give none (`workload/errands.ts`). */
   readonly hasErrands: boolean;
+  /** Which, by name. Absent: all. */
+  readonly errands?: readonly string[];
   /** Events are half of all writes, and nobody acts on them: most runs do without. */
   readonly keepsEvents: boolean;
   /** Between two things that a tenant does. */

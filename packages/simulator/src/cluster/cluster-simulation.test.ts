@@ -23,6 +23,31 @@ describe("runClusterSimulation()", () => {
     expect(judged["Errands"]).toBeGreaterThan(10);
   }, 120_000);
 
+  it("repeats errands write by write whose controllers load modules or would use cryptography", async () => {
+    const errands = ["certificate request", "legacy token", "root certificate", "policy", "tainted device", "attributes class", "snapshot"];
+    const options = { ...quick(9), tenants: 0, hasErrands: true, errands, chaosMs: 60_000 };
+    const [first, second] = [await runClusterSimulation(options), await runClusterSimulation(options)];
+    expect({ violation: first.violation, story: first.story }).toEqual({ violation: undefined, story: [] });
+    expect(first.judged["Errands"]).toBeGreaterThan(10);
+    expect(second.traceHash).toBe(first.traceHash);
+  }, 120_000);
+
+  it.each([
+    ["lost-certificate", "(certificate request) was not signed"],
+    ["blind-taint", "(tainted device) has not lost its pod"],
+  ])(
+    "notices %s by an errand that does not come to its end",
+    async (name, lack) => {
+      const plant = plantedClusterBugs.find((bug) => bug.name === name);
+      let violation: string | undefined;
+      // In half of the seeds the errand is called off in the end.
+      for (let seed = 1; seed <= 10 && violation === undefined; seed += 1)
+        ({ violation } = await runClusterSimulation(deriveClusterOptions(seed), { ...(plant !== undefined && { plant }) }));
+      expect(violation).toContain(lack);
+    },
+    120_000,
+  );
+
   it.each([
     ["two-leaders", "Completions", 1],
     ["lost-update", "Lost update", 2],

@@ -12,6 +12,7 @@ import { Clerk } from "./workload/clerk.js";
 import { Operator } from "./workload/operator.js";
 import { Tenant } from "./workload/tenant.js";
 import { APIServerHost } from "./world/api-server-host.js";
+import { authority } from "./world/authority.js";
 import { ComponentHost } from "./world/component-host.js";
 import { digestOf } from "./world/digest.js";
 import type { Host } from "./world/host.js";
@@ -50,7 +51,7 @@ export async function runClusterSimulation(
   settings: { readonly plant?: ClusterPlant; readonly onLine?: (line: string) => void } = {},
 ): Promise<ClusterResult> {
   const { plant } = settings;
-  // Planted bugs are in what apps need: errands would only take time.
+  // Errands would only take time, unless the planted bug asks for them.
   const run = new ClusterRun({ ...options, ...(plant !== undefined && { hasErrands: false, ...plant.corner }) }, plant);
   run.world.chronicle.onLine = settings.onLine;
   return run.finish();
@@ -80,7 +81,7 @@ class ClusterRun {
         options.controllerManagers,
         (number) =>
           new ComponentHost(world, `controllers-${number}`, "kube-controller-manager", (ports, identity) =>
-            startControllers(ports, plant?.hasNoElection === true ? undefined : identity),
+            startControllers({ ...ports, ...(options.hasErrands && authority) }, plant?.hasNoElection === true ? undefined : identity),
           ),
       ),
       schedulers: several(

@@ -1,7 +1,7 @@
 // The three controllers of CertificateSigningRequests: one approves, one signs, one clears away.
 import { X509Certificate } from "node:crypto";
 import { type KubeObject, resources } from "@lenj/client";
-import type { SigningRequest } from "@lenj/component-base/pki";
+import type { SigningRequest, SigningTerms } from "@lenj/component-base/pki";
 import { defineController, itself, TerminalError, watch } from "@lenj/controller-runtime";
 import type { authorizationv1, certificatesv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -9,6 +9,14 @@ import { readSigningAuthority } from "../../drivers/signing-authority.js";
 import { approvalsFor, awaitsSignature, isPending, planApproval, planCleaning, planSignature, signingTerms } from "./plan.js";
 
 type CSR = certificatesv1.CertificateSigningRequest;
+
+/** The cryptography behind requests. */
+export interface Notary {
+  /** Throws Error when `pem` is no certificate request. */
+  read(pem: string): Promise<SigningRequest>;
+  /** The certificate in PEM. */
+  sign(pem: string, terms: SigningTerms): Promise<string>;
+}
 
 const common = {
   component: "certificate-controller",
@@ -26,7 +34,7 @@ export function createCSRApprover(context: ControllerContext): Controller {
     observe: async (name, signal) => {
       const object = requests.lister.getByKey(name);
       if (object === undefined || !isPending(object)) return undefined;
-      for (const { subresource, message } of approvalsFor(object, await parse(object)))
+      for (const { subresource, message } of approvalsFor(object, await parse(context, object)))
         if (await mayCreate(context, object, subresource, signal)) return { object, message, nowMs: context.clock.wallMs() };
       return undefined;
     },
@@ -34,7 +42,6 @@ export function createCSRApprover(context: ControllerContext): Controller {
   });
 }
 
-/** The authority's files are read for each certificate, so that a renewed one needs no restart. */
 export function createCSRSigner(context: ControllerContext): Controller {
   const { clock, config } = context;
   const requests = context.informers.informer<CSR>(resources.certificateSigningRequests);
@@ -46,11 +53,9 @@ export function createCSRSigner(context: ControllerContext): Controller {
       const object = requests.lister.getByKey(name);
       if (object === undefined || !awaitsSignature(object)) return undefined;
       const nowMs = clock.wallMs();
-      const terms = signingTerms(object, await parse(object), { durationMs: config.clusterSigningDurationMs, nowMs });
+      const terms = signingTerms(object, await parse(context, object), { durationMs: config.clusterSigningDurationMs, nowMs });
       if ("problem" in terms) return { object, outcome: terms, nowMs };
-      const { signCertificateRequest } = await import("@lenj/component-base/pki");
-      const authority = await readSigningAuthority(config);
-      return { object, outcome: { certificate: await signCertificateRequest(authority, textOf(object), terms) }, nowMs };
+      return { object, outcome: { certificate: await notaryOf(context).sign(textOf(object), terms) }, nowMs };
     },
     plan: planSignature,
   });
@@ -70,14 +75,22 @@ export function createCSRCleaner(context: ControllerContext): Controller {
   });
 }
 
+/** The X.509 library costs memory that a cluster without requests never needs. */
+const loadPKI = (): Promise<typeof import("@lenj/component-base/pki")> => import("@lenj/component-base/pki");
+
+/** The authority's files are read for each certificate, so that a renewed one needs no restart. */
+const notaryOf = ({ notary, config }: ControllerContext): Notary =>
+  notary ?? {
+    read: async (pem) => (await loadPKI()).parseSigningRequest(pem),
+    sign: async (pem, terms) => (await loadPKI()).signCertificateRequest(await readSigningAuthority(config), pem, terms),
+  };
+
 const textOf = ({ spec }: CSR): string => Buffer.from(spec.request, "base64").toString("utf8");
 
 /** The spec never changes, so what cannot be read now never can. */
-async function parse(csr: CSR): Promise<SigningRequest> {
-  // The X.509 library costs memory that a cluster without requests never needs.
-  const { parseSigningRequest } = await import("@lenj/component-base/pki");
+async function parse(context: ControllerContext, csr: CSR): Promise<SigningRequest> {
   try {
-    return await parseSigningRequest(textOf(csr));
+    return await notaryOf(context).read(textOf(csr));
   } catch (error) {
     throw new TerminalError(`unable to parse csr ${JSON.stringify(csr.metadata?.name ?? "")}: ${(error as Error).message}`);
   }

@@ -1,6 +1,6 @@
-// Bugs in what runs and protects pods: budgets, names, indexes, schedules, claims, quotas, autoscaling.
+// Bugs in what runs and protects pods: budgets, names, indexes, schedules, claims, quotas, autoscaling, errands.
 import type { ApiClient, KubeObject, WatchEvent } from "@lenj/client";
-import type { appsv1, batchv1, corev1, policyv1 } from "@lenj/proto/k8s";
+import type { appsv1, batchv1, certificatesv1, corev1, policyv1, resourcev1 } from "@lenj/proto/k8s";
 import { podMetrics } from "../world/pod-metrics.js";
 import { type ClusterPlant, controllers, inClientOf, relayStorage, restarts } from "./cluster-plant.js";
 
@@ -36,6 +36,12 @@ const forgetfulClient = seeing<batchv1.CronJob>("cronjobs", ({ status: { lastSch
   ...cronJob,
   status,
 }));
+
+/** A small cluster, in which one kind of errand has no reason to take long. */
+const onlyErrand = (kind: string): NonNullable<ClusterPlant["corner"]> => ({
+  ...restarts("slowNetwork"),
+  ...{ nodes: 1, apiServers: 1, tenants: 0, hasErrands: true, errands: [kind], chaosMs: 10_000, healMs: 60_000 },
+});
 
 export const plantedWorkloadBugs: readonly ClusterPlant[] = [
   {
@@ -118,6 +124,25 @@ export const plantedWorkloadBugs: readonly ClusterPlant[] = [
         const idle = (pod: KubeObject): object => ({ ...pod, containers: [{ name: "main", usage: { cpu: "0" } }] });
         return (gvr.group === podMetrics.group ? { ...found, items: found.items.map(idle) } : found) as never;
       },
+    })),
+  },
+  {
+    name: "lost-certificate",
+    symptom: "a request that was approved never gets its certificate",
+    planted: "a request's certificate is not stored",
+    corner: onlyErrand("certificate request"),
+    storageOf: storing<certificatesv1.CertificateSigningRequest>("certificatesigningrequests", ({ status }) => {
+      delete status?.certificate;
+    }),
+  },
+  {
+    name: "blind-taint",
+    symptom: "a pod goes on with a device that it must not use any more",
+    planted: "controllers see no taints of devices",
+    corner: onlyErrand("tainted device"),
+    clientOf: seeing<resourcev1.ResourceSlice>("resourceslices", ({ spec, ...slice }) => ({
+      ...slice,
+      spec: { ...spec, devices: (spec.devices ?? []).map((device) => ({ ...device, taints: [] })) },
     })),
   },
 ];

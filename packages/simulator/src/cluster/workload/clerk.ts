@@ -5,7 +5,8 @@ import { delay } from "@lenj/base";
 import type { Lack } from "../checkers/convergence.js";
 import { idOf } from "../world/ledger.js";
 import type { World } from "../world/world.js";
-import { type Errand, errands, errandsGround, errandsNamespace } from "./errands.js";
+import { type Errand, errandsNamespace } from "./errand.js";
+import { errands, errandsGround } from "./errands.js";
 import { User } from "./user.js";
 
 const thinkMsMax = 3_000;
@@ -33,10 +34,11 @@ export class Clerk {
   }
 
   async run(): Promise<void> {
-    const { loop } = this.world;
+    const { loop, options } = this.world;
+    const chosen = Object.entries(errands).filter(([kind]) => options.errands?.includes(kind) ?? true);
     for (const [resource, object] of errandsGround) await this.#user.put(resource, object);
     while (!this.#isStopped) {
-      const [kind, errand] = loop.pick(Object.entries(errands));
+      const [kind, errand] = loop.pick(chosen);
       const running = this.#begun.find((begun) => begun.kind === kind && begun.isWanted);
       await (running === undefined ? this.#begin(kind, errand) : this.#callOff(running));
       await delay(this.#user.clock, loop.between(1, thinkMsMax));

@@ -1,55 +1,33 @@
 // What gives work to the controllers that no tenant's app does: a few objects each, and what has to come of them.
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
-import type { corev1, discoveryv1, rbacv1, resourcev1, storagev1 } from "@lenj/proto/k8s";
-import { isActive, isOver, isReady } from "../checkers/facts.js";
-import type { Ledger } from "../world/ledger.js";
+import type { admissionregistrationv1, corev1, discoveryv1, rbacv1, resourcev1, storagev1 } from "@lenj/proto/k8s";
+import { isOver, isReady } from "../checkers/facts.js";
+import { credentialErrands, credentialsGround } from "./credential-errands.js";
+import {
+  deviceResource,
+  type Errand,
+  errandsNamespace as namespace,
+  ofPods,
+  oneGibibyte,
+  replicated,
+  type Thing,
+  thing,
+  unless,
+} from "./errand.js";
 import { folderClass, lostNodeTolerations } from "./manifests.js";
+import { storageErrands, storageGround } from "./storage-errands.js";
 
-export const errandsNamespace = "errands";
-const namespace = errandsNamespace;
-
-export type Thing = readonly [GroupVersionResource, KubeObject];
-
-export interface Errand {
-  /** Made in this order, and taken away in the reverse. `id` is in the name of each, and fit to be a bootstrap token's. */
-  things(id: string, number: number): readonly Thing[];
-  /** Only so many of the first are taken away: the rest is for controllers to clear. Absent: all. */
-  readonly removes?: number;
-  /** What has not come of it yet; undefined: all has. */
-  lacks(id: string, ledger: Ledger): string | undefined;
-}
-
-const thing = (resource: GroupVersionResource, metadata: object, rest: object = {}): Thing => [resource, { metadata, ...rest }];
-const deviceResource = (resource: string): GroupVersionResource => ({ group: "resource.k8s.io", version: "v1", resource });
+const policies: GroupVersionResource = { group: "admissionregistration.k8s.io", version: "v1", resource: "validatingadmissionpolicies" };
 const serviceCIDRs: GroupVersionResource = { group: "networking.k8s.io", version: "v1", resource: "servicecidrs" };
-const oneGibibyte = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
-const unless = (holds: boolean, lack: string): string | undefined => (holds ? undefined : lack);
 
 /** What errands share, and nobody takes away. */
 export const errandsGround: readonly Thing[] = [
   thing(resources.namespaces, { name: namespace }),
   thing(resources.namespaces, { name: "kube-public" }),
   thing(resources.configMaps, { namespace: "kube-public", name: "cluster-info" }, { data: { kubeconfig: "text" } }),
+  ...credentialsGround,
+  ...storageGround,
 ];
-
-/** Its pods ask for no processor, so that tenants keep the room that they count with. */
-function replicated(id: string, replicas: number, spec: Partial<corev1.PodSpec>): Thing {
-  const labels = { app: id };
-  const template = {
-    metadata: { labels },
-    spec: { containers: [{ name: "main", image: "errand:1" }], tolerations: lostNodeTolerations, ...spec },
-  };
-  return thing(resources.replicationControllers, { namespace, name: id }, { spec: { replicas, selector: labels, template } });
-}
-
-/** `judge` is asked once there are just so many pods, each on its node. */
-function ofPods(id: string, ledger: Ledger, count: number, judge: (pods: readonly corev1.Pod[]) => string | undefined): string | undefined {
-  const pods = ledger.list<corev1.Pod>("Pod").filter((pod) => pod.metadata?.labels?.["app"] === id && !isOver(pod));
-  const placed = pods.filter((pod) => isActive(pod) && pod.spec?.nodeName !== undefined);
-  return pods.length === count && placed.length === count
-    ? judge(pods)
-    : `has ${placed.length} placed pods of ${pods.length}, and wants ${count}`;
-}
 
 function token(id: string, more: Readonly<Record<string, string>>): Thing {
   const stringData = { "token-id": id, "token-secret": "0123456789abcdef", ...more };
@@ -66,6 +44,9 @@ function isTrue(object: KubeObject | undefined, wanted: string): boolean {
 }
 
 export const errands: Readonly<Record<string, Errand>> = {
+  ...credentialErrands,
+  ...storageErrands,
+
   "ephemeral volumes": {
     things: (id) => [
       replicated(id, 2, {
@@ -109,6 +90,46 @@ export const errands: Readonly<Record<string, Errand>> = {
         });
         return unless(String(given.sort()) === "a,b", `has given its pods the devices ${String(given)}`);
       }),
+  },
+
+  "tainted device": {
+    things: (id) => {
+      const driver = `${id}.example.com`;
+      const pool = { name: id, generation: 1, resourceSliceCount: 1 };
+      const taint = { key: "example.com/worn", effect: "NoExecute" };
+      // Tolerated, so that the pod is placed; but only for a time that is over.
+      const devices = [{ name: "a", taints: [{ ...taint, timeAdded: "2000-01-01T00:00:00Z" }] }];
+      const exactly = { deviceClassName: id, tolerations: [{ ...taint, operator: "Exists", tolerationSeconds: 60 }] };
+      const resourceClaims = [{ name: "card", resourceClaimName: id }];
+      const spec = { containers: [{ name: "main", image: "errand:1" }], tolerations: lostNodeTolerations, resourceClaims };
+      return [
+        thing(
+          deviceResource("deviceclasses"),
+          { name: id },
+          { spec: { selectors: [{ cel: { expression: `device.driver == "${driver}"` } }] } },
+        ),
+        thing(resources.resourceSlices, { name: id }, { spec: { driver, pool, allNodes: true, devices } }),
+        thing(deviceResource("resourceclaims"), { namespace, name: id }, { spec: { devices: { requests: [{ name: "card", exactly }] } } }),
+        thing(resources.pods, { namespace, name: id }, { spec }),
+      ];
+    },
+    lacks: (id, ledger) => {
+      const pod = ledger.get<corev1.Pod>(`Pod ${namespace}/${id}`);
+      return unless(pod === undefined || isOver(pod), "has not lost its pod");
+    },
+  },
+
+  policy: {
+    things: (id) => {
+      const resourceRules = [{ apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["CREATE"] }];
+      const validations = [{ expression: "has(object.data)" }, { expression: "object.replicas > 0" }];
+      return [thing(policies, { name: id }, { spec: { matchConstraints: { resourceRules }, validations } })];
+    },
+    lacks: (id, ledger) => {
+      const { status } = ledger.get<admissionregistrationv1.ValidatingAdmissionPolicy>(`ValidatingAdmissionPolicy ${id}`) ?? {};
+      const warned = String((status?.typeChecking?.expressionWarnings ?? []).map(({ fieldRef }) => fieldRef));
+      return unless(warned === "spec.validations[1].expression", `has warnings of [${warned}]`);
+    },
   },
 
   attachment: {
