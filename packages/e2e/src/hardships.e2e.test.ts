@@ -29,7 +29,7 @@ describeLab("hardships", () => {
   });
 
   it("fill a node's disk until it evicts a pod; the room comes back, and a disk outlasts a loss of power", async () => {
-    const own = await Lab.own("--compact", "--nodes", "1", "--node-disk", "64Mi");
+    const own = await Lab.own("--compact", "--nodes", "1", "--node-disk", "1Gi");
     const disk = async (): Promise<{ availableBytes: number; capacityBytes: number }> =>
       JSON.parse(await own.must(["get", "--raw", "/api/v1/nodes/node-1/proxy/stats/summary"])).node.fs;
     const statusOf = (path: string): Promise<string> => own.must(["get", "pod", "writer", "-o", `jsonpath={.status.${path}}`]);
@@ -52,9 +52,9 @@ describeLab("hardships", () => {
       await own.mustLenj("power", "on", "node-1");
       await eventually("it to find what it wrote", async () => (await starts()) === "start\nstart\n");
       const { capacityBytes } = await disk();
-      expect(capacityBytes).toBeLessThanOrEqual(64 * 2 ** 20);
+      expect(capacityBytes).toBeLessThanOrEqual(2 ** 30);
 
-      await own.mustLenj("press", "node-1", "--disk", "1Gi");
+      await own.mustLenj("press", "node-1", "--disk", "950Mi");
       await eventually("the eviction", async () => (await statusOf("reason")) === "Evicted");
       expect(await statusOf("message")).toContain("The node was low on resource: ephemeral-storage");
       await own.must(["wait", "node/node-1", "--for=condition=DiskPressure"]);

@@ -18,6 +18,8 @@ const elsewhere: Readonly<Record<string, string>> = {
   "lenj examples": "packages/e2e/src/install.e2e.test.ts",
   "lenj up --outside": "packages/e2e/src/two-machines.e2e.test.ts",
   "lenj up --dns-replicas 2": "packages/e2e/src/lab.e2e.test.ts",
+  "lenj up --node-disk 1Gi": "packages/e2e/src/hardships.e2e.test.ts",
+  "lenj press node-1 --disk 950Mi": "packages/e2e/src/hardships.e2e.test.ts",
   "lenj up --ip-families ipv4,ipv6": "packages/e2e/src/two-machines.e2e.test.ts",
   "lenj power off node-2 --graceful": "packages/kubelet/src/termination.int.test.ts",
   "npm run package": "packages/e2e/src/install.e2e.test.ts",
