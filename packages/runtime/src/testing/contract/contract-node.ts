@@ -46,7 +46,9 @@ export class ContractNode {
   untilReady(): Promise<unknown> {
     return eventually("a ready runtime", async () => {
       const answer = await call(this.client.runtime, this.client.runtime.status, { verbose: false }).catch(() => undefined);
-      return answer?.status?.conditions.every((condition) => condition.status);
+      // As a kubelet has it: other conditions tell of limits, and keep no pod away.
+      const holds = (wanted: string): boolean => answer?.status?.conditions.some(({ type, status }) => type === wanted && status) === true;
+      return holds("RuntimeReady") && holds("NetworkReady");
     });
   }
 
