@@ -22,7 +22,8 @@ describe("a flood of writes", () => {
 
   beforeEach(async () => {
     acknowledged.length = 0;
-    cluster = await StoreCluster.create({ members: 3 });
+    // Requests wait for 13 s then: on a slow machine the first would be over before too many have come.
+    cluster = await StoreCluster.create({ members: 3, flags: ["--election-timeout", "4000"] });
     cluster.startAll();
     await cluster.becomeHealthy();
   });
