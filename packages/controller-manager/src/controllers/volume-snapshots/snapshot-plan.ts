@@ -69,6 +69,9 @@ function planContent(observed: ObservedSnapshot): Plan {
       observed,
       wanted === undefined ? "cannot find default snapshot class" : `volumesnapshotclass ${JSON.stringify(wanted)} not found`,
     );
+  // A step of its own: the snapshot may be gone already, and then nobody would remove a content.
+  const protecting = protection(snapshot);
+  if (protecting.length > 0) return { actions: protecting, requeueAfterMs: lookAgainMs };
   const { namespace, name: snapshotName, uid } = snapshot.metadata ?? {};
   const content: VolumeSnapshotContent = {
     apiVersion: snapshotVersion,
@@ -84,10 +87,7 @@ function planContent(observed: ObservedSnapshot): Plan {
     },
   };
   return {
-    actions: [
-      ...protection(snapshot),
-      { verb: "create", resource: snapshotResources.contents, object: content, because: "the snapshot asks for it" },
-    ],
+    actions: [{ verb: "create", resource: snapshotResources.contents, object: content, because: "the snapshot asks for it" }],
     status: () => ({ boundVolumeSnapshotContentName: contentNameOf(snapshot), readyToUse: false }),
     requeueAfterMs: lookAgainMs,
     outcomeEvents: [
