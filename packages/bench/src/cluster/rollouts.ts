@@ -71,7 +71,10 @@ export class ManagerMeter {
 
   start(): void {
     const { plane, program } = this;
-    plane.run("manager", program.path, [`--kubeconfig=${plane.kubeconfig}`, "--leader-elect=false", ...program.args]);
+    const args = [`--kubeconfig=${plane.kubeconfig}`, "--leader-elect=false", ...program.args];
+    // With the young generation that labs and containers give it: times and memory are then those that people get.
+    if (program.path.endsWith(".js")) plane.run("manager", process.execPath, ["--max-semi-space-size=2", program.path, ...args]);
+    else plane.run("manager", program.path, args);
   }
 
   async step(name: string, act: () => unknown, isDone: () => Promise<boolean>): Promise<void> {
