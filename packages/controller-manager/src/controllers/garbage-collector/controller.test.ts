@@ -54,6 +54,18 @@ describe("garbage collector", () => {
     await cluster.close();
   });
 
+  it("asks nothing at its start about objects that are listed before their owner", async () => {
+    const seed = async (client: TestServer): Promise<void> => {
+      const owner = await client.create(resources.pods, { apiVersion: "v1", kind: "Pod", ...podNamed("z") });
+      for (const name of ["a", "b", "c"]) await create(client, "pods", name, owner);
+    };
+    const cluster = await startTestCluster({ controllers: [createGarbageCollector], seed });
+    await cluster.pass(1_000);
+    expect(cluster.client.calls.filter(({ verb }) => verb === "get")).toEqual([]);
+    expect(cluster.client.objects(resources.pods)).toHaveLength(4);
+    await cluster.close();
+  });
+
   it("asks nothing about an object that changes, as long as its owners are there", async () => {
     const cluster = await chain();
     const before = cluster.client.calls.length;

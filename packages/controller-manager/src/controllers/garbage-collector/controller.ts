@@ -90,7 +90,7 @@ class GarbageCollector {
       const isBlocked = node.owners.some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
       if (blockOwnerDeletion === true && !isBlocked && this.#graph.get(uid)?.isDeleting === true) this.enqueue(uid);
     }
-    if (isNews(before, node) && (node.isDeleting || !node.owners.every((owner) => this.#isSolid(owner)))) this.enqueue(node.uid);
+    if (isNews(before, node) && !this.#isSettled(node)) this.enqueue(node.uid);
     if (node.isDeleting && node.finalizers.includes(FOREGROUND))
       for (const dependent of this.#graph.dependentsOf(node.uid)) this.enqueue(dependent.uid);
   }
@@ -104,7 +104,8 @@ class GarbageCollector {
 
   async reconcile(uid: string, signal: AbortSignal): Promise<void> {
     const node = this.#graph.get(uid);
-    if (node === undefined || (await this.#collectAsSeen(node, signal))) return;
+    // GC3: at a start many are seen before their owners.
+    if (node === undefined || this.#isSettled(node) || (await this.#collectAsSeen(node, signal))) return;
     const latest = await this.#read(node.resource, node.namespace, node.name, signal);
     if (latest?.metadata?.uid !== uid) {
       this.onDelete(uid);
@@ -161,6 +162,10 @@ class GarbageCollector {
       if (isConflict(error) || isNotFound(error)) return false;
       throw error;
     }
+  }
+
+  #isSettled(node: GraphNode): boolean {
+    return !node.isDeleting && node.owners.every((owner) => this.#isSolid(owner));
   }
 
   /** Whether an owner is there and stays, as far as the watches have shown. */
