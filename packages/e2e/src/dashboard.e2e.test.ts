@@ -49,7 +49,7 @@ describeLab("the dashboard", () => {
         // At once: what one has just chosen is meant, drawn or not.
         await browser.press("3");
         await eventually("the store to be paused", async () => (await text("#story")).includes("store-1 paused"));
-        await eventually("the way back", async () => (await text("#panel code")).includes("lenj resume store-1"));
+        await eventually("the way back", async () => (await text("#panel .action code")).includes("lenj resume store-1"));
         await browser.press("1");
         await eventually("the store to go on", async () => (await text("#story")).includes("store-1 goes on"));
         const find =
