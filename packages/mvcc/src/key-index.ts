@@ -19,11 +19,21 @@ export interface DroppedChange {
   readonly sub: number;
 }
 
+/** Of neighbouring keys: how many exist from revision `since` on. */
+interface Tally {
+  readonly existing: number;
+  readonly since: number;
+}
+
 export class KeyIndex {
-  readonly #entries = new OrderedKeys<KeyEntry>();
+  readonly #entries: OrderedKeys<KeyEntry, Tally>;
   readonly #superseded = new DropList();
   readonly #deletions = new DropList();
   #deferred: (DeferredRange & { readonly superseded: DropList; readonly deletions: DropList }) | undefined;
+
+  constructor(runLengthMax?: number) {
+    this.#entries = new OrderedKeys(runLengthMax);
+  }
 
   get size(): number {
     return this.#entries.size;
@@ -46,6 +56,7 @@ export class KeyIndex {
   append(entry: KeyEntry, main: number, sub: number, isDeletion: boolean): void {
     const { history } = entry;
     const last = history.length - 2;
+    this.#entries.onChanged(entry.key);
     const { superseded, deletions } =
       this.#deferred?.main === main && isDeletion ? this.#deferred : { superseded: this.#superseded, deletions: this.#deletions };
     if (!isDeletionAt(entry, last)) superseded.push(main, entry, history[last] as number);
@@ -79,6 +90,26 @@ export class KeyIndex {
     }
     if (range.end <= range.start) return;
     this.#entries.forRange(range.start, range.end, (entry) => visitIfAlive(entry, revision, deferred, visit));
+  }
+
+  /** Keys of `range` that exist at `revision`. Each page of a list asks so: neighbours that have not changed since are counted once. */
+  count(range: KeyRange, revision: number): number {
+    let count = 0;
+    const countOne = (): boolean => {
+      count += 1;
+      return true;
+    };
+    const take = ({ existing, since }: Tally): boolean => {
+      if (since <= revision) count += existing;
+      return since <= revision;
+    };
+    if (this.#deferred !== undefined || range.end === undefined || range.end <= range.start) this.visit(range, revision, countOne);
+    else
+      this.#entries.forRange(range.start, range.end, (entry) => visitIfAlive(entry, revision, undefined, countOne), {
+        summarize: tally,
+        take,
+      });
+    return count;
   }
 
   /** The first keys of `range` that exist now, in order. */
@@ -116,6 +147,16 @@ export class KeyIndex {
     history.splice(position, 2);
     if (history.length === 0) this.#entries.delete(entry.key);
   }
+}
+
+function tally(entries: readonly KeyEntry[]): Tally {
+  let [existing, since] = [0, 0];
+  for (const entry of entries) {
+    const newest = entry.history.length - 2;
+    if (!isDeletionAt(entry, newest)) existing += 1;
+    since = Math.max(since, entry.history[newest] as number);
+  }
+  return { existing, since };
 }
 
 interface DeferredRange {

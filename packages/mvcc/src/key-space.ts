@@ -179,13 +179,8 @@ export class KeySpace {
     const revision = options.revision <= 0 ? Number.MAX_SAFE_INTEGER : options.revision;
     const limit = options.countOnly ? 0 : options.limit <= 0 ? Number.MAX_SAFE_INTEGER : options.limit;
     const values: EncodedKeyValue[] = [];
-    let count = 0;
-    this.index.visit(range, revision, (entry, position) => {
-      count += 1;
-      if (values.length < limit) values.push(this.valueAt(entry, position));
-      return true;
-    });
-    return { values, count };
+    if (limit > 0) this.index.visit(range, revision, (entry, position) => values.push(this.valueAt(entry, position)) < limit);
+    return { values, count: values.length < limit ? values.length : this.index.count(range, revision) };
   }
 
   /** The first values of a range, in key order, at the cost of these alone: nothing past them is counted. Throws COMPACTED or FUTURE_REVISION. */
