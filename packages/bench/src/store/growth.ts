@@ -10,6 +10,7 @@ const value = Buffer.alloc(256, 0x78);
 const putsOfTxn = 100;
 const loadWidth = 12;
 const probeWidth = 8;
+const probeMsMax = 3_000;
 const listLength = 1_000;
 const smallestKeys = 10_000;
 const readMsMax = 180_000;
@@ -52,41 +53,53 @@ export async function growthFigures(cluster: BenchCluster, keys: number): Promis
     await grow(clients, 0, small);
     const atFirst = await probeAll(cluster, clients, small);
     figures.push(...latencies(atFirst, small), ...memoryFigures(cluster, `at ${small} keys`));
-    const startedMs = performance.now();
-    const before = cluster.usage();
-    await grow(clients, small, keys);
-    const seconds = (performance.now() - startedMs) / 1_000;
-    const after = cluster.usage();
-    const thousands = (keys - small) / 1_000;
-    figures.push(
-      { name: `keys loaded in a second, ${putsOfTxn} a txn, to ${keys}`, unit: "/s", value: (keys - small) / seconds, better: "more" },
-      {
-        name: "server CPU of 1,000 keys loaded",
-        unit: "ms",
-        value: ((after.cpuSeconds - before.cpuSeconds) * 1e3) / thousands,
-        better: "less",
-      },
-      {
-        name: "written for 1,000 keys loaded",
-        unit: "KB",
-        value: (after.writtenBytes - before.writtenBytes) / 1e3 / thousands,
-        better: "less",
-      },
-    );
-    await cluster.untilQuiet();
-    const atLast = await probeAll(cluster, clients, keys);
-    figures.push(...latencies(atLast, keys), ...memoryFigures(cluster, `at ${keys} keys`));
-    for (const [n, { name }] of probes.entries()) {
-      const [first, last] = [atFirst[n], atLast[n]] as [Load, Load];
-      const growth = (read: (load: Load) => number): number => read(last) / read(first);
-      const what = `${name}: ${keys} keys to ${small}`;
-      figures.push({ name: `${what}, p50`, unit: "times", value: growth(({ p50Ms }) => p50Ms), better: "less" });
-      figures.push({ name: `${what}, server CPU`, unit: "times", value: growth(({ cpuMicros }) => cpuMicros), better: "less" });
-    }
+    if (keys > small) figures.push(...(await grownFigures(cluster, clients, keys, atFirst)));
   } finally {
     await Promise.all(clients.map((client) => client.close()));
   }
   return [...figures, ...(await restart(cluster, keys))];
+}
+
+/** What it takes to get from the smallest size to `keys`, and what the probes cost then, beside `atFirst`. */
+async function grownFigures(
+  cluster: BenchCluster,
+  clients: readonly EtcdClient[],
+  keys: number,
+  atFirst: readonly Load[],
+): Promise<Figure[]> {
+  const figures: Figure[] = [];
+  const startedMs = performance.now();
+  const before = cluster.usage();
+  await grow(clients, smallestKeys, keys);
+  const seconds = (performance.now() - startedMs) / 1_000;
+  const after = cluster.usage();
+  const thousands = (keys - smallestKeys) / 1_000;
+  figures.push(
+    { name: `keys loaded in a second, ${putsOfTxn} a txn, to ${keys}`, unit: "/s", value: (keys - smallestKeys) / seconds, better: "more" },
+    {
+      name: "server CPU of 1,000 keys loaded",
+      unit: "ms",
+      value: ((after.cpuSeconds - before.cpuSeconds) * 1e3) / thousands,
+      better: "less",
+    },
+    {
+      name: "written for 1,000 keys loaded",
+      unit: "KB",
+      value: (after.writtenBytes - before.writtenBytes) / 1e3 / thousands,
+      better: "less",
+    },
+  );
+  await cluster.untilQuiet();
+  const atLast = await probeAll(cluster, clients, keys);
+  figures.push(...latencies(atLast, keys), ...memoryFigures(cluster, `at ${keys} keys`));
+  for (const [n, { name }] of probes.entries()) {
+    const [first, last] = [atFirst[n], atLast[n]] as [Load, Load];
+    const growth = (read: (load: Load) => number): number => read(last) / read(first);
+    const what = `${name}: ${keys} keys to ${smallestKeys}`;
+    figures.push({ name: `${what}, p50`, unit: "times", value: growth(({ p50Ms }) => p50Ms), better: "less" });
+    figures.push({ name: `${what}, server CPU`, unit: "times", value: growth(({ cpuMicros }) => cpuMicros), better: "less" });
+  }
+  return figures;
 }
 
 /** Puts keys `from` to `to` there, all below `key/`. */
@@ -104,7 +117,7 @@ export async function grow(clients: readonly EtcdClient[], from: number, to: num
 async function probeAll(cluster: BenchCluster, clients: readonly EtcdClient[], keys: number): Promise<Load[]> {
   const loads: Load[] = [];
   for (const { count, ask } of probes) {
-    const run = (): Promise<Times> => timed(count, probeWidth, (n) => ask(clients[n % clients.length] as EtcdClient, keys));
+    const run = (): Promise<Times> => timed(count, probeWidth, (n) => ask(clients[n % clients.length] as EtcdClient, keys), probeMsMax);
     await run();
     loads.push(await measure(cluster, run));
   }

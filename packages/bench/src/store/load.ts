@@ -35,14 +35,20 @@ function summarize(eachMs: ArrayLike<number>, during: { readonly seconds: number
   };
 }
 
-/** `count` operations, `width` at a time. */
-export async function timed(count: number, width: number, operation: (n: number) => Promise<unknown>): Promise<Times> {
-  const eachMs = new Float64Array(count);
+/** `count` operations, `width` at a time; none begins after `msMax`. */
+export async function timed(
+  count: number,
+  width: number,
+  operation: (n: number) => Promise<unknown>,
+  msMax = Number.POSITIVE_INFINITY,
+): Promise<Times> {
+  const eachMs: number[] = [];
   const firstMs = performance.now();
   await inParallel(count, width, async (n) => {
     const startedMs = performance.now();
+    if (startedMs - firstMs > msMax) return;
     await operation(n);
-    eachMs[n] = performance.now() - startedMs;
+    eachMs.push(performance.now() - startedMs);
   });
   return { eachMs, seconds: (performance.now() - firstMs) / 1_000 };
 }
