@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { jestExpect as expect } from "@jest/expect";
 import { ModernFakeTimers } from "@jest/fake-timers";
@@ -63,7 +64,15 @@ const name = (t) => {
   return p.join(" ");
 };
 
+const { NODE_EXTRA_CA_CERTS: authorities } = process.env;
+/** Each Node.js that a test starts would parse them, for longer than the rest of its start takes. Only a file that speaks of npm needs them. */
+function passAuthoritiesOn(path) {
+  if (authorities !== undefined && /\bnpm\b/.test(readFileSync(path, "utf8"))) process.env.NODE_EXTRA_CA_CERTS = authorities;
+  else delete process.env.NODE_EXTRA_CA_CERTS;
+}
+
 async function run({ path, config, globalConfig }) {
+  passAuthoritiesOn(path);
   timers ??= new ModernFakeTimers({ config, global: globalThis });
   circus.resetState();
   const st = circus.getState();

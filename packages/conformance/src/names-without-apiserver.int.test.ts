@@ -5,9 +5,10 @@ import { once } from "node:events";
 import { mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { programOf } from "@lenj/base/programs";
 import { resources } from "@lenj/client";
 import { eventually, freePort, StoreCluster } from "@lenj/store/testing";
-import { APIProcess, program } from "./testing/api-process.js";
+import { APIProcess } from "./testing/api-process.js";
 
 jest.setTimeout(180_000);
 
@@ -29,7 +30,7 @@ it("DNS answers as it last knew while the api-server is away, and learns what is
     const port = await freePort();
     const log = openSync(join(folder, "dns.log"), "a");
     const flags = [`--kubeconfig=${folder}/kubeconfig`, `--listen-address=127.0.0.1:${port}`, "--healthz-bind-address=127.0.0.1:0"];
-    dns = spawn(process.execPath, [program("@lenj/dns/main"), ...flags], { stdio: ["ignore", log, log] });
+    dns = spawn(process.execPath, [programOf("dns"), ...flags], { stdio: ["ignore", log, log] });
     const resolver = new Resolver({ timeout: 1_000, tries: 1 });
     resolver.setServers([`127.0.0.1:${port}`]);
     const ask = (name: string): Promise<string[]> => resolver.resolve4(`${name}.default.svc.cluster.local`);

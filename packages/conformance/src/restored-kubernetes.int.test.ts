@@ -4,10 +4,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SystemClock, SystemRandom } from "@lenj/base";
+import { programOf } from "@lenj/base/programs";
 import { type ApiClient, InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { eventually, StoreCluster } from "@lenj/store/testing";
-import { APIProcess, program } from "./testing/api-process.js";
+import { APIProcess } from "./testing/api-process.js";
 
 jest.setTimeout(180_000);
 
@@ -98,6 +99,6 @@ describe("a Kubernetes API on a restored store", () => {
 });
 
 function run(...args: string[]): void {
-  const result = spawnSync(process.execPath, [program("@lenj/store/main"), ...args], { encoding: "utf8", timeout: 60_000 });
+  const result = spawnSync(process.execPath, [programOf("store"), ...args], { encoding: "utf8", timeout: 60_000 });
   if (result.status !== 0) throw new Error(result.stderr);
 }

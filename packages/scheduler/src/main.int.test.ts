@@ -5,10 +5,10 @@ import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { programOf } from "@lenj/base/programs";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 
-const main = fileURLToPath(new URL("../dist/main.js", import.meta.url));
+const main = programOf("scheduler");
 const folder = mkdtempSync(join(tmpdir(), "lenj-scheduler-"));
 let server: Server;
 let scheduler: ChildProcess | undefined;

@@ -5,10 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
+import { programOf } from "@lenj/base/programs";
 import { StoreCluster } from "./testing/index.js";
 
 const data = fileURLToPath(new URL("../testdata", import.meta.url));
-const main = fileURLToPath(new URL("./main.js", import.meta.url));
+const main = programOf("store");
 
 describe("stored data", () => {
   let cluster: StoreCluster;

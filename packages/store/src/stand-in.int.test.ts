@@ -4,14 +4,14 @@ import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { programOf } from "@lenj/base/programs";
 import { unservedFlags } from "./flags/etcd-flags.js";
 import { storeFlags } from "./options.js";
 import { eventually, freePort } from "./testing/index.js";
 
 jest.setTimeout(60_000);
 
-const main = fileURLToPath(new URL("main.js", import.meta.url));
+const main = programOf("store");
 const run = (args: readonly string[], env: Record<string, string> = {}): { child: ChildProcess; output: () => string } => {
   const child = spawn(process.execPath, [main, ...args], {
     env: { ...process.env, ...env },

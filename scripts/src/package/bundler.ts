@@ -65,12 +65,13 @@ module.exports=cache.isMainWorld(globalThis)?cache.runCached(code,"${idOf(`${pla
 
 /**
  * The checkout's own processes, each one file that is compiled once for many runs. What they look for beside themselves is where it was
- * compiled. `starters` become others by importing their files, which only modules can.
+ * compiled. `starters` become others by importing their files, which only modules can. `doors` are required for what they export.
  */
-export async function bundlePrograms(entries: readonly string[], starters: readonly string[]): Promise<void> {
+export async function bundlePrograms(mains: readonly string[], starters: readonly string[], doors: readonly string[]): Promise<void> {
+  const entries = [...mains, ...doors];
   const inCheckout = (banner: string): string => banner.replace(baseOf, '.replace(/\\/dist\\/programs\\/.*$/,"/")');
   const place = (path: string): string => relative(root, path);
-  const programs = new Set(entries.map((entry) => `${root}${entry}`));
+  const programs = new Set(mains.map((entry) => `${root}${entry}`));
   await buildCached(entries, programsFolder, inCheckout(cjsBanner), (building) =>
     keepPlaces(building, place, (path, text) => (programs.has(path) ? inFunction(text) : text)),
   );
@@ -84,7 +85,10 @@ export async function bundlePrograms(entries: readonly string[], starters: reado
     const place = `${programsFolder}${entry.replace(/\.js$/, "")}`;
     writeFileSync(`${place}.code.cjs`, wrapped(readFileSync(`${place}.code.cjs`, "latin1")));
     const code = `require.resolve("./${nameOf(place)}.code.cjs")`;
-    writeFileSync(`${place}.js`, `require("${upFrom(entry)}code-cache.cjs").runProgram(${code},"${idOf(`${place}.code.cjs`)}");\n`);
+    writeFileSync(
+      `${place}.js`,
+      `module.exports=require("${upFrom(entry)}code-cache.cjs").runProgram(${code},"${idOf(`${place}.code.cjs`)}");\n`,
+    );
   }
   // The loader of modules is a twentieth of a small program's start.
   writeFileSync(`${programsFolder}package.json`, '{"type":"commonjs"}\n');

@@ -19,10 +19,10 @@ export function wrapped(text: string): string {
 }
 
 /** As `runCached`, for a bundle that has its process to itself. */
-export function runProgram(file: string, id: string): void {
+export function runProgram(file: string, id: string): unknown {
   // Under any flag of V8's, Node.js compiles its own modules anew: a fifth of a start. This one has done its work, for the heap is made.
   if (process.execArgv.some((flag) => flag.startsWith("--max-semi-space-size="))) setFlagsFromString("--max-semi-space-size=0");
-  runCached(file, id);
+  return runCached(file, id);
 }
 
 /** `file`: in ASCII. `id`: changes with its text. */

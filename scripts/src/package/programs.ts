@@ -20,6 +20,9 @@ const inLab = (names: readonly string[]): string[] => names.map((name) => `packa
 /** Those that take other programs' places, and start the right one. */
 export const starters: readonly string[] = inLab(["envtest/etcd", "envtest/kube-apiserver", "envtest/kubectl"]);
 
+/** Commands of `lenj` that import hundreds of files. */
+export const heavyCommands: readonly string[] = inLab(["commands/up", "commands/why"]);
+
 /** Those that only a lab starts. */
 export const labPrograms: readonly string[] = [
   ...inLab(["supervise", "together", "balance", "machine-side", "machines", "press", "deploy"]),

@@ -6,16 +6,16 @@ import { request } from "node:https";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { programOf } from "@lenj/base/programs";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 
 const run = promisify(execFile);
 export const kubectl = ["/usr/lib/google-cloud-sdk/bin/kubectl.1.33", "/usr/local/bin/kubectl", "/usr/bin/kubectl"].find((path) =>
   existsSync(path),
 );
-const main = fileURLToPath(new URL("../main.js", import.meta.url));
-const ownStore = fileURLToPath(new URL("../../../store/dist/main.js", import.meta.url));
+const main = programOf("apiserver");
+const ownStore = programOf("store");
 
 export interface StoreKind {
   readonly name: string;

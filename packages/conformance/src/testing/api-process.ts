@@ -3,13 +3,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { programOf } from "@lenj/base/programs";
 import { type ApiClient, createApiClient, formatKubeconfig } from "@lenj/client";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import { freePort } from "@lenj/store/testing";
-
-/** "@lenj/dns/main" → the file to run. */
-export const program = (specifier: string): string => fileURLToPath(import.meta.resolve(specifier));
 
 interface Access {
   readonly ca: string;
@@ -40,7 +37,7 @@ export class APIProcess {
       ...[`--client-ca-file=${folder}/ca.crt`, `--tls-cert-file=${folder}/server.crt`, `--tls-private-key-file=${folder}/server.key`],
       ...["--service-cluster-ip-range=10.96.0.0/16", "--disable-admission-plugins=ServiceAccount"],
     ];
-    this.#process = spawn(process.execPath, [program("@lenj/apiserver/main"), ...flags], { stdio: ["ignore", log, log] });
+    this.#process = spawn(process.execPath, [programOf("apiserver"), ...flags], { stdio: ["ignore", log, log] });
   }
 
   /** Without a word of farewell. */

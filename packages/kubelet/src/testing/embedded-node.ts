@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { openSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { programFile, programOf } from "@lenj/base/programs";
 
 /** An image with busybox in it, as the registry names it. */
 export const embeddedTestImage = "127.0.0.1:5000/test/busybox:1";
@@ -13,21 +13,21 @@ export const embeddedTestImage = "127.0.0.1:5000/test/busybox:1";
 /** An image of a registry that wants a login, and the login. */
 export const privateTestImage = { name: "127.0.0.1:5001/test/busybox:1", username: "alice", password: "open sesame" };
 
-const program = (path: string): string => fileURLToPath(new URL(`../../../runtime/dist/${path}`, import.meta.url));
-
 /**
  * Starts both below `folder`; resolves with the runtime's socket. Needs to run inside a capsule, with which both end.
  * A runtime that ends is started again half a second later.
  */
 export async function startEmbeddedRuntime(folder: string): Promise<string> {
-  const registry = spawn(process.execPath, [program("testing/registry-process.js")], { stdio: ["pipe", "pipe", "inherit"] });
+  const registry = spawn(process.execPath, [programFile("runtime/dist/testing/registry-process.js")], {
+    stdio: ["pipe", "pipe", "inherit"],
+  });
   // It speaks when it serves.
   await once(registry.stdout, "data");
   const socket = join(folder, "runtime.sock");
   const flags = [`--listen=unix://${socket}`, `--root=${folder}/runtime`, "--state=/run/lenj-runtime"];
   const log = openSync(join(folder, "runtime.log"), "a");
   const run = (): unknown =>
-    spawn(process.execPath, [program("main.js"), ...flags], { stdio: ["ignore", log, log] }).once("exit", () => setTimeout(run, 500));
+    spawn(process.execPath, [programOf("runtime"), ...flags], { stdio: ["ignore", log, log] }).once("exit", () => setTimeout(run, 500));
   run();
   for (let attempt = 0; !(await stat(socket).catch(() => undefined)); attempt += 1) {
     if (attempt > 600) throw new Error("The embedded runtime did not make its socket");

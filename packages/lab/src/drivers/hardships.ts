@@ -2,10 +2,10 @@
 //
 // Owns:  the programs that do it. H1. A hardship belongs to a name: who is started again under it has it again, until it is taken back.
 import { type ChildProcess, spawn } from "node:child_process";
+import { programFile } from "@lenj/base/programs";
 import { describeDisk, planDiskFault } from "../core/disk-plan.js";
 import type { DiskQuality, Pressure } from "../core/experiment/experiment.js";
 import { describeSkew } from "../core/skewed-clock.js";
-import { programFile } from "./own-programs.js";
 import { findProgram } from "./programs.js";
 import { run } from "./run.js";
 import { type ProcessOptions, SupervisedProcess } from "./supervised-process.js";

@@ -1,8 +1,9 @@
 // Starts the helper outside the lab's world, where registries can be reached and the machine's ports are. It ends with the lab.
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
+import { programFile } from "@lenj/base/programs";
 import type { Lab } from "./lab-state.js";
-import { nodeArgs, programFile } from "./own-programs.js";
+import { nodeArgs } from "./own-programs.js";
 
 export function startMachineHelper({ paths }: Lab): void {
   const log = openSync(`${paths.logs}/images.log`, "a");

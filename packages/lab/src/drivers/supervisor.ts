@@ -7,6 +7,7 @@
 
 import { mkdirSync } from "node:fs";
 import type { Server } from "node:net";
+import { programFile } from "@lenj/base/programs";
 import { sizeOf } from "@lenj/node-autoscaler/groups";
 import { groupByProcess } from "../core/compact.js";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../core/control.js";
@@ -40,7 +41,7 @@ import { Gateway } from "./gateway.js";
 import { Hardships } from "./hardships.js";
 import { ingressArgs, ingressProcess } from "./ingress.js";
 import { prepareNodeDisk } from "./node-disk.js";
-import { nodeArgs, ownProgram, programFile } from "./own-programs.js";
+import { nodeArgs, ownProgram } from "./own-programs.js";
 import { relay } from "./relay.js";
 import { run } from "./run.js";
 import { StoreReplacement } from "./store-replacement.js";

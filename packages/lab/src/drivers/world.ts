@@ -7,13 +7,14 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
+import { programFile } from "@lenj/base/programs";
 import type { SupervisorStart } from "../core/control.js";
 import { allocatorEnvironmentOf } from "../core/node-flags.js";
 import { podRangesOf } from "../core/topology.js";
 import { removeCgroups } from "./cgroups.js";
 import { addGuardRoutes, removeGuardRoutes } from "./guard-routes.js";
 import { type Lab, readWorldPid, worldMark, writeWorldPid } from "./lab-state.js";
-import { nodeArgs, programFile } from "./own-programs.js";
+import { nodeArgs } from "./own-programs.js";
 import { tryRun } from "./run.js";
 
 export const isRoot = (): boolean => process.getuid?.() === 0;
@@ -43,6 +44,8 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
   mkdirSync(lab.paths.logs, { recursive: true });
   if (isRoot()) await addGuardRoutes(podRangesOf(lab.config));
   const log = openSync(`${lab.paths.logs}/supervisor.log`, "a");
+  // It calls nobody outside, and would parse the user's authorities at its start.
+  const env = { ...process.env, ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };
   // The shell is the first process of the world: it collects orphans while it waits for the supervisor, and ends with it.
   const child = spawn(
     "unshare",
@@ -55,7 +58,7 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
       process.execPath,
       ...nodeArgs(["supervisor"], programFile("lab/dist/supervise.js")),
     ],
-    { detached: true, stdio: ["ignore", log, log, "ipc"], env: { ...process.env, ...allocatorEnvironmentOf("supervisor") } },
+    { detached: true, stdio: ["ignore", log, log, "ipc"], env },
   );
   closeSync(log);
   if (child.pid === undefined) throw new Error("Cannot start the supervisor: unshare could not be run");

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, relative } from "node:path";
-import { bundledProgram } from "../drivers/own-programs.js";
+import { bundledProgram } from "@lenj/base/programs";
 
 /** Left out of bundles, as they load machine code from their own folders. */
 const native = ["bcrypt", "classic-level"] as const;

@@ -1,4 +1,5 @@
 // Commands that make, change and end labs.
+import { importBundled } from "@lenj/base/programs";
 import { Argument, type Command } from "commander";
 import {
   parseAPIServers,
@@ -68,7 +69,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .option("--no-pull-through", "end that: only `lenj image pull` and `load` bring images; kept for later starts")
     .option("--config <file>", "read options from a YAML file, by the names of their flags, such as node-memory: 2Gi; flags count for more")
     .action(async (given: Record<string, unknown>, command: Command) => {
-      const { up } = await import("../commands/up.js");
+      const { up } = await importBundled("lab/dist/commands/up.js", () => import("../commands/up.js"));
       const { config, nodeMemory, nodeDisk, evictionAfter, nodeGroup: nodeGroups, ...rest } = withSettings(given, command);
       await up({
         // Whole test suites say so once for all their labs.

@@ -1,4 +1,5 @@
 // Commands that show what happens in a lab, and why.
+import { importBundled } from "@lenj/base/programs";
 import type { Command } from "commander";
 import { parseCount } from "../arguments.js";
 import type { ProgramContext } from "./context.js";
@@ -65,7 +66,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     .description("say why something is as it is: pod/NAME, deployment/NAME, pvc/NAME, service/NAME, hpa/NAME, ...")
     .option("-n, --namespace <name>", "its namespace", "default")
     .action(async (about: string, options: { namespace: string }) => {
-      const { why } = await import("../commands/why.js");
+      const { why } = await importBundled("lab/dist/commands/why.js", () => import("../commands/why.js"));
       await why(about, { state: context.state(), ...options });
     });
 

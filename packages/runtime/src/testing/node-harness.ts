@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { programOf } from "@lenj/base/programs";
 
 /** Waits until `check` gives something other than undefined or false. Rejects after `timeoutMs`, naming what it waited for. */
 export async function eventually<T>(
@@ -49,7 +49,7 @@ export const startLenjRuntime =
   ({ directory, socket, enter }) =>
     spawnIn(enter, [
       process.execPath,
-      fileURLToPath(new URL("../main.js", import.meta.url)),
+      programOf("runtime"),
       `--listen=unix://${socket}`,
       `--root=${directory}/root`,
       `--state=${directory}/state/runtime`,

@@ -3,13 +3,13 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { programOf } from "@lenj/base/programs";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { eventually, type MemberAddress, StoreCluster } from "../testing/index.js";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
-const program = fileURLToPath(new URL("../main.js", import.meta.url));
+const program = programOf("store");
 
 jest.setTimeout(120_000);
 

@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { programOf } from "@lenj/base/programs";
 import { freePort } from "./free-port.js";
 
-const mainFile = fileURLToPath(new URL("../main.js", import.meta.url));
+const mainFile = programOf("store");
 /** Of each member's log, when something did not come. */
 const linesShown = 15;
 

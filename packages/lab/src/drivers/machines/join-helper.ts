@@ -1,8 +1,9 @@
 // Starts the helper that other machines' nodes come in by. It lives outside the lab's world and ends with it.
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
+import { programFile } from "@lenj/base/programs";
 import type { Lab } from "../lab-state.js";
-import { nodeArgs, programFile } from "../own-programs.js";
+import { nodeArgs } from "../own-programs.js";
 
 /** Resolves when it listens. Rejects with its words when it cannot. */
 export async function startJoinHelper({ paths }: Lab): Promise<void> {

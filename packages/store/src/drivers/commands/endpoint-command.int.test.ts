@@ -1,11 +1,11 @@
 // `lenj-store endpoint status` beside etcdctl's.
 import { spawnSync } from "node:child_process";
-import { fileURLToPath } from "node:url";
+import { programOf } from "@lenj/base/programs";
 import { eventually, StoreCluster } from "../../testing/index.js";
 
 jest.setTimeout(120_000);
 
-const program = fileURLToPath(new URL("../../main.js", import.meta.url));
+const program = programOf("store");
 
 interface Shown {
   readonly endpoint: string;
