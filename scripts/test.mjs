@@ -2,7 +2,7 @@
 // Closes with "N passed, N failed, N skipped". Arguments: names of suites (unit, int, e2e; default all), and parts of paths
 // of test files: `npm test packages/kubelet`, `npm test e2e rollout`.
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { setUp } from "./setup.mjs";
@@ -34,11 +34,11 @@ const debianPackages = {
   "qemu-aarch64": "qemu-user",
 };
 
-/** Suites by cost. The end-to-end suite drives whole labs: one at a time. */
+/** Suites by cost. Tests of processes wait much of their time: for elections, leases and probes. */
 const suites = [
   { name: "unit", workers: 2 },
-  { name: "int", workers: 2 },
-  { name: "e2e", workers: 1 },
+  { name: "int", workers: 3 },
+  { name: "e2e", workers: 2 },
 ];
 
 setUp();
@@ -63,7 +63,7 @@ process.exit(total.failed > 0 || total.passed === 0 || tooManySkipped ? 1 : 0);
 function runSuite({ name, workers }) {
   const folder = mkdtempSync(`${tmpdir()}/lenj-test-`);
   const report = `${folder}/report.json`;
-  // One lab serves all end-to-end tests that need no special one; it is taken down here, whatever became of them.
+  // Each worker has one lab for the end-to-end tests that need no special one; it is taken down here, whatever became of them.
   const env = name === "e2e" ? { ...process.env, LENJ_E2E_STATE: folder } : process.env;
   spawnSync(
     process.execPath,
@@ -80,8 +80,8 @@ function runSuite({ name, workers }) {
     // The report also goes to standard output, where nobody wants it; people read standard error.
     { cwd: root, stdio: ["ignore", "ignore", "inherit"], env },
   );
-  if (name === "e2e")
-    spawnSync(process.execPath, [`${root}packages/lab/dist/main.js`, "--state", `${folder}/lab`, "down", "--purge"], { stdio: "ignore" });
+  for (const lab of readdirSync(folder).filter((entry) => entry.startsWith("lab-")))
+    spawnSync(process.execPath, [`${root}packages/lab/dist/main.js`, "--state", `${folder}/${lab}`, "down", "--purge"], { stdio: "ignore" });
   try {
     const result = JSON.parse(readFileSync(report, "utf8"));
     for (const file of result.testResults) {

@@ -84,10 +84,10 @@ export class Lab {
     return `${this.state}/kubeconfig`;
   }
 
-  /** The lab that the whole run shares; brought up by its first user, taken down by the test command (or by the file itself when run alone). */
+  /** The lab that the files of one worker share, one after the other; brought up by its first user, taken down by the test command (or by the file itself when run alone). */
   static async shared(): Promise<Lab> {
     const state = process.env["LENJ_E2E_STATE"] ?? mkdtempSync(`${tmpdir()}/lenj-e2e-`);
-    const lab = new Lab(`${state}/lab`);
+    const lab = new Lab(`${state}/lab-${process.env["JEST_WORKER_ID"]}`);
     // One that does not come up in time is taken down, too.
     if (process.env["LENJ_E2E_STATE"] === undefined) sharedInThisFile = { lab, state };
     await lab.up();
