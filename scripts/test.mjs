@@ -81,7 +81,9 @@ function runSuite({ name, workers }) {
     { cwd: root, stdio: ["ignore", "ignore", "inherit"], env },
   );
   for (const lab of readdirSync(folder).filter((entry) => entry.startsWith("lab-")))
-    spawnSync(process.execPath, [`${root}packages/lab/dist/main.js`, "--state", `${folder}/${lab}`, "down", "--purge"], { stdio: "ignore" });
+    spawnSync(process.execPath, [`${root}packages/lab/dist/main.js`, "--state", `${folder}/${lab}`, "down", "--purge"], {
+      stdio: "ignore",
+    });
   try {
     const result = JSON.parse(readFileSync(report, "utf8"));
     for (const file of result.testResults) {

@@ -1,5 +1,5 @@
-// Little memory and full disks are felt by whom they are meant for, and are over when they are taken back.
-import { describeLab, eventually, Lab } from "./lab.js";
+// Little memory, busy processors, bad links and full disks are felt by whom they are meant for, and are over when they are taken back.
+import { describeLab, eventually, Lab, run } from "./lab.js";
 
 describeLab("hardships", () => {
   let lab: Lab;
@@ -22,6 +22,51 @@ describeLab("hardships", () => {
     } finally {
       await lab.mustLenj("press", "node-3");
     }
+  }, 120_000);
+
+  it("keep a node's processor busy, as its kubelet tells", async () => {
+    const usedSeconds = async (): Promise<number> =>
+      JSON.parse(await lab.must(["get", "--raw", "/api/v1/nodes/node-3/proxy/stats/summary"])).node.cpu.usageCoreNanoSeconds / 1e9;
+    await lab.mustLenj("press", "node-3", "--cpu", "1");
+    try {
+      const before = await usedSeconds();
+      // The node by itself would take minutes for that.
+      await eventually("the processor to be taken", async () => (await usedSeconds()) > before + 4);
+    } finally {
+      await lab.mustLenj("press", "node-3");
+    }
+  }, 120_000);
+
+  it("lose their share of a link's packets, and none when it is whole again", async () => {
+    const [from, to] = await Promise.all(["node-2", "node-3"].map(async (node) => (await lab.process(`${node}/kubelet`)).pid));
+    const address = await lab.must(["get", "node", "node-3", "-o", "jsonpath={.status.addresses[0].address}"]);
+    const inside = (pid: number | null | undefined, program: string) =>
+      run("nsenter", [`--target=${pid}`, "--net", "--", process.execPath, "-e", program]);
+    // Of 200 numbered datagrams. The sender says "begin" until it is heard, and "end" for as long as the receiver lives.
+    const arriving = async (): Promise<number> => {
+      const received = inside(
+        to,
+        `const socket = require("dgram").createSocket({ type: "udp4", recvBufferSize: 2 ** 20 }), seen = new Set();
+        socket.on("message", (data, { port, address }) => {
+          if (data == "begin") socket.send("go", port, address);
+          else if (data == "end") { console.log(seen.size); socket.close(); }
+          else seen.add(String(data));
+        }).bind(7007);`,
+      );
+      const sent = inside(
+        from,
+        `const socket = require("dgram").createSocket("udp4");
+        let number = -1;
+        socket.once("message", () => { number = 0; }).on("error", () => number < 200 || process.exit());
+        socket.connect(7007, "${address}", () => setInterval(() => socket.send(number < 0 ? "begin" : number < 200 ? String(number++) : "end"), 2));`,
+      );
+      return Number((await Promise.all([received, sent]))[0].stdout);
+    };
+    await lab.mustLenj("link", "node-3", "--loss", "30%");
+    const lossy = await arriving().finally(() => lab.mustLenj("link", "node-3"));
+    // 140 are expected; chance is further off than that once in a billion times.
+    expect(Math.abs(lossy - 140)).toBeLessThan(42);
+    expect(await arriving()).toBe(200);
   }, 120_000);
 
   it("do not fill the machine's own disk", async () => {
