@@ -25,7 +25,7 @@ describeLab("a compact lab", () => {
     expect((await pidsOf(agents)).size).toBe(1);
     expect((await pidsOf(["scheduler-1", "controller-manager-1", "dns-1"])).size).toBe(1);
     expect(await lab.mustLenj("logs", "node-1/proxy")).toContain("Synced");
-    expect(await lab.mustLenj("logs", "node-1/runtime")).not.toContain("servicePorts");
+    expect(await lab.mustLenj("logs", "node-1/runtime")).not.toContain("rulesChanged");
   }, 180_000);
 
   it("starts all three again when one is killed, and touches no container", async () => {

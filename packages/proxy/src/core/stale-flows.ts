@@ -23,13 +23,8 @@ export function planStaleFlows(ports: readonly ServicePort[], flows: readonly Fl
 
 /** Whether an endpoint that took traffic before does so no longer. */
 export function hasLostEndpoint(before: readonly ServicePort[], after: readonly ServicePort[]): boolean {
-  // What has not changed is the very same.
-  const [old, current] = [new Set(before), new Set(after)];
-  const fresh = after.filter((port) => !old.has(port));
-  const now = new Set(fresh.flatMap((port) => endpointsOf(port).map((endpoint) => `${port.name} ${port.protocol} ${endpoint}`)));
-  return before.some(
-    (port) => !current.has(port) && endpointsOf(port).some((endpoint) => !now.has(`${port.name} ${port.protocol} ${endpoint}`)),
-  );
+  const now = new Set(after.flatMap((port) => endpointsOf(port).map((endpoint) => `${port.name} ${port.protocol} ${endpoint}`)));
+  return before.some((port) => endpointsOf(port).some((endpoint) => !now.has(`${port.name} ${port.protocol} ${endpoint}`)));
 }
 
 const endpointsOf = (port: ServicePort): string[] =>

@@ -53,7 +53,7 @@ describe("FlowCleaner", () => {
       spawnSync("nft", ["-f", "-"], { input: process.env.INCREMENT });
       answers.push(await ask(300), await askByUDP(300));
       const flows = new FlowCleaner(quiet);
-      await flows.clean(${JSON.stringify(alive)}, []);
+      await flows.clean(new Map([["service", ${JSON.stringify(alive)}]]), []);
       answers.push(await ask(2000), await askByUDP(2000));
       console.log(JSON.stringify(answers));
       process.exit(0);`;

@@ -6,7 +6,9 @@ import { hasLostEndpoint, planStaleFlows } from "../core/stale-flows.js";
 import { forgetFlows, listFlows } from "./kernel-flows.js";
 
 export class FlowCleaner {
-  #before: readonly ServicePort[] | undefined;
+  readonly #portsByService = new Map<string, readonly ServicePort[]>();
+  /** Flows of an earlier proxy may lead anywhere. */
+  #isFirst = true;
   #hasWarned = false;
 
   constructor(
@@ -14,10 +16,19 @@ export class FlowCleaner {
     readonly family: IPFamily = "IPv4",
   ) {}
 
-  /** Call after the rules were brought to `ports`; new connections then find their way. Returns how many flows were forgotten. */
-  async clean(ports: readonly ServicePort[], nodeIPs: readonly string[]): Promise<number> {
-    const isNeeded = this.#before === undefined || hasLostEndpoint(this.#before, ports);
-    this.#before = ports;
+  /**
+   * Takes the ports of the Services that changed, none for one that is gone, after the rules were brought to them; new connections then find
+   * their way. Returns how many flows were forgotten.
+   */
+  async clean(changed: ReadonlyMap<string, readonly ServicePort[]>, nodeIPs: readonly string[]): Promise<number> {
+    const before = [...changed.keys()].flatMap((service) => this.#portsByService.get(service) ?? []);
+    const ports = [...changed.values()].flat();
+    for (const [service, own] of changed) {
+      if (own.length === 0) this.#portsByService.delete(service);
+      else this.#portsByService.set(service, own);
+    }
+    const isNeeded = this.#isFirst || hasLostEndpoint(before, ports);
+    this.#isFirst = false;
     if (!isNeeded) return 0;
     try {
       const stale = planStaleFlows(ports, await listFlows(this.family), nodeIPs);

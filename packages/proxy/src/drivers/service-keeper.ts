@@ -14,6 +14,8 @@ import { KernelRules } from "./kernel-rules.js";
 
 const zoneLabel = "topology.kubernetes.io/zone";
 const serviceIndex = "service";
+/** Has the few Services with a health check port, under its own name. */
+const checkedIndex = "checked";
 
 export interface ServiceKeeperOptions {
   readonly informers: InformerFactory;
@@ -29,7 +31,6 @@ interface Kept {
   readonly madeFor: string;
   readonly rules: KernelRules;
   readonly flows: FlowCleaner;
-  readonly portsByService: Map<string, readonly ServicePort[]>;
   /** Services to look at again: of thousands one changes. */
   readonly changed: Set<string>;
 }
@@ -47,27 +48,36 @@ export class ServiceKeeper {
     this.#services = informers.informer<corev1.Service>(resources.services);
     this.#slices = informers.informer<discoveryv1.EndpointSlice>(resources.endpointSlices);
     this.#slices.addIndex(serviceIndex, (slice) => [ownerKeyOf(slice)]);
+    this.#services.addIndex(checkedIndex, ({ spec }) => ((spec?.healthCheckNodePort ?? 0) === 0 ? [] : [checkedIndex]));
     this.#services.addHandler(this.#noteChanges(serviceKeyOf));
     this.#slices.addHandler(this.#noteChanges(ownerKeyOf));
   }
 
   /** Brings the kernel to the services as they are. Rejects when it refused. */
-  async sync(nodes: readonly corev1.Node[]): Promise<{ servicePorts: number; rulesChanged: boolean; flowsForgotten: number }> {
+  async sync(nodes: readonly corev1.Node[]): Promise<{ services: number; rulesChanged: boolean; flowsForgotten: number }> {
     const { nodeName, clusterCIDR } = this.options;
     const own = nodes.find((node) => node.metadata?.name === nodeName);
-    const result = { servicePorts: 0, rulesChanged: false, flowsForgotten: 0 };
+    const result = { services: 0, rulesChanged: false, flowsForgotten: 0 };
     for (const family of kernelFamilies) {
       const nodeIP = own && nodeInternalIP(own, family);
       const options = { clusterCIDR: rangeOf(clusterCIDR, family), nodeIPs: nodeIP === undefined ? [] : [nodeIP], family };
       if (family === "IPv6" && options.clusterCIDR === "" && nodeIP === undefined) continue;
       const node = { name: nodeName, zone: own?.metadata?.labels?.[zoneLabel] ?? "" };
       const kept = this.#keptFor(family, node, options);
-      if (await kept.rules.syncRules(this.#takeChanges(kept, node, family))) result.rulesChanged = true;
-      const ports = [...kept.portsByService.values()].flat();
-      result.flowsForgotten += await kept.flows.clean(ports, options.nodeIPs);
-      result.servicePorts += ports.length;
+      const changes = this.#takeChanges(kept, node, family);
+      try {
+        if (await kept.rules.syncRules(changes)) result.rulesChanged = true;
+      } catch (error) {
+        // Their flows are still to be looked at.
+        for (const key of changes.keys()) kept.changed.add(key);
+        throw error;
+      }
+      result.flowsForgotten += await kept.flows.clean(changes, options.nodeIPs);
+      result.services = Math.max(result.services, changes.size);
     }
-    await this.#healthPorts.sync(observeServiceHealth(this.#services.lister.list(), this.#slices.lister.list(), nodeName));
+    const checked = this.#services.lister.byIndex(checkedIndex, checkedIndex);
+    const slices = checked.flatMap((service) => this.#slices.lister.byIndex(serviceIndex, serviceKeyOf(service)));
+    await this.#healthPorts.sync(observeServiceHealth(checked, slices, nodeName));
     return result;
   }
 
@@ -87,21 +97,19 @@ export class ServiceKeeper {
     const { logger } = this.options;
     const fresh: Kept = {
       ...{ madeFor, rules: new KernelRules(logger, options), flows: before?.flows ?? new FlowCleaner(logger, family) },
-      ...{ portsByService: new Map(), changed: new Set(this.#services.lister.list().map(serviceKeyOf)) },
+      changed: new Set([...(before?.changed ?? []), ...this.#services.lister.list().map(serviceKeyOf)]),
     };
     this.#kept.set(family, fresh);
     return fresh;
   }
 
-  #takeChanges({ changed, portsByService }: Kept, node: ProxiedNode, family: IPFamily): Map<string, readonly ServicePort[]> {
+  #takeChanges({ changed }: Kept, node: ProxiedNode, family: IPFamily): Map<string, readonly ServicePort[]> {
     const taken = new Map<string, readonly ServicePort[]>();
     for (const key of changed) {
       const service = this.#services.lister.getByKey(key);
       const ports =
         service === undefined ? [] : observeServicePorts([service], this.#slices.lister.byIndex(serviceIndex, key), node, family);
       taken.set(key, ports);
-      if (ports.length === 0) portsByService.delete(key);
-      else portsByService.set(key, ports);
     }
     changed.clear();
     return taken;
