@@ -12,7 +12,7 @@
 //   scale   keys, watchers, objects, nodes and Services at ten and a hundred times a usual size
 // Without a name: all of them, and what came out beside what is aimed at.
 import { existsSync } from "node:fs";
-import { intFlag, stringFlag } from "@lenj/component-base";
+import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
 import { describeAims } from "./aims.js";
 import { benchAPI } from "./api/table.js";
 import { benchCluster } from "./cluster/table.js";
@@ -39,7 +39,9 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
   scale: benchScale,
 };
 
+const names = Object.keys(parts);
 const flags = {
+  parts: listFlag(`Parts to run, of ${names.join(", ")}; default: all`, names),
   etcd: stringFlag("The etcd to compare the store with: a program's path, or its name", "etcd"),
   rounds: intFlag("Times that each row is measured; 0 leaves that to each part", 0),
   upstream: stringFlag(
@@ -49,7 +51,9 @@ const flags = {
 
 /** A part whose peers are not on this machine is left out, and said so. */
 async function benchAll(argv: readonly string[]): Promise<void> {
-  const { values, problems } = readFlags("", flags, argv);
+  const { values, problems: mistakes } = readFlags("", flags, argv);
+  const unknown = values.parts.filter((name) => !names.includes(name)).map((name) => `--parts: ${name} must be one of ${names.join(", ")}`);
+  const problems = [...mistakes, ...unknown];
   for (const problem of problems) process.stderr.write(`${problem}\n`);
   if (problems.length > 0) process.exit(2);
   const { etcd, upstream, rounds } = values;
@@ -61,7 +65,7 @@ async function benchAll(argv: readonly string[]): Promise<void> {
     network: ["kube-proxy", "coredns"].filter((name) => existsSync(`${upstream}/${name}`)).map((name) => `--${name}=${upstream}/${name}`),
     cluster: upstream === "" ? [] : [`--upstream=${upstream}`],
   };
-  for (const [name, run] of Object.entries(parts)) {
+  for (const [name, run] of Object.entries(parts).filter(([one]) => values.parts.includes(one))) {
     console.log(`\n== ${name}\n`);
     const hasRounds = rounds > 0 && !["floor", "rpc", "scale"].includes(name);
     await run([...(options[name] ?? []), ...(hasRounds ? [`--rounds=${rounds}`] : [])]).catch((error: Error) => giveUp(name, error));
@@ -77,6 +81,6 @@ function giveUp(part: string, error: Error): void {
 const [wanted, ...rest] = process.argv.slice(2);
 if (wanted === undefined || wanted.startsWith("--")) await benchAll(process.argv.slice(2));
 else if (parts[wanted] === undefined) {
-  process.stderr.write(`unknown benchmark ${JSON.stringify(wanted)}: must be one of ${Object.keys(parts).join(", ")}\n`);
+  process.stderr.write(`unknown benchmark ${JSON.stringify(wanted)}: must be one of ${names.join(", ")}\n`);
   process.exit(2);
 } else await parts[wanted](rest).catch((error: Error) => giveUp(wanted, error));

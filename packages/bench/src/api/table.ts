@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
+import { onInterrupt } from "../interrupts.js";
 import { readFlags } from "../read-flags.js";
 import { type Load, median } from "../store/load.js";
 import { cell } from "../store/print.js";
@@ -43,15 +44,13 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
-  // Servers are in sessions of their own: nobody else would end them.
-  for (const signal of ["SIGINT", "SIGTERM"] as const)
-    process.once(signal, () => {
-      // Its failure leaves nothing to be done but to go.
-      void Side.closeAll().finally(() => {
-        removeFolder();
-        process.exit(1);
-      });
+  const stopListening = onInterrupt(() => {
+    // Its failure leaves nothing to be done but to go.
+    void Side.closeAll().finally(() => {
+      removeFolder();
+      process.exit(1);
     });
+  });
   try {
     const credentials = await createCredentials(folder);
     const start = (name: Side["options"]["name"], program: string | undefined): Promise<Side> =>
@@ -62,6 +61,7 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
   } finally {
     await Side.closeAll();
     removeFolder();
+    stopListening();
   }
 }
 

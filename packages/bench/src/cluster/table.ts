@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
 import { note, noteRounds } from "../aims.js";
+import { onInterrupt } from "../interrupts.js";
 import { ownProgram, usePrograms } from "../own-programs.js";
 import { readFlags } from "../read-flags.js";
 import { ControlPlane, type Program } from "./control-plane.js";
@@ -52,12 +53,10 @@ export async function benchCluster(argv: readonly string[]): Promise<void> {
     rmSync(folder, { recursive: true, force: true });
   };
   let isEnding = false;
-  // The processes are in sessions of their own: nobody else would end them.
-  for (const signal of ["SIGINT", "SIGTERM"] as const)
-    process.once(signal, () => {
-      isEnding = true;
-      void end().finally(() => process.exit(1));
-    });
+  const stopListening = onInterrupt(() => {
+    isEnding = true;
+    void end().finally(() => process.exit(1));
+  });
   try {
     const [scheduler = "", manager = ""] = values.upstream === "" ? [] : programs;
     const { upstreamQps: qps } = values;
@@ -74,6 +73,7 @@ export async function benchCluster(argv: readonly string[]): Promise<void> {
     if (!isEnding) throw error;
   } finally {
     await end();
+    stopListening();
   }
 }
 

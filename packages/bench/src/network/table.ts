@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { intFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
+import { onInterrupt } from "../interrupts.js";
 import { readFlags } from "../read-flags.js";
 import type { NetworkRow, NetworkSettings } from "./inside.js";
 
@@ -42,10 +43,11 @@ export async function benchNetwork(argv: readonly string[]): Promise<void> {
   const unshared = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc", process.execPath, program, JSON.stringify(settings)];
   const child = spawn("unshare", unshared, { stdio: ["ignore", "pipe", "inherit"] });
   const kill = (): boolean => child.kill("SIGKILL");
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, kill);
+  const stopListening = onInterrupt(kill);
   const exited = once(child, "exit");
   for await (const line of createInterface(child.stdout)) printRow(JSON.parse(line) as NetworkRow);
   const [code] = (await exited) as [number | null];
+  stopListening();
   rmSync(folder, { recursive: true, force: true });
   if (code !== 0) throw new Error("the network was not measured to its end");
 }

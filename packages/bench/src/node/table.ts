@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
 import { capsuleProgram, removeCapsuleCgroups } from "@lenj/kubelet/testing";
 import { note } from "../aims.js";
+import { onInterrupt } from "../interrupts.js";
 import { readFlags } from "../read-flags.js";
 import { median } from "../store/load.js";
 import type { NodeResult, NodeSettings } from "./inside.js";
@@ -63,7 +64,7 @@ async function measureSide(side: string, settings: NodeSettings): Promise<NodeRe
   const capsule = spawn("sh", ["-c", capsuleProgram, "sh", name, ...command], { stdio: ["ignore", "pipe", "inherit"] });
   const kill = (): boolean => capsule.kill("SIGKILL");
   // The rest of what ends here waits for its end.
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, kill);
+  const stopListening = onInterrupt(kill);
   const exited = once(capsule, "exit");
   try {
     const results: NodeResult[] = [];
@@ -74,7 +75,7 @@ async function measureSide(side: string, settings: NodeSettings): Promise<NodeRe
   } finally {
     kill();
     await exited;
-    for (const signal of ["SIGINT", "SIGTERM"] as const) process.off(signal, kill);
+    stopListening();
     await removeCapsuleCgroups(name);
     rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
   }

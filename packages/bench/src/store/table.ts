@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { boolFlag, durationFlag, intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { onInterrupt } from "../interrupts.js";
 import { readFlags } from "../read-flags.js";
 import { createCertificates } from "./certificates.js";
 import { BenchCluster, type ClusterOptions } from "./cluster.js";
@@ -50,15 +51,13 @@ export async function benchStore(argv: readonly string[]): Promise<void> {
   const settings: Settings = { ...values, keys: values.million ? million : values.keys };
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
-  // Members are in sessions of their own: nobody else would end them.
-  for (const signal of ["SIGINT", "SIGTERM"] as const)
-    process.once(signal, () => {
-      // Its failure leaves nothing to be done but to go.
-      void BenchCluster.closeAll().finally(() => {
-        removeFolder();
-        process.exit(1);
-      });
+  const stopListening = onInterrupt(() => {
+    // Its failure leaves nothing to be done but to go.
+    void BenchCluster.closeAll().finally(() => {
+      removeFolder();
+      process.exit(1);
     });
+  });
   try {
     const certificates = values.tls ? await createCertificates(folder) : undefined;
     printHead(about(settings, values));
@@ -76,6 +75,7 @@ export async function benchStore(argv: readonly string[]): Promise<void> {
     for (const name of wanted.filter(isAlone)) await run([name], false);
   } finally {
     removeFolder();
+    stopListening();
   }
 }
 
