@@ -63,9 +63,12 @@ describeLab("hardships", () => {
       return Number((await Promise.all([received, sent]))[0].stdout);
     };
     await lab.mustLenj("link", "node-3", "--loss", "30%");
-    const lossy = await arriving().finally(() => lab.mustLenj("link", "node-3"));
-    // 140 are expected; chance is further off than that once in a billion times.
-    expect(Math.abs(lossy - 140)).toBeLessThan(42);
+    try {
+      // 140 are expected; chance is further off than that once in a billion times.
+      expect(Math.abs((await arriving()) - 140)).toBeLessThan(42);
+    } finally {
+      await lab.mustLenj("link", "node-3");
+    }
     expect(await arriving()).toBe(200);
   }, 120_000);
 
