@@ -23,6 +23,8 @@ spec:
           path: /healthz
           port: 8081
         periodSeconds: 1
+        # By default it would be killed after three seconds, which a busy machine may need to start it.
+        failureThreshold: 60
   containers:
     - name: web
       image: lenj.local/web:1
