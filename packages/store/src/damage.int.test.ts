@@ -1,6 +1,6 @@
 // Damage to one member of three real ones: found, named, and mended by the leader's state; or refused where mending would not be safe.
 import { randomBytes } from "node:crypto";
-import { closeSync, openSync, readdirSync, readFileSync, statSync, truncateSync, writeSync } from "node:fs";
+import { closeSync, cpSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeSync } from "node:fs";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { LevelDatabase } from "./drivers/level/level-database.js";
 import { eventually, StoreCluster } from "./testing/index.js";
@@ -69,16 +69,28 @@ describe("damage to one of three members", () => {
     }, 60_000);
   }
 
-  const expectLogged = (name: string, text: string): Promise<true> =>
+  const expectLogged = (name: string, text: string): Promise<boolean> =>
     eventually(async () => {
       await Promise.resolve();
-      return cluster.log(name).includes(text) ? true : undefined;
+      expect(cluster.log(name)).toContain(text);
+      return true;
     }, 60_000);
+
+  /** It has all that was written, on disk, and the leader knows: the second read follows its acknowledgement on their stream. */
+  async function stopCaughtUp(name: string): Promise<void> {
+    const own = createEtcdClient({ endpoints: [urlOf(name)] });
+    try {
+      for (let n = 0; n < 2; n++) await eventually(() => own.range({ key: bytes("k") }));
+    } finally {
+      await own.close();
+    }
+    await cluster.signal(name, "SIGTERM");
+  }
 
   it.each(["follower", "leader"] as const)("by data that differs: a former %s is named, quarantined and refilled", async (role) => {
     for (let number = 0; number < 20; number += 1) await client.put({ key: bytes(`k${number}`), value: bytes("value-that-is-right") });
     const damaged = await pickMember(role);
-    await cluster.signal(damaged, "SIGTERM");
+    await stopCaughtUp(damaged);
     await edit(damaged, "state", async (database) => {
       for await (const rows of database.rows(bytes("k"), bytes("l"))) {
         for (const [key, value] of rows) {
@@ -104,7 +116,7 @@ describe("damage to one of three members", () => {
     await client.put({ key: bytes("flipped"), value });
     const damaged = await pickMember("follower");
     // A restart moves what is in LevelDB's log to a table file.
-    await cluster.signal(damaged, "SIGTERM");
+    await stopCaughtUp(damaged);
     cluster.start(damaged);
     const own = createEtcdClient({ endpoints: [urlOf(damaged)] });
     try {
@@ -134,7 +146,7 @@ describe("damage to one of three members", () => {
   it("by a row that cannot be read at a start: the member takes the leader's state instead of failing", async () => {
     await client.put({ key: bytes("k"), value: bytes("v") });
     const damaged = await pickMember("follower");
-    await cluster.signal(damaged, "SIGKILL");
+    await stopCaughtUp(damaged);
     await client.put({ key: bytes("k"), value: bytes("w") });
     // As if the group before the last one had been lost.
     await edit(damaged, "state", async (database) => {
@@ -153,7 +165,7 @@ describe("damage to one of three members", () => {
   it("to its raft log: it refuses to start, says why and what to do, and the others go on", async () => {
     await client.put({ key: bytes("k"), value: bytes("v") });
     const damaged = await pickMember("follower");
-    await cluster.signal(damaged, "SIGKILL");
+    await stopCaughtUp(damaged);
     await edit(damaged, "log", async (database) => {
       const entries: Buffer[] = [];
       for await (const rows of database.rows(bytes("e"), bytes("f"))) entries.push(...rows.map(([key]) => key));
@@ -168,12 +180,33 @@ describe("damage to one of three members", () => {
   it("to the end of its raft log: one that ends early is refused, however clean the end is", async () => {
     for (let n = 0; n < 20; n++) await client.put({ key: bytes("k"), value: bytes(`${n}`) });
     const damaged = await pickMember("follower");
-    await cluster.signal(damaged, "SIGKILL");
+    await stopCaughtUp(damaged);
     const folder = `${cluster.folder}/${damaged}/member/log`;
     const written = readdirSync(folder).find((name) => name.endsWith(".log")) ?? "";
     truncateSync(`${folder}/${written}`, Math.floor(statSync(`${folder}/${written}`).size / 2));
     cluster.start(damaged);
     await expectLogged(damaged, "cannot come back as");
     expect(cluster.log(damaged)).toMatch(/the raft log ends at entry \d+, the state holds entries up to \d+/);
+  });
+
+  it("by an older copy of its folder: the leader knows better, and it stays refused when nobody does any more", async () => {
+    const damaged = await pickMember("follower");
+    const folder = `${cluster.folder}/${damaged}`;
+    await stopCaughtUp(damaged);
+    cpSync(folder, `${folder}.copy`, { recursive: true });
+    cluster.start(damaged);
+    for (let n = 0; n < 20; n++) await eventually(() => client.put({ key: bytes("k"), value: bytes(`${n}`) }));
+    await stopCaughtUp(damaged);
+    rmSync(folder, { recursive: true });
+    renameSync(`${folder}.copy`, folder);
+    const refusals = (): number => cluster.log(damaged).match(/and it held entries up to \d+\).*cannot come back as/g)?.length ?? 0;
+    cluster.start(damaged);
+    expect(await cluster.exitOf(damaged)).toBe(1);
+    await expectLogged(damaged, "cannot come back as");
+    const first = refusals();
+    for (const { name } of cluster.addresses) await cluster.signal(name, "SIGKILL");
+    cluster.start(damaged);
+    expect(await cluster.exitOf(damaged)).toBe(1);
+    await eventually(() => Promise.resolve(first > 0 && refusals() > first ? true : undefined));
   });
 });

@@ -8,7 +8,7 @@
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { FetchStateRequest, SnapshotChunk } from "@lenj/proto/raft";
 import { differs, type HashReport } from "./core/compare-hashes.js";
-import { StoreError } from "./core/errors.js";
+import { DataDamaged, StoreError } from "./core/errors.js";
 import type { LevelBackend } from "./drivers/level/level-backend.js";
 import type { Recovery } from "./recovery.js";
 import type { Replica } from "./replica/replica.js";
@@ -70,7 +70,8 @@ export class InService<Opened extends ServedData> {
     backend.database.onDamaged = (error) => this.#quarantine(error.message);
     replica.failed
       .then((error) => {
-        if (this.#recovery === undefined) this.owner.fail(error);
+        if (this.#recovery !== undefined) return;
+        this.owner.fail(error instanceof DataDamaged && error.part === "log" ? this.recovery.refuseLog(error) : error);
       })
       .catch(() => {});
     this.owner.attach(this.#opened);

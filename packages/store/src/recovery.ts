@@ -41,7 +41,7 @@ export class Recovery<Opened> {
         return await this.parts.open(initialPeers);
       } catch (error) {
         if (!(error instanceof DataDamaged) || isRefilled) throw error;
-        if (error.part === "log") throw this.#refuseLog(error);
+        if (error.part === "log") throw this.refuseLog(error);
         this.quarantine(error.message, initialPeers.length > 0 ? initialPeers : this.parts.initialMembers);
       }
     }
@@ -75,7 +75,8 @@ export class Recovery<Opened> {
     await fetchState({ clusterID, memberID, partials, peers: quarantine.peers, onPeers, connect, clock, logger, signal });
   }
 
-  #refuseLog(error: DataDamaged): DataDamaged {
+  /** The same, with what its operator has to do. */
+  refuseLog(error: DataDamaged): DataDamaged {
     const { name, dataDir, memberID } = this.parts;
     const id = memberID.toString(16);
     const peerURLs = this.parts.initialMembers.find((member) => member.id === memberID)?.peerURLs.join(",") ?? "<its peer URL>";

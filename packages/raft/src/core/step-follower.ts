@@ -1,4 +1,5 @@
 import { invariant, unreachable } from "@lenj/base";
+import { RaftError } from "../errors.js";
 import {
   type AppMessage,
   type HeartbeatMessage,
@@ -100,6 +101,9 @@ function onAppend(core: RaftCore, role: FollowerRole, message: AppMessage): void
 }
 
 function onHeartbeat(core: RaftCore, message: HeartbeatMessage): void {
+  // A leader names no more than this member has acknowledged.
+  if (message.commit > core.log.lastIndex())
+    throw new RaftError("LOG_LOST", `the raft log ends at entry ${core.log.lastIndex()}, and it held entries up to ${message.commit}`);
   core.log.commitTo(message.commit);
   // Not held back for the disk: it vouches for nothing durable, and a slow disk shall not look like a dead member.
   core.send({ type: "heartbeatResp", from: core.id, to: message.from, term: core.term, round: message.round });

@@ -6,13 +6,14 @@
 // L1. Log writes go to disk one at a time and in order; everything that arrives while one runs shares the next (group commit).
 // L2. A Ready's `messagesAfterPersist` leave, and the core hears of it, only after its write is on disk.
 // L3. The log is cut only below what the backend has on disk.
+// L4. That the log has lost entries is on disk before the member ends for it: the next leader would not know, and let it vote.
 import { type Clock, invariant, type Logger, type Random } from "@lenj/base";
 import type { WatchHub } from "@lenj/mvcc";
 import type { ConfChangeContext } from "@lenj/proto/raft";
-import { type ConfChange, type MemoryLog, type Message, RaftNode, type Ready, type SnapMessage } from "@lenj/raft";
+import { type ConfChange, isRaftError, type MemoryLog, type Message, RaftNode, type Ready, type SnapMessage } from "@lenj/raft";
 import type { Answer } from "../core/answers.js";
 import type { Command } from "../core/command.js";
-import { StoreError } from "../core/errors.js";
+import { DataDamaged, StoreError } from "../core/errors.js";
 import type { StateMachine } from "../core/state-machine.js";
 import { type Applied, Applier } from "./applier.js";
 import { CatchUp } from "./catch-up.js";
@@ -289,8 +290,24 @@ export class Replica {
   /** Messages of peers. */
   step(messages: readonly Message[]): void {
     if (this.#stopped) return;
-    for (const message of messages) if (message.to === this.config.memberID) this.node.step(message);
+    for (const message of messages) {
+      try {
+        if (message.to === this.config.memberID) this.node.step(message);
+      } catch (error) {
+        if (!isRaftError(error, "LOG_LOST") || message.type !== "heartbeat") throw error;
+        this.#stop(new StoreError("STOPPED"));
+        const end = (): void => this.#failure?.(new DataDamaged("log", error.message, { cause: error }));
+        this.#noteCommitted(message.commit).then(end, end);
+        return;
+      }
+    }
     this.#schedulePump();
+  }
+
+  /** L4: a log that ends before its commit index is not opened again. */
+  async #noteCommitted(commit: number): Promise<void> {
+    await waitWhile(() => this.#isPersisting, Number.POSITIVE_INFINITY, this.parts.clock);
+    await this.parts.log.append([{ hardState: { ...this.parts.memoryLog.initialState().hardState, commit }, entries: [] }]);
   }
 
   reportUnreachable(id: bigint): void {

@@ -136,6 +136,8 @@ async function openLog(
     const usable = stored ?? (await firstLog(firstMembers, log));
     const { hardState, previous, entries } = usable;
     const lastIndex = previous.index + entries.length;
+    if (hardState.commit > lastIndex)
+      throw new DataDamaged("log", `the raft log ends at entry ${lastIndex}, and it held entries up to ${hardState.commit}`);
     if (applied.index >= previous.index && (applied.index === 0 || termAt(applied.index, previous, entries) === applied.term)) {
       const confState = state.members.confState();
       const snapshot =
