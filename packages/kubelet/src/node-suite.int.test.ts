@@ -1,4 +1,5 @@
 // What users see of their pods is the same on every runtime. A container's part is said twice: as a script, and for pretend nodes.
+// With LENJ_TEST_KUBELET=PROGRAM the same is asked of upstream's kubelet on the embedded runtime.
 import { SystemClock, SystemRandom, silentLogger } from "@lenj/base";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
@@ -17,8 +18,8 @@ interface SuiteNode extends Pick<NodeCapsule, "create" | "get" | "list" | "close
   deletePod(name: string): Promise<unknown>;
 }
 
-async function startCapsule(runtime: string): Promise<SuiteNode> {
-  const node = await NodeCapsule.start({ runtime });
+async function startCapsule(runtime: string, kubelet = ""): Promise<SuiteNode> {
+  const node = await NodeCapsule.start({ runtime, kubelet });
   return Object.assign(node, { deletePod: (name: string) => node.call("delete", "pods", "default", name) });
 }
 
@@ -146,11 +147,15 @@ function podOf({ main, init, spec }: Case, name: string, image: string): corev1.
   };
 }
 
-describe.each([
+const upstreamKubelet = process.env["LENJ_TEST_KUBELET"];
+const nodes: [string, () => Promise<SuiteNode>, string][] = [
   ["the embedded runtime", () => startCapsule("lenj"), embeddedTestImage],
   ["containerd", () => startCapsule("containerd"), testImage],
   ["a pretend node", startPretend, "busybox:1"],
-])("a pod on %s", (_, start, image) => {
+];
+if (upstreamKubelet !== undefined) nodes.push(["upstream's kubelet", () => startCapsule("lenj", upstreamKubelet), embeddedTestImage]);
+
+describe.each(nodes)("a pod on %s", (_, start, image) => {
   let node: SuiteNode;
   const named = cases.map((one, position) => ({ ...one, name: `p${position}` }));
 

@@ -32,14 +32,15 @@ export class NodeCapsule {
     });
   }
 
-  /** `runtime`: "containerd", "lenj" for the embedded one, or the socket of one that the caller runs. */
+  /** `runtime`: "containerd", "lenj" for the embedded one, or the socket of one that the caller runs. `kubelet`: upstream's program. */
   static async start(
-    options: { readonly runtime?: string; readonly flags?: readonly string[]; readonly init?: "systemd" } = {},
+    options: { readonly runtime?: string; readonly flags?: readonly string[]; readonly init?: "systemd"; readonly kubelet?: string } = {},
   ): Promise<NodeCapsule> {
     const folder = await mkdtemp(join(tmpdir(), "lenj-kubelet-"));
     const name = folder.split("/").at(-1) as string;
     const host = fileURLToPath(new URL("./node-host.js", import.meta.url));
-    const child = spawn("sh", ["-c", capsuleProgram, "sh", name, process.execPath, host, folder, options.runtime ?? "containerd"], {
+    const { runtime = "containerd", kubelet = "" } = options;
+    const child = spawn("sh", ["-c", capsuleProgram, "sh", name, process.execPath, host, folder, runtime, kubelet], {
       stdio: ["ignore", "inherit", "inherit", "ipc"],
       env: { ...process.env, CAPSULE_INIT: options.init ?? "" },
     });

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type LogFields, type Logger, SystemClock, SystemRandom, silentLogger } from "@lenj/base";
-import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
+import { type ApiClient, type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
 import { HealthChecks, parseFlags } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -17,6 +17,7 @@ import { kubeletFlags } from "../options.js";
 import { startServer } from "../process.js";
 import { startContainerd } from "./containerd-node.js";
 import { startEmbeddedRuntime } from "./embedded-node.js";
+import { startUpstreamKubelet } from "./upstream-node.js";
 
 export interface HostRequest {
   readonly id: number;
@@ -44,10 +45,10 @@ export interface StreamRequest extends Omit<Conversation, "input"> {
   readonly text?: string;
 }
 
-const [folder = "", runtime = "containerd"] = process.argv.slice(2);
+const [folder = "", runtime = "containerd", upstreamKubelet = ""] = process.argv.slice(2);
 const clock = new SystemClock();
 const random = new SystemRandom();
-const client = new FakeApiClient({ clock });
+let client: ApiClient = new FakeApiClient({ clock });
 let machine: MachineKubelet | undefined;
 let server: KubeletServer | undefined;
 let metrics = new Registry();
@@ -107,7 +108,8 @@ const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unkn
     if (runtime === "containerd") endpoint = (await startContainerd(folder)).endpoint;
     else if (runtime === "lenj") endpoint = await startEmbeddedRuntime(folder);
     else endpoint = runtime;
-    await start(flags);
+    if (upstreamKubelet === "") await start(flags);
+    else client = await startUpstreamKubelet(folder, upstreamKubelet, endpoint);
     if (runtime === "lenj") await assignPodRange();
   },
   /** Until the next restart there is no kubelet. */

@@ -1,0 +1,79 @@
+// Another kubelet than ours in a test's capsule: upstream's, with our store and api-server to work for.
+//
+// U1. It changes nothing outside of the capsule: the settings of the kernel and the folders that it would write to are covered first.
+import { execFileSync, spawn } from "node:child_process";
+import { openSync, writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { programOf } from "@lenj/base/programs";
+import { type ApiClient, createApiClient, formatKubeconfig, parseKubeconfig, resources } from "@lenj/client";
+import { createAuthority, createServiceAccountKey, issueCertificate } from "@lenj/component-base/pki";
+
+/** It takes no address of the loopback range for its node. */
+const nodeIP = "10.200.1.1";
+const startAttemptsMax = 600;
+
+/** What it sets for the whole machine unless it finds these values. */
+const kernelSettings = {
+  "vm/overcommit_memory": 1,
+  "vm/panic_on_oom": 0,
+  "kernel/panic": 10,
+  "kernel/panic_on_oops": 1,
+  "kernel/keys/root_maxkeys": 1_000_000,
+  "kernel/keys/root_maxbytes": 25_000_000,
+};
+
+/** Everything ends with the capsule. Resolves with an administrator's client. */
+export async function startUpstreamKubelet(folder: string, program: string, runtimeEndpoint: string): Promise<ApiClient> {
+  const client = await startControlPlane(folder);
+  for (const [name, value] of Object.entries(kernelSettings)) {
+    const cover = `${folder}/${name.replaceAll("/", ".")}`;
+    writeFileSync(cover, `${value}\n`);
+    execFileSync("mount", ["--bind", cover, `/proc/sys/${name}`]);
+  }
+  for (const path of ["/var/lib", "/var/log"]) execFileSync("mount", ["-t", "tmpfs", "tmpfs", path]);
+  execFileSync("ip", ["address", "add", `${nodeIP}/32`, "dev", "lo"]);
+  const config = {
+    ...{ apiVersion: "kubelet.config.k8s.io/v1beta1", kind: "KubeletConfiguration", containerRuntimeEndpoint: runtimeEndpoint },
+    ...{ failSwapOn: false, failCgroupV1: false, oomScoreAdj: 0, makeIPTablesUtilChains: false, imageGCHighThresholdPercent: 100 },
+    evictionHard: { "memory.available": "100Mi" },
+  };
+  writeFileSync(`${folder}/kubelet.json`, JSON.stringify(config));
+  run(`${folder}/kubelet.log`, program, [
+    ...[`--config=${folder}/kubelet.json`, `--kubeconfig=${folder}/kubeconfig`, `--root-dir=${folder}/kubelet`],
+    ...["--hostname-override=n1", `--node-ip=${nodeIP}`],
+  ]);
+  return client;
+}
+
+async function startControlPlane(folder: string): Promise<ApiClient> {
+  const life = { validDays: 1, nowMs: Date.now() };
+  const authority = await createAuthority({ commonName: "test", ...life });
+  const serving = await issueCertificate(authority, { commonName: "server", ipAddresses: ["127.0.0.1"], usages: ["server"], ...life });
+  const admin = await issueCertificate(authority, { commonName: "admin", organizations: ["system:masters"], usages: ["client"], ...life });
+  const kubeconfig = formatKubeconfig({ cluster: "test", user: "admin", server: "https://127.0.0.1:6443", ca: authority.cert, ...admin });
+  const files = { "ca.crt": authority.cert, "apiserver.crt": serving.cert, "apiserver.key": serving.key, kubeconfig };
+  for (const [name, text] of Object.entries({ ...files, "accounts.key": createServiceAccountKey().privateKey }))
+    writeFileSync(`${folder}/${name}`, text, { mode: 0o600 });
+  run(`${folder}/store.log`, process.execPath, [programOf("store"), `--data-dir=${folder}/store`]);
+  run(`${folder}/apiserver.log`, process.execPath, [
+    ...[programOf("apiserver"), "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1", `--advertise-address=${nodeIP}`],
+    ...[`--cert-dir=${folder}`, `--client-ca-file=${folder}/ca.crt`, "--service-account-issuer=https://test"],
+    ...[`--service-account-key-file=${folder}/accounts.key`, `--service-account-signing-key-file=${folder}/accounts.key`],
+    "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition",
+  ]);
+  const client = await createApiClient(await parseKubeconfig(kubeconfig, { folder, origin: "the test" }));
+  for (let attempt = 0; ; attempt += 1) {
+    try {
+      await client.get(resources.namespaces, { name: "default" });
+      return client;
+    } catch (cause) {
+      if (attempt === startAttemptsMax) throw new Error("The api-server did not start", { cause });
+      await sleep(100);
+    }
+  }
+}
+
+function run(logFile: string, program: string, args: readonly string[]): void {
+  const log = openSync(logFile, "a");
+  spawn(program, args, { stdio: ["ignore", log, log] });
+}
