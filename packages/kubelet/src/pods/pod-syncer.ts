@@ -33,8 +33,8 @@ export interface SyncInput {
   /** What the containers run with; kept current here. */
   readonly applied: Map<string, corev1.ResourceRequirements>;
   readonly signal: AbortSignal;
-  /** Called whenever the runtime changed under the pod's status. */
-  readonly onProgress: (waiting: ReadonlyMap<string, WaitingReason>) => Promise<void>;
+  /** Called whenever the runtime changed under the pod's status. `seen`: what is to be told, if not the newest. */
+  readonly onProgress: (waiting: ReadonlyMap<string, WaitingReason>, seen?: PodRuntimeState) => void;
 }
 
 export interface SyncOutcome {
@@ -51,6 +51,9 @@ const retryMs = 10_000;
 
 /** A pod that begins anew is in a hurry: its own grace period does not count, as upstream. */
 const resetGraceSeconds = 0;
+
+/** A container with a new image is missed only after so long: upstream looks at the runtime once a second, and clients count on that. */
+const replacementMsMax = 1_000;
 
 /** The kernel takes no longer name. */
 const hostnameLettersMax = 64;
@@ -117,7 +120,7 @@ export class PodSyncer {
   }
 
   async #execute(plan: PodPlan, input: SyncInput, volumes: ReadonlyMap<string, ReadyVolume>): Promise<Omit<SyncOutcome, "resize">> {
-    const { pod, signal } = input;
+    const { pod } = input;
     const { ports } = this;
     const waiting = new Map<string, WaitingReason>();
     let retryAtMs: number | undefined;
@@ -132,7 +135,24 @@ export class PodSyncer {
         held.name,
       );
     }
-    let runtime = input.runtime;
+    const runtime = await this.#stop(plan, input);
+    const isReplacing = plan.killPod === undefined && plan.kill.length > 0 && plan.kill.every(({ reason }) => reason === "changed");
+    if (!isReplacing && (plan.killPod !== undefined || plan.kill.length > 0)) input.onProgress(waiting);
+    if (plan.reset !== undefined) return this.#reset(plan.reset, input);
+    // As it was then: its successor may run by now, and is not ready before its hook has ended.
+    const missing = isReplacing ? ports.clock.after(replacementMsMax, () => input.onProgress(waiting, runtime)) : undefined;
+    const onProgress = (): void => {
+      missing?.cancel();
+      input.onProgress(waiting);
+    };
+    const dueMs = await this.#start(plan, { ...input, runtime, onProgress }, volumes, waiting).finally(() => missing?.cancel());
+    return { waiting, retryAtMs: dueMs === undefined ? retryAtMs : earliest(retryAtMs, dueMs) };
+  }
+
+  /** Resolves with what the runtime has afterwards. */
+  async #stop(plan: PodPlan, input: SyncInput): Promise<PodRuntimeState> {
+    const { pod, runtime, signal } = input;
+    const { ports } = this;
     if (plan.killPod !== undefined) {
       if (plan.createSandbox !== undefined && plan.createSandbox.attempt > 0)
         ports.events.record(pod, "Normal", "SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
@@ -152,11 +172,20 @@ export class PodSyncer {
         signal,
       });
     }
-    if (plan.killPod !== undefined || plan.kill.length > 0) {
-      runtime = await ports.observer.observe(podUID(pod), signal);
-      await input.onProgress(waiting);
-    }
-    if (plan.reset !== undefined) return this.#reset(plan.reset, input);
+    return plan.killPod !== undefined || plan.kill.length > 0 ? ports.observer.observe(podUID(pod), signal) : runtime;
+  }
+
+  /** Notes in `waiting` what did not start. Resolves with the time of the next thing to do, if there is one. */
+  async #start(
+    plan: PodPlan,
+    input: SyncInput,
+    volumes: ReadonlyMap<string, ReadyVolume>,
+    waiting: Map<string, WaitingReason>,
+  ): Promise<number | undefined> {
+    const { pod, signal } = input;
+    const { ports } = this;
+    let { runtime } = input;
+    let retryAtMs: number | undefined;
     const attempt = plan.createSandbox?.attempt ?? runtime.sandboxes[0]?.attempt ?? 0;
     const hasUsers = pod.spec?.hostUsers === false && this.#canMapUsers(pod);
     const users = hasUsers ? await ports.users.rangeOf(podUID(pod)) : undefined;
@@ -164,10 +193,10 @@ export class PodSyncer {
     if (plan.createSandbox !== undefined) {
       await this.#createSandbox(pod, config, signal);
       runtime = await ports.observer.observe(podUID(pod), signal);
-      await input.onProgress(waiting);
+      input.onProgress(waiting);
     }
     const sandbox = runtime.sandboxes[0];
-    if (sandbox === undefined || plan.start.length === 0) return { waiting, retryAtMs };
+    if (sandbox === undefined || plan.start.length === 0) return undefined;
     const devices = await ports.devices.prepare(pod, signal).catch((error: unknown) => {
       if (!signal.aborted)
         ports.events.record(
@@ -212,13 +241,13 @@ export class PodSyncer {
           failure.retryAtMs === undefined ? wallNowMs + retryMs : wallNowMs + Math.max(failure.retryAtMs - ports.clock.monotonicMs(), 0),
         );
       }
-      await input.onProgress(waiting);
+      input.onProgress(waiting);
     }
     // What was observed here wakes nobody: a sidecar that runs, or a container that has ended already, calls for the next step at once.
     const hasNews = plan.start.some(
       ({ name, role }) => !waiting.has(name) && (role === "sidecar" || latestContainer(runtime, name)?.state === "exited"),
     );
-    return { waiting, retryAtMs: hasNews ? ports.clock.wallMs() : retryAtMs };
+    return hasNews ? ports.clock.wallMs() : retryAtMs;
   }
 
   /** Once nothing is left the next sync finds a pod that has yet to begin. Interrupted, it is planned again. */
@@ -234,7 +263,7 @@ export class PodSyncer {
         .filter(({ role }) => role !== "ephemeral")
         .map(({ container }) => [container.name, { reason: restartingAllContainers, message: because }]),
     );
-    await input.onProgress(waiting);
+    input.onProgress(waiting);
     const cause = findPodContainer(pod, name);
     if (cause !== undefined) input.backoff.next(backoffKey(pod, cause.container), exitedAtMs, ports.clock.wallMs());
     // The cause goes last: as long as it is there, a restarted kubelet knows what has to be done.

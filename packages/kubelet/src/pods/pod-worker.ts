@@ -203,10 +203,9 @@ export class PodWorker {
       hooked: this.#hooked,
       applied: this.#applied,
       signal,
-      onProgress: async (waiting) => {
+      onProgress: (waiting, seen) => {
         this.#waiting = new Map([...this.#waiting, ...waiting]);
-        this.#report(observer.get(this.uid) ?? runtime);
-        await Promise.resolve();
+        this.#report(seen ?? observer.get(this.uid) ?? runtime);
       },
     });
     this.#waiting = outcome.waiting;

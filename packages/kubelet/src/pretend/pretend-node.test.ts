@@ -83,6 +83,25 @@ describe("PretendNode", () => {
     await node.close();
   });
 
+  it.each([
+    ["stays ready while its container gets another image at once", 0, "True"],
+    ["is not ready while that takes long", 3, "False"],
+  ])("%s", async (_, seconds, meanwhile) => {
+    const { client, node, pass, pod, run, status } = await startNode(() => ({ startsAfterMs: 0 }));
+    const withImage = (image: string) => ({ containers: [{ name: "app", image, lifecycle: { postStart: { sleep: { seconds } } } }] });
+    await run(withImage("web:1"));
+    await pass(6_000);
+    await client.patch(resources.pods, key, { type: "merge", body: { spec: withImage("web:2") } });
+    const readiness = async () => (await pod()).status?.conditions?.find(({ type }) => type === "Ready");
+    const before = await readiness();
+    await pass(2_500);
+    expect((await readiness())?.status).toBe(meanwhile);
+    await pass(3_000);
+    expect((await readiness())?.lastTransitionTime === before?.lastTransitionTime).toBe(meanwhile === "True");
+    expect(await status()).toMatchObject({ ready: true, restartCount: 1, image: expect.stringContaining("web:2") });
+    await node.close();
+  });
+
   it("runs init containers to their end before the others start", async () => {
     const { node, pass, pod, run } = await startNode(() => ({
       startsAfterMs: 1_000,
