@@ -16,7 +16,7 @@ export interface TableContent {
   readonly chains: ReadonlyMap<string, readonly string[]>;
   /** Sets of addresses that packets fill themselves, by name, with the seconds after which an address is forgotten. */
   readonly affinitySets: ReadonlyMap<string, number>;
-  /** Elements by map or set name; a map's element is "key : verdict". */
+  /** Elements by map or set name; a map's element is "key : value". */
   readonly elements: ReadonlyMap<string, ReadonlySet<string>>;
 }
 

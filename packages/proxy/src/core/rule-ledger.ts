@@ -1,7 +1,7 @@
 // The rules of all service ports, kept so that a change costs what it changes. Pure.
 //
 // R1. Chains and affinity sets belong to one port. Elements may be claimed by several: one stays until its last claim is gone.
-// R2. A map has one verdict for a key, or the kernel refuses the whole table. Where Services claim the same address and port, the claim that
+// R2. A map has one value for a key, or the kernel refuses the whole table. Where Services claim the same address and port, the claim that
 //     is last in the alphabet holds: the same on every node, and a cluster IP's ("svc-") before an external one's ("ext-").
 import { type MapName, mapNames, type RuleSet } from "./service-table.js";
 

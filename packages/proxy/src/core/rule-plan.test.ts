@@ -73,12 +73,13 @@ describe("addresses of a service outside the cluster", () => {
 });
 
 describe("planRules()", () => {
-  it("spreads a service over its endpoints: few by a rule each, many by a map", () => {
+  it("spreads a service over its endpoints: few by an entry each and no chain, many by a chain of its own", () => {
     const rules = plan({}, [{ ip: "10.244.1.2" }, { ip: "10.244.2.3", node: "node-2" }]);
-    const [chain] = [...rules.chains.values()];
-    expect(chain?.slice(1)).toEqual([
-      "meta l4proto tcp numgen random mod 2 0 dnat to 10.244.1.2:8080",
-      "meta l4proto tcp dnat to 10.244.2.3:8080",
+    expect(rules.chains.size).toBe(0);
+    expect(["service-ips", "endpoint-1", "endpoint-2", "endpoint-3"].flatMap((map) => [...(rules.elements.get(map) ?? [])])).toEqual([
+      "10.96.0.7 . tcp . 80 : goto svc-tcp",
+      "10.96.0.7 . tcp . 80 : 10.244.1.2 . 8080",
+      "10.96.0.7 . tcp . 80 : 10.244.2.3 . 8080",
     ]);
     const many = plan(
       {},
@@ -143,7 +144,7 @@ describe("endpoint readiness", () => {
     ["none, and refuses", [{ ip: "10.244.1.3", ready: false }], []],
   ])("takes %s", (_, endpoints, ips) => {
     const rules = plan({}, endpoints);
-    expect([...rules.chains.values()].flat().flatMap((rule) => rule.match(/10\.244\.\d+\.\d+(?=:)/g) ?? [])).toEqual(ips);
+    expect(formatIncrement(emptyRuleSet, rules).match(/10\.244\.\d+\.\d+(?= \. 8080)/g) ?? []).toEqual(ips);
     expect(rules.elements.get("no-endpoint-services")?.size).toBe(ips.length === 0 ? 1 : 0);
   });
 });
@@ -153,18 +154,18 @@ describe("formatIncrement()", () => {
     expect(formatIncrement(plan({}, [{ ip: "10.244.1.2" }]), plan({}, [{ ip: "10.244.1.2" }]))).toBe("");
   });
 
-  it("changes only the chain whose endpoints changed", () => {
+  it("changes only the entry of the endpoint that changed", () => {
     const script = formatIncrement(plan({}, [{ ip: "10.244.2.2", node: "node-2" }]), plan({}, [{ ip: "10.244.2.3", node: "node-2" }]));
     expect(
       script
         .trim()
         .split("\n")
         .map((line) => line.split(" ").slice(0, 2).join(" ")),
-    ).toEqual(["flush chain", "add rule", "add rule"]);
+    ).toEqual(["delete element", "add element"]);
   });
 
   it("removes map entries before the chains they point at", () => {
-    const script = formatIncrement(plan({}, [{ ip: "10.244.2.2", node: "node-2" }]), emptyRuleSet);
+    const script = formatIncrement(plan({ sessionAffinity: "ClientIP" }, [{ ip: "10.244.2.2", node: "node-2" }]), emptyRuleSet);
     expect(script.indexOf("delete element")).toBeLessThan(script.indexOf("delete chain"));
   });
 });

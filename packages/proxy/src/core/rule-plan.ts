@@ -1,13 +1,22 @@
 // From service ports to the rules of the service table. Pure.
 //
-// Each service port has a chain that picks an endpoint by random number, so one service changes by one chain and a few entries.
-// Upstream: pkg/proxy/nftables; the endpoint choice inside that chain instead of a chain an endpoint is ours (it loads many times as fast).
+// An endpoint is picked by random number: for most cluster IPs by the chain that they share, else by a chain of the service port's own.
+// Upstream: pkg/proxy/nftables, which has a chain for each service port and endpoint; that takes many times as long to load and to change.
 
 import { formatEndpoint, wordsOf } from "./ip-family.js";
 import { isInRange } from "./ip-ranges.js";
 import { type Part, RuleLedger } from "./rule-ledger.js";
 import type { Endpoint, ServicePort } from "./service-map.js";
-import { type MapName, masqueradeMark, type RulePlanOptions, type RuleSet } from "./service-table.js";
+import {
+  type MapName,
+  masqueradeFromOutside,
+  masqueradeMark,
+  placeMap,
+  placesMax,
+  type RulePlanOptions,
+  type RuleSet,
+  sharedChain,
+} from "./service-table.js";
 
 export { emptyRuleSet, formatFullSync, formatIncrement, type RulePlanOptions, type RuleSet, tableName } from "./service-table.js";
 
@@ -58,8 +67,17 @@ class Planner {
       for (const ip of port.clusterIPs) this.#element("no-endpoint-services", `${ip} . ${port.protocol} . ${port.port} : ${verdict}`);
       return;
     }
-    const chain = this.#endpointChain(`svc-${chainHash(port)}`, port, endpoints, this.#masqueradeFromOutside());
-    for (const ip of port.clusterIPs) this.#element("service-ips", `${ip} . ${port.protocol} . ${port.port} : goto ${chain}`);
+    const isShared = port.affinitySeconds === undefined && endpoints.length <= placesMax;
+    const chain = isShared
+      ? sharedChain(port.protocol)
+      : this.#endpointChain(`svc-${chainHash(port)}`, port, endpoints, masqueradeFromOutside(this.options));
+    for (const ip of port.clusterIPs) {
+      const key = `${ip} . ${port.protocol} . ${port.port}`;
+      this.#element("service-ips", `${key} : goto ${chain}`);
+      if (!isShared) continue;
+      for (const [offset, endpoint] of endpoints.entries())
+        this.#element(placeMap(offset + 1), `${key} : ${endpoint.ip} . ${endpoint.port}`);
+    }
   }
 
   #addExternal(port: ServicePort): void {
@@ -94,12 +112,6 @@ class Planner {
     if (port.nodePort !== undefined) this.#element("service-nodeports", `${port.protocol} . ${port.nodePort} : goto ${chain}`);
   }
 
-  #masqueradeFromOutside(): string[] {
-    return this.options.clusterCIDR === ""
-      ? []
-      : [`${this.#ip} saddr != ${this.options.clusterCIDR} meta mark set mark or ${masqueradeMark}`];
-  }
-
   #endpointChain(chain: string, port: ServicePort, endpoints: readonly Endpoint[], first: readonly string[]): string {
     this.chains.set(chain, [...first, ...choiceRules(this.#ip, port, endpoints, this.#affinity(chain, port, endpoints))]);
     return chain;
@@ -119,9 +131,6 @@ class Planner {
   }
 }
 
-/** So many endpoints get a rule each; more are a map in one rule, which the kernel takes ten times as long to make. */
-const rulesMax = 16;
-
 /** Each rule takes its share of what the rules before it left. */
 function shares(endpoints: readonly Endpoint[]): [Endpoint, string][] {
   return endpoints.map((endpoint, offset) => {
@@ -138,7 +147,8 @@ function choiceRules(
 ): string[] {
   const match = `meta l4proto ${port.protocol}`;
   if (affinitySet === undefined) {
-    if (endpoints.length <= rulesMax)
+    // A map of its own takes the kernel ten times as long to make as a rule.
+    if (endpoints.length <= placesMax)
       return shares(endpoints).map(([endpoint, share]) => `${match}${share} dnat to ${formatEndpoint(endpoint)}`);
     const choices = endpoints.map((endpoint, offset) => `${offset} : ${endpoint.ip} . ${endpoint.port}`).join(", ");
     return [`${match} dnat ${ip} addr . port to numgen random mod ${endpoints.length} map { ${choices} }`];

@@ -1,8 +1,12 @@
 // The table of service rules: what every packet meets, and the scripts that install it. Pure.
 //
-// Fixed chains look packets up in verdict maps (address and port; node port) whose entries go to one chain a service port.
+// Fixed chains look packets up in verdict maps (address and port; node port) whose entries go to a chain that picks an endpoint.
+//
+// Most cluster IPs share one such chain, and have their first, second, ... endpoint in a map each. A chain of their own would make every change
+// cost by the number of Services: nft lists all chains before it acts, and the kernel checks all of them after a new rule.
 import { type IPFamily, wordsOf } from "./ip-family.js";
 import { declare, emptyContent, formatChange, formatReplacement, type TableContent, type TableLayout } from "./nft-table.js";
+import type { Protocol } from "./service-map.js";
 
 export const tableName = "lenj-proxy";
 /** Packets with this mark leave with the node's own address as source. */
@@ -31,8 +35,30 @@ const maps = {
   hairpin: "set { type ADDRESS . ADDRESS; }",
 } as const;
 
-export type MapName = keyof typeof maps;
-export const mapNames = Object.keys(maps) as readonly MapName[];
+/** So many endpoints of a service port have a map, or a rule, each. */
+export const placesMax = 16;
+const places = Array.from({ length: placesMax }, (_, offset) => offset + 1);
+const placeDeclaration = "{ type ADDRESS . inet_proto . inet_service : ADDRESS . inet_service; }";
+const protocols: readonly Protocol[] = ["tcp", "udp", "sctp"];
+
+export type MapName = keyof typeof maps | `endpoint-${number}`;
+/** `place`: from 1. */
+export const placeMap = (place: number): MapName => `endpoint-${place}`;
+export const mapNames: readonly MapName[] = [...(Object.keys(maps) as MapName[]), ...places.map(placeMap)];
+export const sharedChain = (protocol: Protocol): string => `svc-${protocol}`;
+
+/** What is done for a cluster IP before an endpoint is picked. */
+export function masqueradeFromOutside({ clusterCIDR, family = "IPv4" }: RulePlanOptions): string[] {
+  return clusterCIDR === "" ? [] : [`${wordsOf[family].ip} saddr != ${clusterCIDR} meta mark set mark or ${masqueradeMark}`];
+}
+
+/** From the last place to the first. One that is empty passes the packet on; each other takes its share of what was left. */
+function sharedRules(protocol: Protocol): string[] {
+  const rule = (place: number): string =>
+    `meta l4proto ${protocol}${place === 1 ? "" : ` numgen random mod ${place} 0`} dnat IP addr . port to IP daddr . meta l4proto . th dport map @${placeMap(place)}`;
+  // The first twice: on older kernels a lookup may find neither the old entry nor the new in the moment in which they change places.
+  return [...places.map(rule).reverse(), rule(1)];
+}
 
 const layoutOf = (family: IPFamily = "IPv4"): TableLayout => ({ family: wordsOf[family].ip, name: tableName, maps: mapNames });
 
@@ -84,19 +110,25 @@ const plainChains: Readonly<Record<string, readonly string[]>> = {
   "firewall-check": ["IP daddr . meta l4proto . th dport vmap @firewall-ips"],
 };
 
-function fixedParts({ nodeIPs, family = "IPv4" }: RulePlanOptions): string[] {
+function fixedParts(options: RulePlanOptions): string[] {
+  const { nodeIPs, family = "IPv4" } = options;
   const { ip, addressType } = wordsOf[family];
   const layout = layoutOf(family);
   const add = (kind: string, rest: string): string =>
     declare(layout, kind, rest.replaceAll(/\bADDRESS\b/g, addressType).replaceAll(/\bIP\b/g, ip));
-  const chains = [...Object.keys(plainChains).map((name) => add("chain", name))];
+  const shared = protocols.map(
+    (protocol) => [sharedChain(protocol), [...masqueradeFromOutside(options), ...sharedRules(protocol)]] as const,
+  );
+  const plain = [...Object.entries(plainChains), ...shared];
+  const chains = plain.map(([name]) => add("chain", name));
   for (const [name, { hook }] of Object.entries(baseChains)) chains.push(add("chain", `${name} { ${hook}; }`));
-  const rules = [...Object.entries(plainChains), ...Object.entries(baseChains).map(([name, chain]) => [name, chain.rules] as const)];
+  const rules = [...plain, ...Object.entries(baseChains).map(([name, chain]) => [name, chain.rules] as const)];
   return [
     ...Object.entries(maps).map(([name, declaration]) => {
       const [kind = "", ...type] = declaration.split(" ");
       return add(kind, `${name} ${type.join(" ")}`);
     }),
+    ...places.map((place) => add("map", `${placeMap(place)} ${placeDeclaration}`)),
     add("set", "nodeport-ips { type ADDRESS; }"),
     ...(nodeIPs.length === 0 ? [] : [add("element", `nodeport-ips { ${nodeIPs.join(", ")} }`)]),
     ...chains,

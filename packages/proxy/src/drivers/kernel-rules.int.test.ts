@@ -80,6 +80,27 @@ describe("rules in the kernel", () => {
     ]);
   });
 
+  it.each([
+    ["first", [1, 0, 0, 0]],
+    ["last", [0, 0, 0, 1]],
+  ])("give the %s of four endpoints a quarter of the connections", (_, which) => {
+    const rules = planRules([port({ clusterEndpoints: which.flatMap((one) => two[one] ?? []) })], options);
+    const count = `async (ask) => { let hits = 0; for (let n = 0; n < 1000; n++) if (await ask("10.96.0.7", 80) === "10.244.1.3") hits++; return hits; }`;
+    // Five standard deviations, and less than a third.
+    expect(Math.abs((inNamespace([formatFullSync(rules, options)], count) as number) - 250)).toBeLessThan(70);
+  });
+
+  it.each([
+    [16, 17],
+    [17, 16],
+    [16, 1],
+  ])("keep nothing of %i endpoints that give way to %i others", (...counts) => {
+    const [before, after] = counts.map((count, one) => planRules([port({ clusterEndpoints: Array(count).fill(two[one]) })], options));
+    if (before === undefined || after === undefined) throw new Error("two counts");
+    const scripts = [formatFullSync(before, options), formatIncrement(before, after)];
+    expect(inNamespace(scripts, askMany("10.96.0.7", 80, 100))).toEqual(["10.244.1.3"]);
+  });
+
   it("refuse connections to a service without endpoints at once", () => {
     expect(inNamespace([formatFullSync(planRules([port({})], options), options)], askMany("10.96.0.7", 80, 1))).toEqual(["ECONNREFUSED"]);
   });
