@@ -74,9 +74,11 @@ async function measureLab(
     await sleep(idle * 1_000);
     row("idle: share of one processor", ((usageOf(family).cpuSeconds - before) / idle) * 100, "%");
     row(`idle: memory of its ${family.length} processes (PSS)`, memoryOf(family) / 1e6, "MB");
+    const available = "examples/deployment.yaml created until its 3 replicas are available";
+    row(`${available}, with pulls`, await deploy(`${state}/kubeconfig`), "s");
     const deployed: number[] = [];
     for (let round = 0; round < rounds; round += 1) deployed.push(await deploy(`${state}/kubeconfig`));
-    row("examples/deployment.yaml created until its 3 replicas are available", median(deployed), "s");
+    row(available, median(deployed), "s");
     const again: number[] = [];
     for (let round = 0; round < rounds; round += 1) {
       lenj("down");
