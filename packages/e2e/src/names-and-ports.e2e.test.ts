@@ -1,5 +1,5 @@
 // What a pod reaches by name, and what reaches a pod by a port of its node.
-import { describeLab, eventually, Lab } from "./lab.js";
+import { describeLab, eventually, Lab, run } from "./lab.js";
 
 const manifest = `
 apiVersion: v1
@@ -40,6 +40,14 @@ describeLab("names and ports", () => {
   it("an external name leads to its target's address, and a name that nobody knows does not exist", async () => {
     const exec = ["-n", namespace, "exec", "web", "--", "node", "-e", lookUp, "alias", "no-such-service"];
     await eventually("both answers", async () => (await lab.kubectl(exec)).stdout.trim() === "10.96.0.1 ENOTFOUND");
+  }, 60_000);
+
+  it("a node remembers a half-closed connection for an hour, so that a late answer finds its way back", async () => {
+    const setting = "/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait";
+    await eventually("the setting", async () => {
+      const { pid } = await lab.process("node-1/proxy");
+      return (await run("nsenter", [`--target=${pid}`, "--net", "--", "cat", setting])).stdout === "3600\n";
+    });
   }, 60_000);
 
   it("a host port of the node is the pod's", async () => {

@@ -13,6 +13,10 @@ export const proxyFlags = {
   ),
   cleanup: boolFlag("Remove the rules for Services from the kernel and exit"),
   "nftables-min-sync-period": durationFlag("Least time between two changes of the kernel's rules", 100),
+  "conntrack-tcp-timeout-close-wait": durationFlag(
+    "How long a silent, half-closed connection is kept; 0 leaves that to the kernel",
+    3_600_000,
+  ),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:10256"),
   "metrics-bind-address": stringFlag("Address and port of a second metrics server; empty for none", ""),
 } as const;

@@ -27,6 +27,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     nodeName: options.hostnameOverride,
     clusterCIDR: options.clusterCidr,
     minSyncPeriodMs: options.nftablesMinSyncPeriod,
+    closeWaitMs: options.conntrackTcpTimeoutCloseWait,
     servesServices: options.proxyMode === "nftables",
   });
   const policies = new PolicyKeeper({

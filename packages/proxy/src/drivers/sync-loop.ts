@@ -8,6 +8,7 @@ import { type Informer, type InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { planRoutes } from "../core/route-plan.js";
+import { rememberHalfClosed } from "./conntrack-timeouts.js";
 import { PodNetwork } from "./pod-network.js";
 import { ServiceKeeper } from "./service-keeper.js";
 
@@ -19,6 +20,7 @@ export interface SyncLoopOptions {
   readonly nodeName: string;
   readonly clusterCIDR: string;
   readonly minSyncPeriodMs: number;
+  readonly closeWaitMs: number;
   /** False: another proxy does, and only the pods' network is kept. */
   readonly servesServices: boolean;
 }
@@ -98,6 +100,7 @@ export class SyncLoop {
     const startedMs = clock.monotonicMs();
     const nodes = this.#nodes.lister.list();
     const services = await this.#serviceKeeper?.sync(nodes);
+    if (!this.#syncedOnce && services !== undefined) rememberHalfClosed(this.options.closeWaitMs, logger);
     const routesChanged = await this.#podNetwork.sync(planRoutes(nodes, nodeName));
     const tookMs = clock.monotonicMs() - startedMs;
     this.#durations.observe(tookMs / 1_000);
