@@ -89,8 +89,13 @@ class PlainLevel extends Level<Uint8Array, Uint8Array> {
     const batch = this.#batch ?? this._chainedBatch();
     this.#batch = undefined;
     let bytes = 0;
-    for (const [n, operation] of operations.entries()) {
-      if (n > 0 && n % operationsPerTurn === 0) await nextTurn();
+    let work = 0;
+    for (const operation of operations) {
+      if (work >= operationsPerTurn) {
+        work = 0;
+        await nextTurn();
+      }
+      work += workOf(operation);
       if (operation.type === "put") {
         batch._put(operation.key, operation.value);
         bytes += operation.value.length;
@@ -149,7 +154,7 @@ export class LevelDatabase {
         await nextTurn();
       }
       const { type, key } = operation;
-      work += type === "put" ? Math.max(1, operation.value.length >>> 10) : 1;
+      work += workOf(operation);
       sealed.push(type === "put" ? { type, key, value: seal(key, operation.value) } : operation);
     }
     await this.db.batch(sealed, { sync: true });
@@ -210,6 +215,10 @@ export function damageFrom(error: unknown, location: string): unknown {
   const { code, message } = error as { readonly code?: unknown; readonly message?: string };
   const isDamage = code === "LEVEL_CORRUPTION" || (code === "LEVEL_IO_ERROR" && message?.includes("No such file") === true);
   return isDamage ? new StoreError("DATA_DAMAGED", `Cannot read ${location}: ${message}`, { cause: error }) : error;
+}
+
+function workOf(operation: WriteOperation): number {
+  return operation.type === "put" ? Math.max(1, operation.value.length >>> 10) : 1;
 }
 
 function checksum(key: Uint8Array, value: Uint8Array): number {
