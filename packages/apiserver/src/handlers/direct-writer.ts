@@ -1,4 +1,5 @@
 // Writes of the api-server itself, through the same handlers as everyone's.
+import { setMaxListeners } from "node:events";
 import { cloneJSON, type KubernetesObject, newNotFound } from "@lenj/apimachinery";
 import { unaudited } from "../audit/notes.js";
 import type { GroupResource, KubeObject, ObjectWriter, UserInfo } from "../auth/ports.js";
@@ -13,6 +14,8 @@ import { replaceObject } from "./update.js";
 const self: UserInfo = { username: "system:apiserver", groups: ["system:masters", "system:authenticated"] };
 const options = { dryRun: false, fieldManager: "lenj-apiserver", fieldValidation: "Ignore" } as const;
 const neverAborted = new AbortController().signal;
+// One listener for each write that is under way is no leak.
+setMaxListeners(0, neverAborted);
 
 export class DirectWriter implements ObjectWriter {
   readonly #machine: Machine;
