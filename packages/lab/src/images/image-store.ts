@@ -90,7 +90,7 @@ export class ImageStore {
   }
 
   streamBlob(digest: string): Readable {
-    return createReadStream(this.blobPath(digest));
+    return createReadStream(this.blobPath(digest), { highWaterMark: 1024 * 1024 });
   }
 
   blobSize(digest: string): number {

@@ -4,6 +4,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { BlockList, isIP } from "node:net";
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
+import { setFlagsFromString } from "node:v8";
 import { Agent, type Dispatcher, ProxyAgent } from "undici";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -61,32 +62,46 @@ function isInRange(host: string, network: string, prefix: number): boolean {
 
 /** Connections of one pull. `authority`: a registry's own, PEM, trusted beside the machine's. */
 export class RegistryConnections {
-  readonly #direct: Agent;
-  readonly #proxies = new Map<string, ProxyAgent>();
-  readonly #secureContext: SecureContext;
+  readonly #plain = new Agent();
+  /** By the proxy that they go through; "" for none. */
+  readonly #agents = new Map<string, Dispatcher>();
+  #secureContext: SecureContext | undefined;
   /** Chooses the way anew for each request: a redirect may lead to where another one counts. */
   readonly dispatcher: Dispatcher;
 
-  constructor(authority: string | undefined, environment: Environment = process.env) {
-    this.#secureContext = createSecureContext({ ca: [...systemAuthorities(environment), ...(authority === undefined ? [] : [authority])] });
-    this.#direct = new Agent({ connect: { secureContext: this.#secureContext } });
-    this.dispatcher = this.#direct.compose((dispatch) => (options, handler) => {
-      const proxy = options.origin === undefined ? undefined : proxyFor(new URL(options.origin), environment);
-      return proxy === undefined ? dispatch(options, handler) : this.#proxy(proxy).dispatch(options, handler);
+  constructor(
+    private readonly authority: string | undefined,
+    private readonly environment: Environment = process.env,
+  ) {
+    // The library parses HTTP in WebAssembly. V8 would spend a quarter of a second and 35 MB on optimising that, for a few headers.
+    setFlagsFromString("--no-wasm-dynamic-tiering --no-wasm-tier-up");
+    this.dispatcher = this.#plain.compose((dispatch) => (options, handler) => {
+      const url = new URL(options.origin ?? "");
+      const proxy = proxyFor(url, environment);
+      if (proxy === undefined && url.protocol === "http:") return dispatch(options, handler);
+      return this.#agent(proxy ?? "").dispatch(options, handler);
     });
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#direct, ...this.#proxies.values()].map((agent) => agent.destroy()));
+    // Compiled code that is kept for later starts counts only under V8's usual flags.
+    setFlagsFromString("--wasm-dynamic-tiering --wasm-tier-up");
+    await Promise.all([this.#plain, ...this.#agents.values()].map((agent) => agent.destroy()));
   }
 
-  #proxy(uri: string): ProxyAgent {
-    const known = this.#proxies.get(uri);
+  #agent(proxy: string): Dispatcher {
+    const known = this.#agents.get(proxy);
     if (known !== undefined) return known;
-    // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.
+    // Only now: reading the machine's authorities takes a sixth of a second, and a lab's mirror needs none.
+    const { authority, environment } = this;
+    this.#secureContext ??= createSecureContext({
+      ca: [...systemAuthorities(environment), ...(authority === undefined ? [] : [authority])],
+    });
     const tls = { secureContext: this.#secureContext };
-    const proxy = new ProxyAgent({ uri, requestTls: tls, proxyTls: tls, proxyTunnel: false });
-    this.#proxies.set(uri, proxy);
-    return proxy;
+    // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.
+    const agent =
+      proxy === "" ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls: tls, proxyTunnel: false });
+    this.#agents.set(proxy, agent);
+    return agent;
   }
 }
