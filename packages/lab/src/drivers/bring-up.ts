@@ -15,6 +15,8 @@ import { readPage } from "./read-page.js";
 import type { Supervisor } from "./supervisor.js";
 
 const pollMs = 50;
+/** A replica that is starting spends a fifth of its time on its metrics when it is asked as often as the others. */
+const storePollMs = 250;
 const kubeletPort = 10_250;
 const answerMsMax = 1_000;
 /** A replica that died so often in a row is not waited for. */
@@ -79,11 +81,15 @@ export interface BringUpOptions {
 /** Waits until all is Ready; says each step. Never gives up by itself: what blocks is visible in the last step. */
 export async function bringUp(options: BringUpOptions): Promise<void> {
   const { config, client, progress } = options;
-  const { leader, count } = await until(options, async () => {
-    const stores = await readStores(config);
-    const found = [...stores.entries()].find(([, { role }]) => role === "leader");
-    return found === undefined ? undefined : { leader: found[0], count: stores.size };
-  });
+  const { leader, count } = await until(
+    options,
+    async () => {
+      const stores = await readStores(config);
+      const found = [...stores.entries()].find(([, { role }]) => role === "leader");
+      return found === undefined ? undefined : { leader: found[0], count: stores.size };
+    },
+    storePollMs,
+  );
   options.supervisor.onStoreFounded();
   const all = plural(config.storeReplicas, "replica");
   progress.step(`store: ${count === config.storeReplicas ? all : `${count} of ${all} so far`}, leader ${leader}`);
@@ -114,12 +120,12 @@ async function storesSettle({ config, supervisor }: BringUpOptions): Promise<tru
   return ordinals(config.storeReplicas).every((n) => isSettled(`store-${n}`)) ? true : undefined;
 }
 
-async function until<T>(options: BringUpOptions, probe: () => Promise<T | undefined>): Promise<T> {
+async function until<T>(options: BringUpOptions, probe: () => Promise<T | undefined>, everyMs = pollMs): Promise<T> {
   for (;;) {
     options.signal.throwIfAborted();
     const found = await probe();
     if (found !== undefined) return found;
-    await delay(options.clock, pollMs, options.signal);
+    await delay(options.clock, everyMs, options.signal);
   }
 }
 
