@@ -19,7 +19,8 @@ describe("damage to one of three members", () => {
   let client: EtcdClient;
 
   beforeEach(async () => {
-    cluster = await StoreCluster.create({ members: 3, flags: ["--corrupt-check-time", "1s"] });
+    // A busy machine is not to change the leader: what that knows of the others goes with it.
+    cluster = await StoreCluster.create({ members: 3, flags: ["--corrupt-check-time", "1s", "--election-timeout", "5000"] });
     cluster.startAll();
     client = createEtcdClient({ endpoints: cluster.endpoints });
     await eventually(() => client.put({ key: bytes("warm"), value: bytes("up") }));
