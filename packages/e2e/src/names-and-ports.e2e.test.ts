@@ -42,7 +42,7 @@ describeLab("names and ports", () => {
     await eventually("both answers", async () => (await lab.kubectl(exec)).stdout.trim() === "10.96.0.1 ENOTFOUND");
   }, 60_000);
 
-  it("a node remembers a half-closed connection for an hour, so that a late answer finds its way back", async () => {
+  it("a node has the kernel keep half-closed connections for an hour", async () => {
     const setting = "/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait";
     await eventually("the setting", async () => {
       const { pid } = await lab.process("node-1/proxy");
