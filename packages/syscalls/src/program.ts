@@ -6,13 +6,15 @@
 // P2. A record is 9 words: number, 6 arguments, error target, result destination. Words are 64 bit little endian.
 // P3. A Variable as argument is copied into the record just before it runs: programs modify themselves, one process at a time.
 // P4. A call that fails goes to the current failure label unless told otherwise; "ignore" carries on with the next record.
-import { invariant } from "@lenj/base";
+import { InvariantError, invariant } from "@lenj/base";
 import { programBase, programBytesMax } from "./elf.js";
 import { type Architecture, syscallNumber } from "./syscall-table.js";
 
 const wordBytes = 8;
-const recordBytes = 9 * wordBytes;
+const recordWords = 9;
+const recordBytes = recordWords * wordBytes;
 const headerWords = 4;
+const recordsStart = headerWords * wordBytes;
 
 /** What the interpreter offers besides system calls; the values are wired into its machine code. */
 const pseudo = {
@@ -45,11 +47,12 @@ export interface Label {
 }
 
 export type Argument = number | bigint | Pointer | Variable;
-type Word = number | bigint | Pointer | Label | { readonly argumentOf: number; readonly position: number };
+type Word = number | bigint | Pointer | Label;
 
-interface Row {
-  readonly words: readonly Word[];
-  readonly note: string;
+/** What lies at an offset of the data; the rest is zero. */
+interface Placed {
+  readonly offset: number;
+  readonly content: string | Uint8Array | readonly Word[];
 }
 
 export interface CallOptions {
@@ -68,8 +71,11 @@ export interface AssembledProgram {
 }
 
 export class Program {
-  readonly #rows: Row[] = [];
-  readonly #data: { bytes: Uint8Array; words?: readonly Word[] }[] = [];
+  /** Of all records, one after the other. */
+  readonly #words: Word[] = [];
+  /** Two for each record: what it does, and to what. */
+  readonly #notes: (string | undefined)[] = [];
+  readonly #data: Placed[] = [];
   readonly #texts = new Map<string, Pointer>();
   #dataBytes = 0;
   /** Where failing calls go from here on; undefined makes them carry on. */
@@ -82,16 +88,21 @@ export class Program {
   /** Adds a system call. Throws InvariantError when this CPU's kernel does not have it. */
   call(name: string, args: readonly Argument[], options: CallOptions = {}): void {
     const number = syscallNumber(this.architecture, name);
-    invariant(number !== undefined, () => `No system call ${name} on ${this.architecture}`);
-    invariant(args.length <= 6, () => `${name} has ${args.length} arguments`);
-    const target = this.#rows.length + args.filter(isVariable).length;
-    const onError = options.onError === "ignore" ? 0 : (options.onError ?? this.failure ?? 0);
-    const words: Word[] = [number, 0, 0, 0, 0, 0, 0, onError, options.into?.cell ?? 0];
-    args.forEach((argument, position) => {
-      if (isVariable(argument)) this.#push([pseudo.copy, { argumentOf: target, position }, argument.cell], `${name} argument`);
-      else words[1 + position] = argument;
-    });
-    this.#push(words, options.note === undefined ? name : `${name} ${options.note}`);
+    if (number === undefined || args.length > 6) refuseCall(name, args, this.architecture);
+    let target = this.#records;
+    for (let position = 0; position < args.length; position++) if (isVariable(args[position])) target++;
+    // P3.
+    for (let position = 0; position < args.length; position++) {
+      const argument = args[position];
+      if (isVariable(argument)) this.#push("argument", pseudo.copy, addressOf(target) + (1 + position) * wordBytes, argument.cell);
+    }
+    this.#words.push(number);
+    for (let position = 0; position < 6; position++) {
+      const argument = args[position] ?? 0;
+      this.#words.push(isVariable(argument) ? 0 : argument);
+    }
+    this.#words.push(options.onError === "ignore" ? 0 : (options.onError ?? this.failure ?? 0), options.into?.cell ?? 0);
+    this.#notes.push(name, options.note);
   }
 
   label(): Label {
@@ -101,36 +112,36 @@ export class Program {
   /** Makes `label` mean the next record. */
   place(label: Label): void {
     invariant(label.record === undefined, () => "A label is placed once");
-    label.record = this.#rows.length;
+    label.record = this.#records;
   }
 
   jump(label: Label): void {
-    this.#push([pseudo.jump, label], "jump");
+    this.#push("jump", pseudo.jump, label);
   }
 
   jumpIfEqual(variable: Variable, value: number | bigint, label: Label): void {
-    this.#push([pseudo.jumpIfEqual, variable.cell, value, label], "compare");
+    this.#push("compare", pseudo.jumpIfEqual, variable.cell, value, label);
   }
 
   /** Compares the 32-bit number at `at`. */
   jumpIfEqual32(at: Pointer, value: number, label: Label): void {
-    this.#push([pseudo.jumpIfEqual32, at, value, label], "compare");
+    this.#push("compare", pseudo.jumpIfEqual32, at, value, label);
   }
 
   add(variable: Variable, value: number): void {
-    this.#push([pseudo.add, variable.cell, value], "add");
+    this.#push("add", pseudo.add, variable.cell, value);
   }
 
   copy(to: Variable, from: Variable): void {
-    this.#push([pseudo.copy, to.cell, from.cell], "copy");
+    this.#push("copy", pseudo.copy, to.cell, from.cell);
   }
 
   subtract(from: Variable, value: Variable): void {
-    this.#push([pseudo.subtract, from.cell, value.cell], "subtract");
+    this.#push("subtract", pseudo.subtract, from.cell, value.cell);
   }
 
   set(variable: Variable, value: number | bigint | Pointer): void {
-    this.#push([pseudo.set, variable.cell, value], "set");
+    this.#push("set", pseudo.set, variable.cell, value);
   }
 
   addVariable(to: Variable, value: Variable): void {
@@ -143,20 +154,21 @@ export class Program {
 
   /** Treats the signed 32-bit number at `at` like a call's result: negative means failed with that error number. */
   check32(at: Pointer, note: string): void {
-    this.#push([pseudo.check32, at, 0, 0, 0, 0, 0, this.failure ?? 0], note);
+    this.#push(note, pseudo.check32, at, 0, 0, this.failure ?? 0);
   }
 
   variable(initial: number | bigint = 0): Variable {
     return { kind: "variable", cell: this.words([initial]) };
   }
 
+  /** They must not change until the program is assembled. */
   bytes(bytes: Uint8Array): Pointer {
-    return this.#place(bytes);
+    return this.#place(bytes.length, bytes);
   }
 
   /** `bytes` zero bytes that the program may write to. */
   buffer(bytes: number): Pointer {
-    return this.#place(new Uint8Array(bytes));
+    return this.#place(bytes, undefined);
   }
 
   /** A text with its terminating zero byte. Equal texts share their place. */
@@ -164,18 +176,14 @@ export class Program {
     const known = this.#texts.get(text);
     if (known !== undefined) return known;
     invariant(!text.includes("\0"), () => "A text for the kernel cannot contain a zero byte");
-    const pointer = this.#place(new TextEncoder().encode(`${text}\0`));
+    const pointer = this.#place(Buffer.byteLength(text) + 1, text);
     this.#texts.set(text, pointer);
     return pointer;
   }
 
   /** Consecutive 64-bit words, which may be pointers. */
   words(words: readonly (number | bigint | Pointer)[]): Pointer {
-    const pointer = this.#place(new Uint8Array(words.length * wordBytes));
-    const last = this.#data.at(-1);
-    invariant(last !== undefined, () => "Data was just placed");
-    last.words = words;
-    return pointer;
+    return this.#place(words.length * wordBytes, words);
   }
 
   /** A zero-terminated array of texts, as for execve. */
@@ -185,63 +193,76 @@ export class Program {
 
   /** Lays the program out. Throws InvariantError when a label was never placed or the program is too large. */
   assemble(): AssembledProgram {
-    const recordsStart = headerWords * wordBytes;
-    const dataStart = recordsStart + this.#rows.length * recordBytes;
+    const dataStart = recordsStart + this.#records * recordBytes;
     const total = dataStart + this.#dataBytes;
     invariant(total <= programBytesMax, () => `Program has ${total} bytes, must be at most ${programBytesMax}`);
-    const image = new Uint8Array(total);
-    const view = new DataView(image.buffer);
-    const resolve = (word: Word): bigint => {
-      if (typeof word === "bigint") return word;
-      if (typeof word === "number") return BigInt(word);
-      if ("argumentOf" in word) return BigInt(programBase + recordsStart + word.argumentOf * recordBytes + (1 + word.position) * wordBytes);
-      if (word.kind === "label") {
-        const record = word.record;
-        invariant(record !== undefined, () => "A label was used and never placed");
-        return BigInt(programBase + recordsStart + record * recordBytes);
-      }
-      return BigInt(programBase + (word.kind === "header" ? 0 : dataStart) + word.offset);
-    };
-    view.setBigUint64(0, BigInt(programBase + recordsStart), true);
-    // Third word of a failure report; see reports.ts.
-    view.setBigUint64(3 * wordBytes, 1n, true);
-    const write = (words: readonly Word[], start: number): void =>
-      words.forEach((word, position) => {
-        if (word !== 0) view.setBigInt64(start + position * wordBytes, resolve(word), true);
-      });
-    for (const [index, row] of this.#rows.entries()) write(row.words, recordsStart + index * recordBytes);
-    let offset = dataStart;
-    for (const { bytes, words } of this.#data) {
-      image.set(bytes, offset);
-      if (words !== undefined) write(words, offset);
-      offset += bytes.length;
+    const image = Buffer.alloc(total);
+    const halves = new Int32Array(image.buffer, image.byteOffset, total / 4);
+    // The last is the third word of a failure report; see reports.ts.
+    writeWords(halves, 0, [addressOf(0), 0, 0, 1], dataStart);
+    writeWords(halves, recordsStart, this.#words, dataStart);
+    for (const { offset, content } of this.#data) {
+      if (typeof content === "string") image.write(content, dataStart + offset);
+      else if (isWords(content)) writeWords(halves, dataStart + offset, content, dataStart);
+      else image.set(content, dataStart + offset);
     }
-    const notes = this.#rows.map((row) => row.note);
-    return {
-      image,
-      describe: (address) => notes[Math.floor((Number(address) - programBase - recordsStart) / recordBytes)] ?? "unknown call",
+    const notes = this.#notes;
+    const describe = (address: bigint): string => {
+      const record = Math.floor((Number(address) - addressOf(0)) / recordBytes);
+      const [name = "unknown call", note] = [notes[2 * record], notes[2 * record + 1]];
+      return note === undefined ? name : `${name} ${note}`;
     };
+    return { image, describe };
   }
 
-  #place(bytes: Uint8Array): Pointer {
-    const padded = new Uint8Array(Math.ceil(bytes.length / wordBytes) * wordBytes);
-    padded.set(bytes);
-    const pointer: Pointer = { kind: "data", offset: this.#dataBytes };
-    this.#data.push({ bytes: padded });
-    this.#dataBytes += padded.length;
-    return pointer;
+  get #records(): number {
+    return this.#notes.length / 2;
   }
 
-  #push(words: readonly Word[], note: string): void {
-    this.#rows.push({ words, note });
+  #place(bytes: number, content: Placed["content"] | undefined): Pointer {
+    const offset = this.#dataBytes;
+    if (content !== undefined) this.#data.push({ offset, content });
+    this.#dataBytes += Math.ceil(bytes / wordBytes) * wordBytes;
+    return { kind: "data", offset };
+  }
+
+  #push(note: string, operation: number, first: Word, second: Word = 0, third: Word = 0, onError: Word = 0): void {
+    this.#words.push(operation, first, second, third, 0, 0, 0, onError, 0);
+    this.#notes.push(note, undefined);
   }
 }
+
+const addressOf = (record: number): number => programBase + recordsStart + record * recordBytes;
+
+/** By halves, low one first: a container's program has thousands of words, and hardly one needs a bigint. */
+function writeWords(halves: Int32Array, start: number, words: readonly Word[], dataStart: number): void {
+  for (let position = 0, at = start / 4; position < words.length; position++, at += 2) {
+    const word = words[position] as Word;
+    if (word === 0) continue;
+    if (typeof word === "number") {
+      halves[at] = word;
+      halves[at + 1] = Math.floor(word / 2 ** 32);
+    } else if (typeof word === "bigint") {
+      halves[at] = Number(BigInt.asIntN(32, word));
+      halves[at + 1] = Number(BigInt.asIntN(32, word >> 32n));
+    } else if (word.kind === "label") {
+      invariant(word.record !== undefined, () => "A label was used and never placed");
+      halves[at] = addressOf(word.record);
+    } else halves[at] = programBase + (word.kind === "header" ? 0 : dataStart) + word.offset;
+  }
+}
+
+function refuseCall(name: string, args: readonly Argument[], architecture: Architecture): never {
+  throw new InvariantError(args.length > 6 ? `${name} has ${args.length} arguments` : `No system call ${name} on ${architecture}`);
+}
+
+const isWords = (content: Uint8Array | readonly Word[]): content is readonly Word[] => Array.isArray(content);
 
 /** `pointer` moved by `bytes`. */
 export function offsetPointer(pointer: Pointer, bytes: number): Pointer {
   return { kind: pointer.kind, offset: pointer.offset + bytes };
 }
 
-function isVariable(argument: Argument): argument is Variable {
+function isVariable(argument: Argument | undefined): argument is Variable {
   return typeof argument === "object" && argument.kind === "variable";
 }
