@@ -90,7 +90,6 @@ describeLab("a node without power", () => {
 
     const offMs = Date.now();
     await lab.mustLenj("power", "off", node);
-    const darkMs = Date.now();
     await lab.must(["wait", "--for=condition=Ready=Unknown", `node/${node}`, "--timeout=90s"]);
     await eventually("endpoints on the node to go", async () => {
       const { items } = await lab.get<{ items: { endpoints?: { nodeName: string; conditions: { ready: boolean } }[] }[] }>(
@@ -129,10 +128,8 @@ describeLab("a node without power", () => {
       return found.some(({ atMs }) => atMs > goneMs + 6_000) && found;
     });
     const failed = all.filter(({ outcome }) => outcome !== "200");
-    // The node's programs end some milliseconds before its link does, and so long the kernel still answers for them.
-    const lastMsOf = { ABORT_ERR: goneMs, EHOSTUNREACH: goneMs, ENETUNREACH: goneMs, ECONNRESET: goneMs, ECONNREFUSED: darkMs };
     const isExplained = ({ atMs, outcome }: (typeof all)[number]): boolean =>
-      atMs > offMs - 5_000 && Object.entries(lastMsOf).some(([code, lastMs]) => code === outcome && atMs < lastMs);
+      atMs > offMs - 5_000 && atMs < goneMs && ["ABORT_ERR", "EHOSTUNREACH", "ENETUNREACH", "ECONNRESET"].includes(outcome);
     expect(failed.filter((request) => !isExplained(request))).toEqual([]);
     expect(failed.length).toBeGreaterThan(0);
     // The other nodes' pods went on answering meanwhile.

@@ -132,6 +132,11 @@ export class Fabric {
     await tryRun("ip", ["netns", "del", name]);
   }
 
+  /** Nothing passes the host's link any more, until it is attached anew. */
+  async unplug(name: string): Promise<void> {
+    if (this.#attached.has(name)) await tryRun("ip", ["link", "set", this.#interface(name), "down"]);
+  }
+
   /** Drops everything that `a` sends to `b`. */
   async cut(a: string, b: string): Promise<void> {
     await this.#element("add", a, b);

@@ -225,6 +225,8 @@ export class Supervisor {
     const capsule = this.#capsules.get(this.#node(node).name);
     if (capsule === undefined) throw new Error(`${node} is already powered off`);
     this.#capsules.delete(node);
+    // First: the kernel would answer for programs that have ended, which no machine without power does.
+    await this.#fabric?.unplug(node);
     const stopping = this.#processesOf(node).map((process) => process.stop(0));
     await capsule.kill();
     await Promise.all(stopping);
