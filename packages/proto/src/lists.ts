@@ -1,11 +1,14 @@
-// Messages that are a list in field 1, asked for again and again with mostly the same items: each item is coded once.
+// Messages that are a list in one field, asked for again and again with mostly the same items: each item is coded once.
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 
-/** What it encodes must not change afterwards. */
-export function createListEncoder<Item extends object>(encode: (item: Item) => Uint8Array): (items: readonly Item[]) => Buffer {
+/** What it encodes must not change afterwards. `listField`: the number of the field that has the items. */
+export function createListEncoder<Item extends object>(
+  encode: (item: Item) => Uint8Array,
+  listField = 1,
+): (items: readonly Item[]) => Buffer {
   const known = new WeakMap<Item, Uint8Array>();
   const fieldOf = (item: Item): Uint8Array => {
-    const field = new BinaryWriter().tag(1, WireType.LengthDelimited).bytes(encode(item)).finish();
+    const field = new BinaryWriter().tag(listField, WireType.LengthDelimited).bytes(encode(item)).finish();
     known.set(item, field);
     return field;
   };
@@ -16,7 +19,7 @@ export function createListEncoder<Item extends object>(encode: (item: Item) => U
 const spareItemsMax = 64;
 
 /** What it returns is shared, and must not be changed. */
-export function createListDecoder<Item>(decode: (bytes: Uint8Array) => Item): (message: Buffer) => Item[] {
+export function createListDecoder<Item>(decode: (bytes: Uint8Array) => Item, listField = 1): (message: Buffer) => Item[] {
   const known = new Map<string, Item>();
   let longest = 0;
   return (message) => {
@@ -24,7 +27,7 @@ export function createListDecoder<Item>(decode: (bytes: Uint8Array) => Item): (m
     const items: Item[] = [];
     for (const reader = new BinaryReader(message); reader.pos < reader.len; ) {
       const [field, type] = reader.tag();
-      if (field !== 1 || type !== WireType.LengthDelimited) {
+      if (field !== listField || type !== WireType.LengthDelimited) {
         reader.skip(type, field);
         continue;
       }

@@ -61,27 +61,32 @@ export function weightFromShares(shares: bigint): bigint {
   return 1n + ((clamped - 2n) * 9_999n) / 262_142n;
 }
 
-/** Rules of version 1's device controller for an unprivileged container: the standard nodes, all mknod, and what the pod asked for. */
-export function planDeviceRules(
-  devices: readonly { kind: "character" | "block"; major: number; minor: number; permissions: string }[],
-): string[] {
-  const standard = [
-    "c *:* m",
-    "b *:* m",
-    "c 1:3 rwm",
-    "c 1:5 rwm",
-    "c 1:7 rwm",
-    "c 1:8 rwm",
-    "c 1:9 rwm",
-    "c 5:0 rwm",
-    "c 5:1 rwm",
-    "c 5:2 rwm",
-    "c 136:* rwm",
-  ];
-  return [
-    ...standard,
-    ...devices.map((device) => `${device.kind === "block" ? "b" : "c"} ${device.major}:${device.minor} ${device.permissions}`),
-  ];
+/** Allows devices; a number that is not named is any. */
+export interface DeviceRule {
+  readonly kind: "character" | "block";
+  readonly major?: number;
+  readonly minor?: number;
+  /** Of the letters r, w and m (making its file). */
+  readonly permissions: string;
+}
+
+/** Files of all may be made; null, zero, full, random, urandom and terminals may be used. */
+const standardDeviceRules: readonly DeviceRule[] = [
+  { kind: "character", permissions: "m" },
+  { kind: "block", permissions: "m" },
+  ...[3, 5, 7, 8, 9].map((minor) => ({ kind: "character" as const, major: 1, minor, permissions: "rwm" })),
+  ...[0, 1, 2].map((minor) => ({ kind: "character" as const, major: 5, minor, permissions: "rwm" })),
+  { kind: "character", major: 136, permissions: "rwm" },
+];
+
+/** For an unprivileged container with the devices that its pod asked for. */
+export function planDeviceRules(devices: readonly DeviceRule[]): DeviceRule[] {
+  return [...standardDeviceRules, ...devices];
+}
+
+/** As version 1's devices.allow takes it. */
+export function formatDeviceRule({ kind, major, minor, permissions }: DeviceRule): string {
+  return `${kind === "block" ? "b" : "c"} ${major ?? "*"}:${minor ?? "*"} ${permissions}`;
 }
 
 /** Parses "name value" lines: memory.stat, cpu.stat, memory.events, memory.oom_control. */

@@ -40,11 +40,12 @@ const plan = (
     ...more,
   });
 
-it("refuses an AppArmor profile instead of running the container without it", () => {
-  const withProfile = (profileType: number) => () => plan({}, undefined, { apparmor: { profileType, localhostRef: "" } });
+it("names the AppArmor profile that a container asks for, and none else", () => {
+  const profileOf = (profileType: number, localhostRef = "") =>
+    plan({}, undefined, { apparmor: { profileType, localhostRef } }).appArmorProfile;
   const [runtimeDefault, unconfined, localhost] = [0, 1, 2];
-  for (const type of [runtimeDefault, localhost]) expect(withProfile(type)).toThrow("apparmor is not supported");
-  expect(withProfile(unconfined)).not.toThrow();
+  expect([profileOf(runtimeDefault), profileOf(localhost, "own"), profileOf(unconfined)]).toEqual(["lenj-default", "own", undefined]);
+  expect(plan({}).appArmorProfile).toBeUndefined();
 });
 
 describe("command and arguments", () => {

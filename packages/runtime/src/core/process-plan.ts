@@ -3,6 +3,7 @@
 import type { ContainerConfig, LinuxContainerSecurityContext } from "@lenj/proto/cri";
 import type { Architecture } from "@lenj/syscalls";
 import { type Account, type AccountFiles, resolveUser } from "./accounts.js";
+import { appArmorProfileOf } from "./apparmor.js";
 import { capabilityNames, planCapabilities } from "./capabilities.js";
 import { RuntimeError } from "./errors.js";
 import type { ProcessSpec } from "./launch/process-steps.js";
@@ -46,16 +47,12 @@ export interface ProcessInputs {
 const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const seccompRuntimeDefault = 0;
 const seccompUnconfined = 1;
-const appArmorUnconfined = 1;
 const supplementalGroupsStrict = 1;
 
 /** Throws RuntimeError (INVALID_ARGUMENT, UNKNOWN) for what cannot be run. */
 export function planProcess(inputs: ProcessInputs): ProcessSpec {
   const { config, image, rights } = inputs;
   const context = config.linux?.securityContext;
-  // A kubelet admits such pods wherever the kernel has AppArmor. The words are containerd's.
-  if ((context?.apparmor?.profileType ?? appArmorUnconfined) !== appArmorUnconfined)
-    throw new RuntimeError("INVALID_ARGUMENT", "failed to generate apparmor spec opts: apparmor is not supported");
   const argv = planArguments(config, image);
   const account = planAccount(inputs);
   const env = planEnvironment(inputs, account);
@@ -74,6 +71,7 @@ export function planProcess(inputs: ProcessInputs): ProcessSpec {
     capabilityLast: rights.capabilityLast,
     noNewPrivileges: context?.noNewPrivs ?? false,
     seccompFilter: planSeccomp(context, capabilities.bounding, inputs),
+    appArmorProfile: appArmorProfileOf(context?.apparmor),
   };
 }
 

@@ -58,6 +58,7 @@ export interface SandboxRecord {
   readonly ipv6?: string | undefined;
   /** A network that others configured; undefined: the runtime's own, or the node's. */
   readonly cni?: CNIRecord | undefined;
+  /** Of the pause process; empty where no container can see that, and it stays beside its shim. */
   readonly cgroupPath: string;
   readonly state: SandboxState;
 }
@@ -108,6 +109,11 @@ export function containerLost(record: ContainerRecord, finishedAt: Nanoseconds):
   return { ...record, state: { name: "exited", startedAt, finishedAt, exitCode: unknownExitCode, reason: reasonUnknown, message: "" } };
 }
 
+/** The group around a sandbox's containers. */
+export function cgroupParentOf(config: PodSandboxConfig): string {
+  return config.linux?.cgroupParent || "/lenj.dev";
+}
+
 /** Names that may exist once at a time. Upstream: containerd's makeSandboxName and makeContainerName. */
 export function sandboxName(config: PodSandboxConfig): string {
   const metadata = config.metadata;
@@ -123,6 +129,6 @@ export function containerName(config: ContainerConfig, sandbox: PodSandboxConfig
 export function findByIDPrefix<T>(records: ReadonlyMap<string, T>, text: string): T | undefined {
   const exact = records.get(text);
   if (exact !== undefined || text === "") return exact;
-  const matches = [...records].filter(([id]) => id.startsWith(text));
-  return matches.length === 1 ? matches[0]?.[1] : undefined;
+  const [only, other] = [...records.keys()].filter((id) => id.startsWith(text));
+  return only === undefined || other !== undefined ? undefined : records.get(only);
 }

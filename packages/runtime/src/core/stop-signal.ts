@@ -37,6 +37,7 @@ const numbers: Readonly<Record<string, number>> = {
   SIGSYS: 31,
 };
 
+const names = Object.keys(numbers);
 const realTimeFirst = 34;
 const realTimeLast = 64;
 export const sigterm = 15;
@@ -64,7 +65,7 @@ export function signalFromCRI(name: string): number | undefined {
 
 /** The CRI Signal's name for a number: the first that means it. */
 export function signalToCRI(number: number): string {
-  const named = Object.entries(numbers).find(([, value]) => value === number)?.[0];
+  const named = names.find((name) => numbers[name] === number);
   if (named !== undefined) return named;
   if (number === realTimeFirst) return "SIGRTMIN";
   if (number === realTimeLast) return "SIGRTMAX";

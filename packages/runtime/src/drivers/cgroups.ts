@@ -3,20 +3,23 @@
 // Owns:  directories below the parents that the kubelet makes.
 // G1. Where no hierarchy can be written (no root), groups are not made and limits and statistics are absent; `kind` says so.
 // G2. Removing kills what is still inside.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { closeSync, mkdirSync, openSync, readFileSync, rmdirSync, writeFileSync, writeSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { dirname, join, normalize } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LinuxContainerResources } from "@lenj/proto/cri";
 import {
   type CgroupVersion,
   type CgroupWrite,
+  type DeviceRule,
+  formatDeviceRule,
   type Pressure,
   parseKeyedNumbers,
   parsePressure,
-  planDeviceRules,
   planLimits,
 } from "../core/cgroup-files.js";
 import { RuntimeError } from "../core/errors.js";
+import type { DeviceFilter } from "../core/launch/device-filter.js";
 import type { CgroupView } from "../core/mount-plan.js";
 
 interface Hierarchy {
@@ -72,8 +75,9 @@ export class Cgroups {
 
   /** Makes the group, and its parents where the kubelet did not. Idempotent. */
   create(path: string): void {
+    const below = fromRoot(path);
     for (const hierarchy of this.#hierarchies) {
-      const directory = join(hierarchy.mountPoint, path);
+      const directory = hierarchy.mountPoint + below;
       try {
         this.#makeDirectory(hierarchy, directory);
       } catch (error) {
@@ -82,9 +86,10 @@ export class Cgroups {
     }
   }
 
-  /** Files by which a process enters the group. */
+  /** Files by which a process of one thread enters the group. By `tasks` it does so without halting every fork of the machine. */
   procsFiles(path: string): string[] {
-    return this.#hierarchies.map((hierarchy) => join(hierarchy.mountPoint, path, "cgroup.procs"));
+    const file = `${fromRoot(path)}/${this.kind === "v1" ? "tasks" : "cgroup.procs"}`;
+    return this.#hierarchies.map((hierarchy) => hierarchy.mountPoint + file);
   }
 
   /** Throws RuntimeError UNKNOWN when the kernel refuses a value. */
@@ -101,14 +106,21 @@ export class Cgroups {
     for (const write of writes.filter((candidate) => candidate.optional)) this.#write(path, write);
   }
 
-  /** Limits devices where the kernel interface is a file (version 1). */
-  applyDeviceRules(path: string, devices: Parameters<typeof planDeviceRules>[0]): void {
+  /** Limits devices where the kernel interface is a file (version 1). Else returns what the container's launcher has to do for it. */
+  applyDeviceRules(path: string, rules: readonly DeviceRule[]): DeviceFilter | undefined {
     const hierarchy = this.#find("devices");
-    if (this.kind !== "v1" || hierarchy === undefined) return;
+    if (hierarchy === undefined) return undefined;
     const directory = join(hierarchy.mountPoint, path);
+    if (this.kind === "v2") return { directory, rules };
     try {
       writeFileSync(join(directory, "devices.deny"), "a");
-      for (const rule of planDeviceRules(devices)) writeFileSync(join(directory, "devices.allow"), rule);
+      const allowed = openSync(join(directory, "devices.allow"), "w");
+      try {
+        for (const rule of rules) writeSync(allowed, formatDeviceRule(rule));
+      } finally {
+        closeSync(allowed);
+      }
+      return undefined;
     } catch (error) {
       throw new RuntimeError("UNKNOWN", `failed to set device rules in cgroup ${path}: ${(error as Error).message}`, { cause: error });
     }
@@ -122,7 +134,7 @@ export class Cgroups {
 
   /** Process IDs in the group, as this process's pid namespace numbers them. */
   processes(path: string): number[] {
-    const text = this.#read(path, this.kind === "v1" ? (this.#hierarchies[0]?.controllers[0] ?? "") : "", "cgroup.procs") ?? "";
+    const text = this.#read(path, this.#hierarchies[0]?.controllers[0] ?? "", "cgroup.procs") ?? "";
     return text
       .split("\n")
       .filter((line) => line !== "")
@@ -173,27 +185,30 @@ export class Cgroups {
     }
   }
 
-  /** Removes the group in every hierarchy. Idempotent. */
-  async remove(path: string): Promise<void> {
-    if (path === "" || path === "/") return;
+  /** Removes the group in every hierarchy; false when the kernel holds on to it. Idempotent. */
+  async remove(path: string): Promise<boolean> {
+    if (path === "" || path === "/") return true;
+    const below = fromRoot(path);
+    // The kernel removes only what is empty, and most are.
+    const left = this.#hierarchies.map((hierarchy) => hierarchy.mountPoint + below).filter((directory) => !removeEmpty(directory));
+    if (left.length === 0) return true;
     await this.killAll(path);
-    for (const hierarchy of this.#hierarchies) await removeDirectory(join(hierarchy.mountPoint, path));
+    for (const directory of left) await removeDirectory(directory);
+    return left.every(removeEmpty);
   }
 
   #makeDirectory(hierarchy: Hierarchy, directory: string): void {
-    if (directory.length <= hierarchy.mountPoint.length || existsSync(directory)) return;
-    const parent = dirname(directory);
-    this.#makeDirectory(hierarchy, parent);
     try {
       mkdirSync(directory);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "EEXIST") return;
-      throw error;
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === "EEXIST") return;
+      if (code !== "ENOENT" || directory.length <= hierarchy.mountPoint.length) throw error;
+      this.#makeDirectory(hierarchy, dirname(directory));
+      mkdirSync(directory, { recursive: true });
     }
-    // A new version 1 cpuset is empty and takes no process; a version 2 parent must hand its controllers down.
-    if (hierarchy.controllers.includes("cpuset") && this.kind === "v1")
-      for (const file of ["cpuset.cpus", "cpuset.mems"]) writeFileSync(join(directory, file), readFileSync(join(parent, file)));
-    if (this.kind === "v2") enableControllers(parent);
+    if (this.kind === "v2") enableControllers(dirname(directory));
+    else if (hierarchy.controllers.includes("cpuset")) inheritProcessors(directory);
   }
 
   #find(controller: string): Hierarchy | undefined {
@@ -204,7 +219,7 @@ export class Cgroups {
     const hierarchy = this.#find(controller);
     if (hierarchy === undefined) return undefined;
     try {
-      return readFileSync(join(hierarchy.mountPoint, path, file), "utf8");
+      return readFileSync(`${hierarchy.mountPoint}/${path}/${file}`, "utf8");
     } catch {
       return undefined; // The group or the file does not exist: callers treat both as "unknown".
     }
@@ -255,29 +270,43 @@ function isWritable(hierarchy: Hierarchy): boolean {
   }
 }
 
+const fromRoot = (path: string): string => normalize(`/${path}`);
+
+/** A new version 1 cpuset is empty and takes no process, unless its parent has the kernel fill it. */
+function inheritProcessors(directory: string): void {
+  if (readFileSync(`${directory}/cpuset.cpus`, "utf8").trim() !== "") return;
+  for (const file of ["cpuset.cpus", "cpuset.mems"]) writeFileSync(`${directory}/${file}`, readFileSync(`${dirname(directory)}/${file}`));
+}
+
+/** A version 2 parent must hand its controllers down. */
 function enableControllers(directory: string): void {
+  const namesIn = (file: string): string[] => readFileSync(`${directory}/${file}`, "utf8").trim().split(" ");
   try {
-    for (const controller of readFileSync(join(directory, "cgroup.controllers"), "utf8").trim().split(" ")) {
-      if (controller !== "") writeFileSync(join(directory, "cgroup.subtree_control"), `+${controller}`);
+    const enabled = namesIn("cgroup.subtree_control");
+    for (const controller of namesIn("cgroup.controllers")) {
+      if (controller !== "" && !enabled.includes(controller)) writeFileSync(`${directory}/cgroup.subtree_control`, `+${controller}`);
     }
   } catch {
     // A parent with processes of its own cannot delegate: limits of that controller are then refused when they are set.
   }
 }
 
+/** False: it is still there. */
+function removeEmpty(directory: string): boolean {
+  try {
+    rmdirSync(directory);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "ENOENT";
+  }
+}
+
+/** With the groups that a container made of its own; waits for the kernel to let go of the last process. */
 async function removeDirectory(directory: string): Promise<void> {
-  for (let attempt = 0; attempt < 50 && existsSync(directory); attempt++) {
-    try {
-      // Few containers make groups of their own.
-      for (const entry of attempt === 0 ? [] : readdirSync(directory, { withFileTypes: true }))
-        if (entry.isDirectory()) await removeDirectory(join(directory, entry.name));
-      rmdirSync(directory);
-      return;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return;
-      // EBUSY: the kernel is still letting go of the last process.
-      await sleep(10);
-    }
+  for (let attempt = 0; attempt < 50 && !removeEmpty(directory); attempt++) {
+    const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
+    for (const entry of entries) if (entry.isDirectory()) await removeDirectory(join(directory, entry.name));
+    await sleep(10);
   }
 }
 

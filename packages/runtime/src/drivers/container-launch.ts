@@ -17,7 +17,7 @@ import type { StoredImage } from "./images/image-store.js";
 import { exitDraft, networkPin, pidFile, pipe, runDirectory, sharedMemory, shimName } from "./layout.js";
 import { ownUsersOf } from "./own-users.js";
 import { readTextInRoot, resolveInRoot } from "./rooted-path.js";
-import { sandboxFiles } from "./sandbox-files.js";
+import { provideSandboxFiles, readHostname } from "./sandbox-files.js";
 
 const seccompLocalhost = 2;
 const propagations: Readonly<Record<number, Propagation>> = {
@@ -26,6 +26,9 @@ const propagations: Readonly<Record<number, Propagation>> = {
   [MountPropagation.PROPAGATION_BIDIRECTIONAL]: "shared",
 };
 
+/** Decided when a container is created, and asked for again at its start and by every exec. */
+const processes = new WeakMap<ContainerConfig, ProcessSpec>();
+
 /** Who a container runs as and what it executes. Throws RuntimeError for a config that cannot be. */
 export function describeProcess(
   environment: Environment,
@@ -33,15 +36,18 @@ export function describeProcess(
   sandbox: SandboxRecord,
   image: StoredImage,
 ): ProcessSpec {
-  const hostname = readTextInRoot(environment.sandboxRecords.directoryOf(sandbox.id), "hostname").trim();
-  return planProcess({
+  const known = processes.get(config);
+  if (known !== undefined) return known;
+  const planned = planProcess({
     config,
     image: image.config,
     accounts: { passwd: readTextInRoot(image.rootfs, "/etc/passwd"), group: readTextInRoot(image.rootfs, "/etc/group") },
     rights: environment.rights,
-    hostname,
+    hostname: readHostname(environment.sandboxRecords.directoryOf(sandbox.id)),
     localhostSeccomp: loadLocalhostSeccomp(environment, config.linux?.securityContext),
   });
+  processes.set(config, planned);
+  return planned;
 }
 
 /** The devices that a container gets beyond the standard ones; a privileged one gets all of the node's. */
@@ -69,9 +75,9 @@ export function describeLaunch(
   const context = config.linux?.securityContext;
   const privileged = context?.privileged ?? false;
   const directory = environment.containerRecords.directoryOf(id);
-  const rootfs = join(runDirectory(layout, id), "rootfs");
+  const rootfs = `${runDirectory(layout, id)}/rootfs`;
   mkdirSync(rootfs, { recursive: true });
-  for (const name of ["upper", "work"]) mkdirSync(join(directory, name), { recursive: true, mode: 0o755 });
+  for (const name of ["upper", "work"]) mkdirSync(`${directory}/${name}`, { recursive: true, mode: 0o755 });
   const users = ownUsersOf(environment, sandbox.id, sandbox.config);
   const lower = users === undefined ? image.rootfs : join(runDirectory(layout, id), "image");
   if (users !== undefined) {
@@ -100,10 +106,10 @@ export function describeLaunch(
     oomScoreAdj: Number(config.linux?.resources?.oomScoreAdj ?? 0n),
     rootfs,
     users: users && { ...users, image: image.rootfs, lower },
-    overlayOptions: `lowerdir=${lower},upperdir=${join(directory, "upper")},workdir=${join(directory, "work")}`,
+    overlayOptions: `lowerdir=${lower},upperdir=${directory}/upper,workdir=${directory}/work`,
     mounts: planMounts({
       requested: config.mounts.map((mount) => observeMount(environment, mount)),
-      sandboxFiles: sandboxFiles(environment.sandboxRecords.directoryOf(sandbox.id)),
+      sandboxFiles: provideSandboxFiles(environment.sandboxRecords.directoryOf(sandbox.id), config.mounts),
       sharedMemory: ownsIPC ? sharedMemory(layout, sandbox.id) : "/dev/shm",
       devices: observeDevices(config),
       cgroups: cgroups.views,
@@ -162,7 +168,7 @@ function observeMount(environment: Environment, mount: Mount): RequestedMount {
   }
   let isDirectory: boolean;
   try {
-    source = realpathSync(source);
+    source = realpathSync.native(source);
     isDirectory = statSync(source).isDirectory();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT")

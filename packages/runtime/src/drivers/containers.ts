@@ -9,16 +9,18 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { KeyedLock } from "@lenj/base";
 import { removeFile, removeTree } from "@lenj/component-base";
 import { type ContainerConfig, type LinuxContainerResources, NamespaceMode, Signal } from "@lenj/proto/cri";
 import { withNamedDevices } from "../core/cdi.js";
+import { planDeviceRules } from "../core/cgroup-files.js";
 import { RuntimeError } from "../core/errors.js";
 import { assembleContainer } from "../core/launch/container-program.js";
+import type { DeviceFilter } from "../core/launch/device-filter.js";
 import type { ProcessSpec } from "../core/launch/process-steps.js";
 import {
   type ContainerRecord,
+  cgroupParentOf,
   containerExited,
   containerLost,
   containerName,
@@ -28,10 +30,11 @@ import {
   type SandboxRecord,
 } from "../core/records.js";
 import { parseSignal, sigkill, signalFromCRI, sigterm } from "../core/stop-signal.js";
+import { provideAppArmorProfile } from "./apparmor.js";
 import { describeLaunch, describeProcess, observeDevices } from "./container-launch.js";
 import { ContainerOutput } from "./container-output.js";
 import { type ContainerEventKind, type Environment, nowNanoseconds } from "./environment.js";
-import type { ObservedExit } from "./exit-watch.js";
+import type { ObservedExit, WatchedShim } from "./exit-watch.js";
 import { LaunchError } from "./launcher.js";
 import { outputJournal, pidFile, pipe, runDirectory } from "./layout.js";
 import { endShim, findShimmed, signalShimmed } from "./shim-processes.js";
@@ -46,11 +49,15 @@ interface Running {
 const drainTimeoutMs = 10_000;
 /** A process that SIGKILL does not end within this is stuck in the kernel. */
 const killTimeoutMs = 30_000;
+/** A longer timer of Node.js fires at once. */
+const timerMsMax = 2 ** 31 - 1;
 
 export class Containers {
   readonly records = new Map<string, ContainerRecord>();
   readonly #names = new Map<string, string>();
   readonly #running = new Map<string, Running>();
+  /** Of which nothing but the record and its files is left. */
+  readonly #cleaned = new Set<string>();
   readonly #lock = new KeyedLock();
 
   constructor(private readonly environment: Environment) {}
@@ -102,11 +109,12 @@ export class Containers {
         ? record
         : containerStarted(record, { startedAt: BigInt(Math.round(statSync(file).mtimeMs * 1e6)), ...(shimmed ?? { pid: 0, shimPID: 0 }) });
     this.#save(started);
-    this.#follow(started, shimmed?.shimPID ?? (started.state.name === "running" ? started.state.shimPID : 0));
+    this.#follow(started, { shimPID: shimmed?.shimPID ?? (started.state.name === "running" ? started.state.shimPID : 0) });
   }
 
   async create(sandbox: SandboxRecord, wanted: ContainerConfig): Promise<string> {
     const config = await this.#withNamedDevices(wanted);
+    await provideAppArmorProfile(config.linux?.securityContext?.apparmor);
     if (config.metadata === undefined) throw new RuntimeError("INVALID_ARGUMENT", "container config must include metadata");
     if (sandbox.state.name !== "ready")
       throw new RuntimeError("NOT_FOUND", `failed to get sandbox container task: no running task found: task ${sandbox.id} not found`);
@@ -120,7 +128,6 @@ export class Containers {
     // Fails here, not at start, for what can be known now.
     const process_ = describeProcess(this.environment, config, sandbox, image);
     const stopSignal = signalFromCRI(Signal[config.stopSignal] ?? "") ?? parseSignal(image.config.StopSignal ?? "") ?? sigterm;
-    const parent = sandbox.config.linux?.cgroupParent || "/lenj.dev";
     this.#names.set(name, id);
     this.#save({
       id,
@@ -130,7 +137,7 @@ export class Containers {
       imageRef: image.repoDigests[0] ?? image.id,
       createdAt: nowNanoseconds(this.environment),
       logPath: config.logPath === "" || sandbox.config.logDirectory === "" ? "" : join(sandbox.config.logDirectory, config.logPath),
-      cgroupPath: `${parent}/${id}`,
+      cgroupPath: `${cgroupParentOf(sandbox.config)}/${id}`,
       stopSignal,
       user: { uid: process_.uid, gid: process_.gid, groups: process_.groups },
       state: { name: "created" },
@@ -162,15 +169,15 @@ export class Containers {
       mkdirSync(runDirectory(environment.layout, record.id), { recursive: true, mode: 0o711 });
       environment.cgroups.create(record.cgroupPath);
       environment.cgroups.applyLimits(record.cgroupPath, record.config.linux?.resources);
-      if (record.config.linux?.securityContext?.privileged !== true)
-        environment.cgroups.applyDeviceRules(record.cgroupPath, observeDevices(record.config));
-      const launch = describeLaunch(environment, record, sandbox, image, this.#targetPID(record));
+      const launch = {
+        ...describeLaunch(environment, record, sandbox, image, this.#targetPID(record)),
+        deviceFilter: this.#limitDevices(record),
+      };
       const startedAt = nowNanoseconds(environment);
       const shim = await environment.launcher.startShim(assembleContainer(launch));
       const started = containerStarted(record, { startedAt, pid: shim.pid, shimPID: shim.shimPID });
       this.#save(started);
-      this.#follow(started, shim.shimPID);
-      void shim.shimExited.then(() => environment.exits.shimEnded(record.id));
+      this.#follow(started, shim);
       this.#emit("started", record.id, record.sandboxID);
     } catch (error) {
       const message = describeStartError(error, record.config);
@@ -181,6 +188,14 @@ export class Containers {
     }
   }
 
+  #limitDevices({ config, cgroupPath }: ContainerRecord): DeviceFilter | undefined {
+    if (config.linux?.securityContext?.privileged === true) return undefined;
+    const { cgroups, rights } = this.environment;
+    const filter = cgroups.applyDeviceRules(cgroupPath, planDeviceRules(observeDevices(config)));
+    // In a user namespace neither filters nor device files can be made.
+    return rights.makesDevices ? filter : undefined;
+  }
+
   #targetPID(record: ContainerRecord): number | undefined {
     const options = record.config.linux?.securityContext?.namespaceOptions;
     if (options?.pid !== NamespaceMode.TARGET) return undefined;
@@ -189,7 +204,7 @@ export class Containers {
   }
 
   /** Attaches to a started shim: reads its output, waits for its end. */
-  #follow(record: ContainerRecord, shimPID: number): void {
+  #follow(record: ContainerRecord, shim: WatchedShim): void {
     const { layout, logger, exits } = this.environment;
     const { id, config } = record;
     const output = new ContainerOutput({
@@ -207,7 +222,7 @@ export class Containers {
     });
     this.#running.set(id, { output, exited, settle });
     exits.watch(id, {
-      shimPID,
+      shim,
       onExit: (exit) => {
         this.#onExit(id, exit).catch((error: unknown) => logger.error("Recording a container's exit failed", { container: id, error }));
       },
@@ -234,9 +249,11 @@ export class Containers {
   }
 
   async #cleanUp(record: ContainerRecord): Promise<void> {
-    await this.environment.cgroups.remove(record.cgroupPath);
+    if (this.#cleaned.has(record.id)) return;
+    const isGone = await this.environment.cgroups.remove(record.cgroupPath);
     removeTree(runDirectory(this.environment.layout, record.id));
     removeFile(this.environment.exits.fileOf(record.id));
+    if (isGone && this.records.has(record.id)) this.#cleaned.add(record.id);
   }
 
   /** Stop signal, up to `timeoutMs` of grace, SIGKILL. Idempotent; NOT_FOUND is for the caller to tell. */
@@ -264,6 +281,7 @@ export class Containers {
       await this.#cleanUp(record);
       this.environment.containerRecords.remove(record.id);
       this.records.delete(record.id);
+      this.#cleaned.delete(record.id);
       for (const [name, holder] of this.#names) if (holder === record.id) this.#names.delete(name);
       this.#emit("deleted", record.id, record.sandboxID);
     });
@@ -302,9 +320,7 @@ export class Containers {
   }
 
   #signal(record: ContainerRecord, signal: number): void {
-    if (record.state.name !== "running") return;
-    const shimmed = findShimmed(pidFile(this.environment.layout, record.id));
-    if (shimmed !== undefined) signalShimmed(shimmed, signal);
+    if (record.state.name === "running") signalShimmed(record.state, signal);
   }
 
   #save(record: ContainerRecord): void {
@@ -321,17 +337,16 @@ export class Containers {
 async function isDrained(output: ContainerOutput): Promise<boolean> {
   for (;;) {
     const before = output.takenBytes;
-    const hasEnded = await Promise.race([output.drained.then(() => true), sleep(drainTimeoutMs, false, { ref: false })]);
+    const hasEnded = await settlesWithin(output.drained, drainTimeoutMs);
     if (hasEnded || output.takenBytes === before) return hasEnded;
   }
 }
 
-async function settlesWithin(promise: Promise<void>, timeoutMs: number): Promise<boolean> {
-  const abort = new AbortController();
-  const timer = sleep(timeoutMs, false, { signal: abort.signal }).catch(() => false);
-  const settled = await Promise.race([promise.then(() => true), timer]);
-  abort.abort();
-  return settled;
+function settlesWithin(promise: Promise<void>, timeoutMs: number): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, Math.min(timeoutMs, timerMsMax), false).unref();
+    promise.then(() => resolve(true), reject).finally(() => clearTimeout(timer));
+  });
 }
 
 /** In the words that kubectl users know from containerd and runc. */

@@ -38,11 +38,18 @@ const eventTypes = {
   deleted: ContainerEventType.CONTAINER_DELETED_EVENT,
 } as const;
 
-/** Methods that answer once, and the stream of events. Lists are of records, which the server encodes. */
+/** What happened, and the pod as it is then. */
+export interface PodEvent {
+  readonly event: Pick<ContainerEventResponse, "containerId" | "containerEventType" | "createdAt">;
+  readonly sandbox: SandboxRecord | undefined;
+  readonly containers: readonly ContainerRecord[];
+}
+
+/** Methods that answer once, and the stream of events. Lists and events are of records, which the server encodes. */
 type RuntimeHandlers = UnaryHandlers<RuntimeServiceServer, "getContainerEvents" | "listPodSandbox" | "listContainers"> & {
   readonly listPodSandbox: UnaryHandler<ListPodSandboxRequest, SandboxRecord[]>;
   readonly listContainers: UnaryHandler<ListContainersRequest, ContainerRecord[]>;
-  readonly getContainerEvents: ServerStreamHandler<GetEventsRequest, ContainerEventResponse>;
+  readonly getContainerEvents: ServerStreamHandler<GetEventsRequest, PodEvent>;
 };
 
 export function createRuntimeService(runtime: Runtime, streaming: StreamingServer): RuntimeHandlers {
@@ -304,18 +311,13 @@ function collect(stream: NodeJS.ReadableStream): { bytes: () => Buffer } {
   };
 }
 
-function streamEvents(runtime: Runtime, stream: RpcServerStream<ContainerEventResponse>): void {
+function streamEvents(runtime: Runtime, stream: RpcServerStream<PodEvent>): void {
   let waiting = 0;
-  const describe = (event: ContainerEvent): ContainerEventResponse => {
-    const sandbox = runtime.findSandbox(event.sandboxID);
-    return {
-      containerId: event.id,
-      containerEventType: eventTypes[event.kind],
-      createdAt: event.at,
-      podSandboxStatus: sandbox === undefined ? undefined : describeSandboxStatus(sandbox),
-      containersStatuses: runtime.containers.inSandbox(event.sandboxID).map(describeContainerStatus),
-    };
-  };
+  const describe = (event: ContainerEvent): PodEvent => ({
+    event: { containerId: event.id, containerEventType: eventTypes[event.kind], createdAt: event.at },
+    sandbox: runtime.sandboxes.records.get(event.sandboxID),
+    containers: runtime.containers.inSandbox(event.sandboxID),
+  });
   stream.onClose = runtime.onEvent((event) => {
     waiting = stream.write(describe(event)) ? 0 : waiting + 1;
     // A reader that lists again knows more than one that waits for old events.
@@ -324,7 +326,8 @@ function streamEvents(runtime: Runtime, stream: RpcServerStream<ContainerEventRe
 }
 
 function isKnown(runtime: Runtime, id: string): boolean {
-  return [...runtime.containers.records.keys()].some((known) => known.startsWith(id)) && id !== "";
+  const { records } = runtime.containers;
+  return records.has(id) || (id !== "" && [...records.keys()].some((known) => known.startsWith(id)));
 }
 
 function selectContainers(runtime: Runtime, filter: ContainerFilter | undefined): ContainerRecord[] {
@@ -342,5 +345,6 @@ function matchesID(id: string, wanted: string | undefined): boolean {
 }
 
 function matchesLabels(labels: Readonly<Record<string, string>>, selector: Readonly<Record<string, string>> | undefined): boolean {
-  return Object.entries(selector ?? {}).every(([key, wanted]) => labels[key] === wanted);
+  for (const key in selector) if (labels[key] !== selector[key]) return false;
+  return true;
 }

@@ -5,13 +5,22 @@ import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Container, createListEncoder, ImageServiceService, PodSandbox, RuntimeServiceService } from "@lenj/proto/cri";
+import {
+  Container,
+  ContainerEventResponse,
+  ContainerStatus,
+  createListEncoder,
+  ImageServiceService,
+  PodSandbox,
+  PodSandboxStatus,
+  RuntimeServiceService,
+} from "@lenj/proto/cri";
 import { createLeanDriver, type RpcService } from "@lenj/rpc-server";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
 import { statusOf } from "./cri-handlers.js";
 import { createImageService } from "./cri-image-service.js";
-import { describeContainer, describeSandbox } from "./cri-messages.js";
-import { createRuntimeService } from "./cri-runtime-service.js";
+import { describeContainer, describeContainerStatus, describeSandbox, describeSandboxStatus } from "./cri-messages.js";
+import { createRuntimeService, type PodEvent } from "./cri-runtime-service.js";
 import type { Runtime } from "./runtime.js";
 import type { StreamingServer } from "./streaming/streaming-server.js";
 
@@ -19,9 +28,22 @@ import type { StreamingServer } from "./streaming/streaming-server.js";
 const messageBytesMax = 64 * 1024 * 1024;
 const drainMsMax = 2_000;
 
+const encodeSandboxes = createListEncoder((record: SandboxRecord) => PodSandboxStatus.encode(describeSandboxStatus(record)).finish(), 4);
+const encodeContainers = createListEncoder(
+  (record: ContainerRecord) => ContainerStatus.encode(describeContainerStatus(record)).finish(),
+  5,
+);
+
+/** Every event repeats all of its pod. */
+function encodeEvent({ event, sandbox, containers }: PodEvent): Buffer {
+  const head = ContainerEventResponse.encode({ ...event, containersStatuses: [] }).finish();
+  return Buffer.concat([head, encodeSandboxes(sandbox === undefined ? [] : [sandbox]), encodeContainers(containers)]);
+}
+
 /** Kubelets list all the time, and a record is replaced when it changes. */
 const runtimeService = {
   ...RuntimeServiceService,
+  getContainerEvents: { ...RuntimeServiceService.getContainerEvents, responseSerialize: encodeEvent },
   listPodSandbox: {
     ...RuntimeServiceService.listPodSandbox,
     responseSerialize: createListEncoder((record: SandboxRecord) => PodSandbox.encode(describeSandbox(record)).finish()),

@@ -1,9 +1,8 @@
 // Notices ends: a shim writes a file named after its container or sandbox into one directory.
 //
 // W1. Every exit file is reported once, also one that was written while nobody watched.
-// W2. A shim that died without writing its file is found by the sweep and reported as lost.
+// W2. A shim that died without writing its file is reported as lost. Those whose end the starter does not tell are found by a sweep.
 import { existsSync, type FSWatcher, mkdirSync, readFileSync, watch } from "node:fs";
-import { join } from "node:path";
 import { exitFileBytes } from "../core/launch/container-program.js";
 import { exitCodeOf } from "../core/launch/reports.js";
 
@@ -13,8 +12,14 @@ export interface ObservedExit {
   readonly finishedAt: bigint;
 }
 
-interface Watched {
+export interface WatchedShim {
   readonly shimPID: number;
+  /** Resolves when it has ended; with false when nobody will tell any more. Undefined: an earlier runtime started it. */
+  readonly ended?: Promise<boolean>;
+}
+
+interface Watched {
+  readonly shim: WatchedShim;
   readonly onExit: (exit: ObservedExit | undefined) => void;
 }
 
@@ -22,30 +27,34 @@ const sweepIntervalMs = 1_000;
 
 export class ExitWatch {
   readonly #watched = new Map<string, Watched>();
+  /** Of `#watched`, those that are swept. */
+  readonly #untold = new Set<string>();
   readonly #watcher: FSWatcher;
   readonly #sweep: NodeJS.Timeout;
 
   constructor(readonly directory: string) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     this.#watcher = watch(directory, (_, fileName) => {
-      if (fileName !== null) this.check(fileName);
-      // Without a name some events were dropped: the sweep finds them.
+      if (fileName !== null) this.#check(fileName);
+      // Some events were dropped.
+      else for (const id of [...this.#watched.keys()]) this.#check(id);
     });
-    this.#watcher.on("error", () => {}); // The sweep alone is enough, only slower.
+    this.#watcher.on("error", () => {}); // The end of the shim tells, too, only later.
     this.#sweep = setInterval(() => {
-      for (const id of [...this.#watched.keys()]) this.#sweepOne(id);
+      for (const id of [...this.#untold]) this.#sweepOne(id);
     }, sweepIntervalMs);
     this.#sweep.unref();
   }
 
   fileOf(id: string): string {
-    return join(this.directory, id);
+    return `${this.directory}/${id}`;
   }
 
   /** Calls `onExit` once, never synchronously: with the exit, or with undefined when the shim vanished without telling. */
   watch(id: string, watched: Watched): void {
     this.#watched.set(id, watched);
-    setImmediate(() => this.check(id));
+    setImmediate(() => this.#check(id));
+    void (watched.shim.ended ?? Promise.resolve(false)).then((hasEnded) => (hasEnded ? this.#shimEnded(id) : this.#untold.add(id)));
   }
 
   forget(id: string): void {
@@ -53,7 +62,7 @@ export class ExitWatch {
   }
 
   /** Looks for the exit file of `id` now. */
-  check(id: string): void {
+  #check(id: string): void {
     const watched = this.#watched.get(id);
     if (watched === undefined) return;
     const exit = readExit(this.fileOf(id));
@@ -63,8 +72,8 @@ export class ExitWatch {
   }
 
   /** The shim of `id` has ended: what is not in a file now never will be. */
-  shimEnded(id: string): void {
-    this.check(id);
+  #shimEnded(id: string): void {
+    this.#check(id);
     const watched = this.#watched.get(id);
     if (watched === undefined) return;
     this.#watched.delete(id);
@@ -78,9 +87,9 @@ export class ExitWatch {
 
   #sweepOne(id: string): void {
     const watched = this.#watched.get(id);
-    if (watched === undefined) return;
-    this.check(id);
-    if (this.#watched.has(id) && !isProcessAlive(watched.shimPID)) this.shimEnded(id);
+    if (watched === undefined) this.#untold.delete(id);
+    else if (isProcessAlive(watched.shim.shimPID)) this.#check(id);
+    else this.#shimEnded(id);
   }
 }
 

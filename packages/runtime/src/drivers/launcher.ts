@@ -21,8 +21,8 @@ export interface StartedShim {
   /** The process the shim waits for. */
   readonly pid: number;
   readonly shimPID: number;
-  /** Resolves when the shim itself has ended; never, when nobody would tell. */
-  readonly shimExited: Promise<void>;
+  /** Resolves when the shim itself has ended; with false when nobody will tell any more. */
+  readonly ended: Promise<boolean>;
 }
 
 /** A program that failed, with the call that did. */
@@ -91,8 +91,7 @@ export class Launcher {
       await ended;
       throw new RuntimeError("UNKNOWN", "shim ended before its process was started");
     }
-    const shimExited = new Promise<void>((resolve) => void ended.then((hasEnded) => hasEnded && resolve()));
-    return { pid: started.pid, shimPID, shimExited };
+    return { pid: started.pid, shimPID, ended };
   }
 
   /** Runs a program that has nothing to report and waits for its end. */
@@ -168,7 +167,7 @@ export class Launcher {
   }
 
   #write({ image }: AssembledProgram): string {
-    const file = join(this.#programs, `${process.pid}-${this.#count++}`);
+    const file = `${this.#programs}/${process.pid}-${this.#count++}`;
     writeFileSync(file, image, { mode: 0o600 });
     return file;
   }

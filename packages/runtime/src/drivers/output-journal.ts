@@ -2,7 +2,7 @@
 //
 // J1. An entry is written before the log is touched, and the shim is answered after that: each piece of output is in the log once.
 // J2. Entries take turns in two places of the file; one that was cut short lacks its last word and the entry before it counts.
-import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, readSync, writeSync } from "node:fs";
 import type { LogStream } from "../core/log-format.js";
 import type { LogPosition } from "./log-file.js";
 
@@ -31,6 +31,7 @@ export class OutputJournal {
 
   /** The newest complete entry. */
   read(): JournalEntry | undefined {
+    if (fstatSync(this.#descriptor).size === 0) return undefined;
     const entries = [0, 1].map((place) => {
       const bytes = Buffer.alloc(placeBytes);
       const length = readSync(this.#descriptor, bytes, 0, placeBytes, place * placeBytes);

@@ -31,12 +31,12 @@ export class RecordStore<T extends { readonly id: string }> {
 
   /** Directory of one record's other files. */
   directoryOf(id: string): string {
-    return join(this.directory, id);
+    return `${this.directory}/${id}`;
   }
 
   write(record: T): void {
     const directory = this.directoryOf(record.id);
-    const file = join(directory, this.fileName);
+    const file = `${directory}/${this.fileName}`;
     const line = JSON.stringify(this.codec.encode(record), (_, value: unknown) => (typeof value === "bigint" ? String(value) : value));
     const lines = this.#lines.get(record.id) ?? 0;
     if (lines > 0) appendFileSync(file, `\n${line}`);
@@ -83,8 +83,17 @@ function lastComplete(text: string): unknown {
 
 type Stored<T> = { [K in keyof T]: T[K] extends bigint ? string : T[K] };
 
+/** A record is written several times with the same config. */
+const wireTexts = new WeakMap<object, string>();
+
+function wireTextOf<Config extends object>(config: Config, type: { encode(config: Config): { finish(): Uint8Array } }): string {
+  const text = wireTexts.get(config) ?? Buffer.from(type.encode(config).finish()).toString("base64");
+  wireTexts.set(config, text);
+  return text;
+}
+
 export const containerCodec: RecordCodec<ContainerRecord> = {
-  encode: (record) => ({ ...record, config: Buffer.from(ContainerConfig.encode(record.config).finish()).toString("base64") }),
+  encode: (record) => ({ ...record, config: wireTextOf(record.config, ContainerConfig) }),
   decode: (stored: Stored<ContainerRecord> & { config: string & ContainerConfig }) => ({
     ...stored,
     config: ContainerConfig.decode(Buffer.from(stored.config, "base64")),
@@ -100,7 +109,7 @@ function decodeState(state: ContainerRecord["state"]): ContainerRecord["state"] 
 }
 
 export const sandboxCodec: RecordCodec<SandboxRecord> = {
-  encode: (record) => ({ ...record, config: Buffer.from(PodSandboxConfig.encode(record.config).finish()).toString("base64") }),
+  encode: (record) => ({ ...record, config: wireTextOf(record.config, PodSandboxConfig) }),
   decode: (stored: Stored<SandboxRecord> & { config: string & PodSandboxConfig }) => ({
     ...stored,
     config: PodSandboxConfig.decode(Buffer.from(stored.config, "base64")),

@@ -35,7 +35,9 @@ export function resolveInRoot(root: string, path: string, options: { followLast:
 /** Text of a file inside a root, or empty when there is none. */
 export function readTextInRoot(root: string, path: string): string {
   try {
-    return readFileSync(resolveInRoot(root, path), "utf8");
+    const file = resolveInRoot(root, path);
+    // An image may have a pipe or a device there, which would never end.
+    return lstatSync(file, { throwIfNoEntry: false })?.isFile() === true ? readFileSync(file, "utf8") : "";
   } catch {
     return "";
   }
@@ -43,7 +45,7 @@ export function readTextInRoot(root: string, path: string): string {
 
 function readLink(path: string): string | undefined {
   try {
-    return lstatSync(path).isSymbolicLink() ? readlinkSync(path) : undefined;
+    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : undefined;
   } catch {
     return undefined;
   }

@@ -1,20 +1,24 @@
 // The files that all containers of a pod see unless the pod brings its own: hostname, hosts, resolv.conf.
-import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import type { DNSConfig } from "@lenj/proto/cri";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import type { DNSConfig, Mount } from "@lenj/proto/cri";
 
-/** Container path and node path of each. */
-export function sandboxFiles(directory: string): { containerPath: string; source: string }[] {
-  return ["hostname", "hosts", "resolv.conf"].map((name) => ({ containerPath: `/etc/${name}`, source: join(directory, name) }));
+/** Container path and node path of each. Kubelets bring hosts of their own, so those are written when a container lacks them. */
+export function provideSandboxFiles(directory: string, mounts: readonly Mount[]): { containerPath: string; source: string }[] {
+  const hosts = `${directory}/hosts`;
+  if (!mounts.some((mount) => mount.containerPath === "/etc/hosts") && !existsSync(hosts))
+    copyOr("/etc/hosts", hosts, "127.0.0.1\tlocalhost\n::1\tlocalhost\n");
+  return ["hostname", "hosts", "resolv.conf"].map((name) => ({ containerPath: `/etc/${name}`, source: `${directory}/${name}` }));
+}
+
+export function readHostname(directory: string): string {
+  return readFileSync(`${directory}/hostname`, "utf8").trim();
 }
 
 export function writeSandboxFiles(directory: string, options: { hostname: string; dns: DNSConfig | undefined }): void {
-  mkdirSync(directory, { recursive: true, mode: 0o711 });
-  const write = (name: string, text: string): void => writeFileSync(join(directory, name), text, { mode: 0o644 });
+  const write = (name: string, text: string): void => writeFileSync(`${directory}/${name}`, text, { mode: 0o644 });
   write("hostname", `${options.hostname}\n`);
-  copyOr("/etc/hosts", join(directory, "hosts"), "127.0.0.1\tlocalhost\n::1\tlocalhost\n");
   const dns = options.dns === undefined ? "" : formatResolvConf(options.dns);
-  if (dns === "") copyOr("/etc/resolv.conf", join(directory, "resolv.conf"), "");
+  if (dns === "") copyOr("/etc/resolv.conf", `${directory}/resolv.conf`, "");
   else write("resolv.conf", dns);
 }
 

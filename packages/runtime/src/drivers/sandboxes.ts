@@ -17,9 +17,10 @@ import type { Attachment } from "../core/cni/network-list.js";
 import { RuntimeError } from "../core/errors.js";
 import { addressAt } from "../core/ipv6-range.js";
 import { assembleSandbox, assembleTeardown, type PodNetwork } from "../core/launch/sandbox-program.js";
-import { type CNIRecord, type SandboxRecord, sandboxName } from "../core/records.js";
+import { type CNIRecord, cgroupParentOf, type SandboxRecord, sandboxName } from "../core/records.js";
 import { planSysctls } from "../core/sysctls.js";
 import { type Environment, nowNanoseconds } from "./environment.js";
+import type { WatchedShim } from "./exit-watch.js";
 import { HostPortRules, routeLoopback } from "./host-port-rules.js";
 import type { StartedShim } from "./launcher.js";
 import { exitDraft, networkPin, networkPinsDirectory, pidFile, runDirectory, sharedMemory, shimName, usersPin } from "./layout.js";
@@ -31,7 +32,6 @@ const sharedMemoryBytes = 64 * 1024 * 1024;
 /** Host ends of pods' links get interface indexes from here on: the last part is the pod's address. */
 const linkIndexBase = 0x100000;
 const podMTUBytes = 1500;
-const defaultCgroupParent = "/lenj.dev";
 /** As sandboxes of upstream's kubelet: the pause process goes last. */
 const pauseOomScore = -998;
 
@@ -52,6 +52,7 @@ export class Sandboxes {
     private readonly onPauseExit: (sandboxID: string) => void,
   ) {
     this.#hostPorts = new HostPortRules(this.records, environment.logger);
+    mkdirSync(networkPinsDirectory(environment.layout), { recursive: true });
   }
 
   /** Sets the ranges that pods of this node get addresses from. Sandboxes that are there keep theirs. */
@@ -74,7 +75,7 @@ export class Sandboxes {
       const alive = findShimmed(pidFile(this.environment.layout, record.id));
       if (record.state.name === "ready" && alive !== undefined) {
         this.records.set(record.id, { ...record, state: { name: "ready", ...alive } });
-        this.#watch(record.id, alive.shimPID);
+        this.#watch(record.id, alive);
         if (record.cni !== undefined) void this.#check(record.id, record.cni);
       } else {
         this.#save({ ...record, state: { name: "notReady" } });
@@ -125,7 +126,7 @@ export class Sandboxes {
     const network = usesNodeNetwork ? undefined : cni === undefined ? this.#attach(id) : "empty";
     const own = network === "empty" ? undefined : network;
     const hostname = usesNodeNetwork ? nodeHostname() : config.hostname || id.slice(0, 12);
-    const parent = config.linux?.cgroupParent || defaultCgroupParent;
+    const sharesProcesses = (config.linux?.securityContext?.namespaceOptions?.pid ?? NamespaceMode.POD) === NamespaceMode.POD;
     const record: SandboxRecord = {
       id,
       config,
@@ -134,20 +135,20 @@ export class Sandboxes {
       ip: own === undefined ? "" : formatIP(own.podIP),
       ...(own?.ipv6 === undefined ? {} : { ipv6: own.ipv6.podIP.text }),
       cni,
-      cgroupPath: `${parent}/${id}`,
+      cgroupPath: sharesProcesses ? `${cgroupParentOf(config)}/${id}` : "",
       state: { name: "notReady" },
     };
     this.#save(record);
     writeSandboxFiles(sandboxRecords.directoryOf(id), { hostname, dns: config.dnsConfig });
     mkdirSync(runDirectory(layout, id), { recursive: true, mode: 0o711 });
-    mkdirSync(networkPinsDirectory(layout), { recursive: true });
-    cgroups.create(record.cgroupPath);
-    cgroups.applyLimits(record.cgroupPath, config.linux?.overhead);
+    if (sharesProcesses) {
+      cgroups.create(record.cgroupPath);
+      cgroups.applyLimits(record.cgroupPath, config.linux?.overhead);
+    }
     const shim = await this.#start(record, hostname, network);
     const connected = cni === undefined ? record : await this.#connect(record, cni);
     this.#save({ ...connected, state: { name: "ready", pid: shim.pid, shimPID: shim.shimPID } });
-    this.#watch(id, shim.shimPID);
-    void shim.shimExited.then(() => this.environment.exits.shimEnded(id));
+    this.#watch(id, shim);
     if (network !== undefined && hasHostPorts(config)) {
       if (own !== undefined) routeLoopback(own.hostName);
       await this.#hostPorts.sync();
@@ -233,7 +234,7 @@ export class Sandboxes {
       hostname,
       sharedMemory: ownIPC ? { directory: sharedMemory(layout, id), sizeBytes: sharedMemoryBytes } : undefined,
       sysctls: planSysctls(config.linux?.sysctls ?? {}, network !== undefined),
-      cgroupProcs: cgroups.procsFiles(record.cgroupPath),
+      cgroupProcs: record.cgroupPath === "" ? [] : cgroups.procsFiles(record.cgroupPath),
       oomScoreAdj: pauseOomScore,
     };
   }
@@ -289,9 +290,9 @@ export class Sandboxes {
     this.#addresses?.release(id);
   }
 
-  #watch(id: string, shimPID: number): void {
+  #watch(id: string, shim: WatchedShim): void {
     this.environment.exits.watch(id, {
-      shimPID,
+      shim,
       onExit: () => {
         const record = this.records.get(id);
         if (record === undefined || record.state.name === "notReady") return;

@@ -37,7 +37,7 @@ it("tells of each of many programs what it reported, and when it has ended", asy
   expect(new Set(shims.map(({ pid }) => pid)).size).toBe(50);
   for (const { pid, shimPID } of shims) expect(pid).toBe(shimPID);
   for (const { shimPID } of shims) process.kill(shimPID, "SIGTERM");
-  await Promise.all(shims.map(({ shimExited }) => shimExited));
+  expect(new Set(await Promise.all(shims.map(({ ended }) => ended)))).toEqual(new Set([true]));
 });
 
 it("names the call that failed", async () => {

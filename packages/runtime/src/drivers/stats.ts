@@ -1,8 +1,8 @@
 // Usage of sandboxes and containers: cgroups, writable layers, pod links.
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type { ContainerStats, PodSandboxStats } from "@lenj/proto/cri";
-import type { ContainerRecord, SandboxRecord } from "../core/records.js";
+import { type ContainerRecord, cgroupParentOf, type SandboxRecord } from "../core/records.js";
 import { describeContainerStats, describeSandboxStats, type LinkCounters, type MeasuredUsage } from "./cri-messages.js";
 import { nowNanoseconds } from "./environment.js";
 import type { Runtime } from "./runtime.js";
@@ -30,8 +30,7 @@ export class Stats {
   sandbox(record: SandboxRecord): PodSandboxStats {
     const containers = this.runtime.containers.inSandbox(record.id).filter((container) => container.state.name === "running");
     // The pod's own group, which the kubelet made around sandbox and containers, counts them all.
-    const parent = record.config.linux?.cgroupParent ?? "";
-    const measured = this.#measure(parent === "" ? dirname(record.cgroupPath) : parent);
+    const measured = this.#measure(cgroupParentOf(record.config));
     return describeSandboxStats(
       record,
       measured,
@@ -40,8 +39,12 @@ export class Stats {
     );
   }
 
-  /** Drops what is remembered of containers that are gone. */
-  forget(existing: ReadonlySet<string>): void {
+  /** Drops what is remembered of groups that are gone. */
+  #forget(): void {
+    const { containers, sandboxes } = this.runtime;
+    if (this.#previous.size <= 2 * (containers.records.size + sandboxes.records.size)) return;
+    const existing = new Set([...containers.records.values()].map((record) => record.cgroupPath));
+    for (const { config } of sandboxes.records.values()) existing.add(cgroupParentOf(config));
     for (const path of this.#previous.keys()) if (!existing.has(path)) this.#previous.delete(path);
   }
 
@@ -58,6 +61,7 @@ export class Stats {
         ? 0n
         : ((usage.cpuNanoseconds - previous.cpu) * 1_000_000_000n) / elapsed;
     this.#previous.set(path, { cpu: usage.cpuNanoseconds, at: timestamp, nanoCores });
+    this.#forget();
     return { usage, nanoCores, timestamp };
   }
 

@@ -38,9 +38,10 @@ import {
   type Variable,
   WAIT_ALL_CHILDREN,
 } from "@lenj/syscalls";
+import { type DeviceFilter, emitDeviceFilter } from "./device-filter.js";
 import { emitMountSteps, emitOpenSources, emitPivotRoot, emitRootPropagation, emitShiftedImage, type MountStep } from "./mount-steps.js";
 import { emitOutputFeeder } from "./output-feeder.js";
-import { emitProcess, type ProcessSpec } from "./process-steps.js";
+import { emitAppArmor, emitProcess, type ProcessSpec } from "./process-steps.js";
 import {
   emitControlHelper,
   emitCopyHelper,
@@ -90,6 +91,8 @@ export interface ContainerLaunch {
   readonly newCgroupNamespace: boolean;
   /** Files that the process puts itself into by writing "0". */
   readonly cgroupProcs: readonly string[];
+  /** Undefined: none is needed. */
+  readonly deviceFilter?: DeviceFilter | undefined;
   readonly oomScoreAdj: number;
   /** Directory to mount the container's root on, and the overlay options. */
   readonly rootfs: string;
@@ -146,6 +149,8 @@ function emitShimStart(program: Program, launch: ContainerLaunch, terminalReady:
   program.call("chdir", [program.text("/")]);
   emitIgnoreSignal(program, SIGPIPE);
   emitScratch(program);
+  if (launch.deviceFilter !== undefined) emitDeviceFilter(program, launch.deviceFilter);
+  emitAppArmor(program, launch.process);
   const pipes: Pipes = {
     stdin: launch.io.stdin === undefined ? undefined : emitOpenPipe(program, launch.io.stdin),
     stdout: launch.io.terminal ? undefined : emitPipe(program),

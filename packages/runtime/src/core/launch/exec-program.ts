@@ -30,7 +30,7 @@ import {
   WAIT_ALL_CHILDREN,
 } from "@lenj/syscalls";
 import { emitOomScore, emitOpenTerminal, emitOwnDescriptors, emitUseTerminal, ownerOf } from "./container-program.js";
-import { emitProcess, type ProcessSpec } from "./process-steps.js";
+import { emitAppArmor, emitProcess, type ProcessSpec } from "./process-steps.js";
 import {
   emitControlHelper,
   emitCopyHelper,
@@ -68,6 +68,7 @@ export function assembleExec(launch: ExecLaunch): AssembledProgram {
   program.failure = failed;
   const pid = program.variable();
   emitStart(program, launch.shimName);
+  emitAppArmor(program, launch.process);
   const cgroups = launch.cgroupProcs.map((path) => {
     const descriptor = program.variable();
     program.call("openat", [AT_FDCWD, program.text(path), O_WRONLY | O_CLOEXEC], { into: descriptor, note: path });

@@ -3,7 +3,10 @@
 // The order is that of runc's init: bounding set, then identity with kept capabilities, then the final sets; the
 // filter goes in early when it needs CAP_SYS_ADMIN and as late as possible under no_new_privs.
 import {
+  AT_FDCWD,
   CAPABILITY_VERSION_3,
+  O_CLOEXEC,
+  O_WRONLY,
   PR_CAP_AMBIENT,
   PR_CAP_AMBIENT_CLEAR_ALL,
   PR_CAP_AMBIENT_RAISE,
@@ -45,6 +48,17 @@ export interface ProcessSpec {
   readonly noNewPrivileges: boolean;
   /** Instructions of a seccomp filter (struct sock_filter each); undefined for none. */
   readonly seccompFilter: Uint8Array | undefined;
+  /** Name of a loaded profile; undefined for none. */
+  readonly appArmorProfile?: string | undefined;
+}
+
+/** Names the profile for the next execve, also that of a child. Call while /proc is the node's: a container may have put anything there. */
+export function emitAppArmor(program: Program, { appArmorProfile }: ProcessSpec): void {
+  if (appArmorProfile === undefined) return;
+  const [file, request, note] = [program.variable(), `exec ${appArmorProfile}`, `apparmor profile ${appArmorProfile}`];
+  program.call("openat", [AT_FDCWD, program.text("/proc/thread-self/attr/apparmor/exec"), O_WRONLY | O_CLOEXEC], { into: file, note });
+  program.call("write", [file, program.text(request), Buffer.byteLength(request)], { note });
+  program.call("close", [file]);
 }
 
 /** Ends in execve, or at the program's failure label. `diesWithParent`: SIGKILL when the process that waits for it dies. */

@@ -88,7 +88,8 @@ export function assembleStarter(architecture: Architecture, launcher: string): A
   program.call("clone", [SIGCHLD, 0, 0, 0, 0], { into: pid });
   program.jumpIfEqual(pid, 0, helper);
   program.place(reap);
-  program.call("read", [ends, program.buffer(128), 128], { onError: "ignore" });
+  // Only after a signal: waiting walks all children.
+  program.call("read", [ends, program.buffer(128), 128], { onError: again });
   program.place(next);
   program.call("wait4", [-1, 0, WNOHANG | WAIT_ALL_CHILDREN, 0], { into: pid, onError: again });
   program.jumpIfEqual(pid, 0, again);

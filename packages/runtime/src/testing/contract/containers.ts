@@ -11,6 +11,11 @@ export function describeContainers(node: () => ContractNode, losesLastWords: boo
   const startAgain = (containerId: string) => call(ask(), ask().startContainer, { containerId });
 
   describe("containers", () => {
+    it("can make the file of a device that they were not given, but not open it", async () => {
+      const { text } = await node().output("busybox mknod /dev/disk b 4000 0 && cat /dev/disk");
+      expect(text).toMatch(/^cat: .*Operation not permitted$/);
+    });
+
     it("are created, run, end and go away", async () => {
       const sandbox = await node().run();
       const id = await node().create(sandbox, { command: ["sleep", "1000"], labels: { a: "b" }, annotations: { note: "kept" } });
