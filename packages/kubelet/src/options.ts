@@ -88,7 +88,7 @@ export const kubeletFlags = {
   "allowed-unsafe-sysctls": listFlag("Kernel settings, or patterns that end in *, that pods may set although they are not safe"),
   "seccomp-default": boolFlag("Confine containers that name no seccomp profile to the runtime's default one", false),
   "memory-swap-behavior": stringFlag(
-    "LimitedSwap: Burstable pods may swap in proportion to the memory that they requested (needs cgroup v2); NoSwap, or nothing: as the runtime has it",
+    "LimitedSwap: Burstable pods may swap in proportion to the memory that they requested (needs cgroup v2); NoSwap, or nothing: none may",
   ),
   "fail-swap-on": boolFlag("Accepted and ignored: swap is not looked at", true),
 } as const;

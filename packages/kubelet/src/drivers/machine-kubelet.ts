@@ -115,7 +115,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     users: new UserRanges(`${rootDirectory}/pods`),
     pullRecords: new PullRecordStore(rootDirectory),
     nodeCredentials: config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger }).configsFor,
-    swapBytes: config.hasLimitedSwap ? await readSwapBytes(logger) : undefined,
+    swapBytes: await readSwapBytes(cgroups?.podsPath ?? "", config.hasLimitedSwap, logger),
     cpus:
       config.exclusiveCPUs &&
       new CPUManager(

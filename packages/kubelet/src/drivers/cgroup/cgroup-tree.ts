@@ -47,9 +47,17 @@ export class CgroupTree implements PodCgroups {
     return this.hierarchies.length > 0;
   }
 
+  /** The group around all pods. */
+  get podsPath(): string {
+    return this.#place("/kubepods");
+  }
+
   /** Makes the levels above the pods; `allocatable` bounds all pods together. */
   async prepareRoot(allocatable: { readonly milliCPU: number; readonly memoryBytes: number }): Promise<void> {
     for (const level of qosLevels) await this.#make(level);
+    // v1: the kernel then fills the cpusets of pods and containers, for far less than writing them costs.
+    for (const hierarchy of this.hierarchies.filter(isCpuset))
+      for (const level of qosLevels) await this.#write(join(hierarchy, this.#place(level), "cgroup.clone_children"), "1");
     await this.#apply("/kubepods", { cpuShares: sharesOf(allocatable.milliCPU), memoryLimitBytes: allocatable.memoryBytes });
     await this.#apply("/kubepods/besteffort", { cpuShares: 2 });
   }
@@ -113,7 +121,7 @@ export class CgroupTree implements PodCgroups {
       try {
         mkdirSync(folder, { recursive: true });
         if (this.version === 2) await this.#delegate(hierarchy, path);
-        else if (/\/cpuset$/.test(hierarchy)) for (const file of ["cpuset.cpus", "cpuset.mems"]) inherit(folder, file);
+        else if (isCpuset(hierarchy)) for (const file of ["cpuset.cpus", "cpuset.mems"]) inherit(folder, file);
       } catch (error) {
         this.logger.warn("Making a cgroup failed", { path: folder, error: (error as Error).message });
       }
@@ -178,6 +186,8 @@ function unifiedFiles(settings: CgroupSettings): [string, string][] {
     ...(settings.pidsMax === undefined ? [] : ([["pids.max", String(settings.pidsMax)]] as [string, string][])),
   ];
 }
+
+const isCpuset = (hierarchy: string): boolean => hierarchy.endsWith("/cpuset");
 
 function entriesOf(folder: string): string[] {
   try {

@@ -99,13 +99,13 @@ async function readText(path: string): Promise<string | undefined> {
   return readFile(path, "utf8").catch(() => undefined);
 }
 
-/** Of the machine; undefined, and said, where its cgroups cannot limit it. */
-export async function readSwapBytes(logger: Logger): Promise<number | undefined> {
-  const hasUnified = (await readText(`${cgroupRoot}/cgroup.controllers`))?.includes("memory") === true;
-  if (!hasUnified) {
-    logger.warn("Swap is not limited: memory.swap.max needs cgroup v2");
+/** What pods may share of the machine's; undefined where `podsCgroup` cannot limit it, which is said to who wants it limited. */
+export async function readSwapBytes(podsCgroup: string, isLimited: boolean, logger: Logger): Promise<number | undefined> {
+  if ((await readText(`${cgroupRoot}${podsCgroup}/memory.swap.max`)) === undefined) {
+    if (isLimited) logger.warn("Swap is not limited: memory.swap.max needs cgroup v2");
     return undefined;
   }
+  if (!isLimited) return 0;
   return Number(/^SwapTotal:\s+(\d+)/m.exec((await readText("/proc/meminfo")) ?? "")?.[1] ?? 0) * 1024;
 }
 
