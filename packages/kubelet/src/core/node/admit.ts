@@ -114,6 +114,7 @@ export function resizeProblem(input: AdmitInput, before: corev1.Pod): ResizeProb
 }
 
 function lackingResource(input: AdmitInput, wanted = podRequests(input.pod)): PodVerdict | undefined {
+  if (Object.keys(wanted).length === 0) return undefined;
   const used: Record<string, number> = {};
   for (const other of input.others) {
     for (const [name, amount] of Object.entries(podRequests(other))) used[name] = (used[name] ?? 0) + amount;

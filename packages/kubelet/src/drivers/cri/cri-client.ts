@@ -36,6 +36,8 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
   readonly #calls: UnaryClient;
   /** For the stream of events. */
   readonly #runtime: wire.RuntimeServiceClient;
+  /** Of an event only its pod is read, which most events repeat. */
+  readonly #decodePodOfEvent = wire.createListDecoder((bytes) => wire.PodSandboxStatus.decode(bytes), 4);
   readonly #listSandboxes = {
     ...runtimeMethods.listPodSandbox,
     responseDeserialize: wire.createListDecoder((bytes) => wire.PodSandbox.decode(bytes)),
@@ -195,13 +197,14 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     );
   }
 
-  /** Changes of containers from now on, until the stream breaks (then it throws) or `signal` is aborted (then it ends). */
-  async *containerEvents(signal: AbortSignal): AsyncGenerator<wire.ContainerEventResponse, void> {
-    const stream = this.#runtime.getContainerEvents({});
+  /** The pod of each container that changes from now on (undefined: it is gone), until the stream breaks (then it throws) or `signal` is aborted (then it ends). */
+  async *containerEvents(signal: AbortSignal): AsyncGenerator<wire.PodSandboxStatus | undefined, void> {
+    const { path, requestSerialize } = runtimeMethods.getContainerEvents;
+    const stream = this.#runtime.makeServerStreamRequest(path, requestSerialize, this.#decodePodOfEvent, {});
     const onAbort = (): void => stream.cancel();
     signal.addEventListener("abort", onAbort, { once: true });
     try {
-      for await (const event of stream) yield event as wire.ContainerEventResponse;
+      for await (const pods of stream) yield (pods as wire.PodSandboxStatus[])[0];
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {

@@ -166,7 +166,7 @@ export class PodObserver implements ObservedRuntime {
           this.#hasEvents = true;
         });
         try {
-          for await (const { podSandboxStatus: pod } of cri.containerEvents(signal)) {
+          for await (const pod of cri.containerEvents(signal)) {
             this.#hasEvents = true;
             const uid = pod?.labels[labels.podUID] ?? pod?.metadata?.uid;
             // Of a pod that is gone nothing is said.
