@@ -4,7 +4,8 @@ import { join } from "node:path";
 
 /** Processes of a killed pid namespace leave their cgroups a moment later. */
 export async function removeCapsuleCgroups(name: string): Promise<void> {
-  for (const controller of await readdir("/sys/fs/cgroup")) {
+  const entries = await readdir("/sys/fs/cgroup");
+  for (const controller of entries.includes("cgroup.controllers") ? [""] : entries) {
     for (let attempt = 0; attempt < 20; attempt += 1) {
       try {
         await removeTree(join("/sys/fs/cgroup", controller, `lenj-${name}`));

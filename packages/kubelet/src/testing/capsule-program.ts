@@ -6,6 +6,7 @@
 export const capsuleProgram = `
 set -e
 name=$1; shift
+leave=
 if [ ! -e /sys/fs/cgroup/cgroup.controllers ]; then
   for c in /sys/fs/cgroup/*; do
     [ -w "$c/cgroup.procs" ] || continue
@@ -15,8 +16,14 @@ if [ ! -e /sys/fs/cgroup/cgroup.controllers ]; then
     fi
     echo $$ > "$c/lenj-$name/cgroup.procs"
   done
+else
+  for c in $(cat /sys/fs/cgroup/cgroup.controllers); do echo "+$c" > /sys/fs/cgroup/cgroup.subtree_control || true; done
+  mkdir -p "/sys/fs/cgroup/lenj-$name/init"
+  echo $$ > "/sys/fs/cgroup/lenj-$name/cgroup.procs"
+  # A group that hands controllers down may hold no process.
+  leave="echo \\$\\$ > /sys/fs/cgroup/lenj-$name/init/cgroup.procs;"
 fi
-exec unshare --cgroup --net --mount --uts --ipc --pid --fork --kill-child=SIGKILL --mount-proc --propagation private sh -c '
+exec unshare --cgroup sh -c "$leave"' exec "$@"' sh unshare --net --mount --uts --ipc --pid --fork --kill-child=SIGKILL --mount-proc --propagation private sh -c '
 set -e
 name=$1; shift
 hostname "$name"
@@ -24,7 +31,9 @@ ip link set lo up
 echo 1 > /proc/sys/net/ipv4/ip_forward
 controllers=$(cd /sys/fs/cgroup && ls)
 unified=$([ -e /sys/fs/cgroup/cgroup.controllers ] && echo yes || true)
+hasSecurity=$([ -d /sys/kernel/security/apparmor ] && echo yes || true)
 mount -t sysfs sysfs /sys
+[ -z "$hasSecurity" ] || mount -t securityfs securityfs /sys/kernel/security
 if [ -n "$unified" ]; then mount -t cgroup2 cgroup2 /sys/fs/cgroup
 else
   mount -t tmpfs tmpfs /sys/fs/cgroup

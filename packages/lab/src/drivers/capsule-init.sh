@@ -14,9 +14,6 @@ case "$2" in
   done ;;
 2)
   mount -t cgroup2 cgroup2 /sys/fs/cgroup
-  # A group that delegates controllers may hold no process itself.
-  mkdir -p /sys/fs/cgroup/init
-  echo $$ > /sys/fs/cgroup/init/cgroup.procs
   for controller in $(cat /sys/fs/cgroup/cgroup.controllers); do echo "+$controller" > /sys/fs/cgroup/cgroup.subtree_control || true; done ;;
 esac
 mount -t tmpfs -o mode=755 tmpfs /run

@@ -9,11 +9,11 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Host } from "../core/topology.js";
-import { type CgroupLayout, createNodeCgroup, type NodeLimits, removeCgroups } from "./cgroups.js";
+import { type CgroupLayout, createNodeCgroup, initFileOf, type NodeLimits, removeCgroups } from "./cgroups.js";
 import { prepareNodeLib } from "./node-lib.js";
 
 const initScript = fileURLToPath(new URL("../../src/drivers/capsule-init.sh", import.meta.url));
-const readyTimeoutMs = 10_000;
+const readyTimeoutMs = 60_000;
 
 export interface CapsuleOptions {
   readonly labID: string;
@@ -52,20 +52,10 @@ export class Capsule {
         joinScript,
         "lenj-join",
         joinFiles.join(" "),
+        // The node's group is the root of what it sees; no process may stay there, not the one that waits outside for the init either.
+        ...["unshare", "--cgroup", "sh", "-c", joinScript, "lenj-join", cgroups?.version === 2 ? joinFiles.map(initFileOf).join(" ") : ""],
         ...["nsenter", `--net=/run/netns/${host.name}`, "--"],
-        ...[
-          "unshare",
-          "--cgroup",
-          "--mount",
-          "--uts",
-          "--ipc",
-          "--pid",
-          "--fork",
-          "--kill-child=SIGKILL",
-          "--mount-proc",
-          "--propagation",
-          "private",
-        ],
+        ...["unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child=SIGKILL", "--mount-proc", "--propagation", "private"],
         ...["sh", initScript, host.name, String(cgroups?.version ?? 0), folder, readyFile, controllers.join(" ")],
       ],
       { stdio: ["ignore", "ignore", "inherit"] },
@@ -77,11 +67,7 @@ export class Capsule {
 
   /** Command line that runs a program inside the node. */
   command(program: string, args: readonly string[]): { program: string; args: string[] } {
-    // In a v2 node the delegating group itself may hold no process.
-    const joinFiles =
-      this.options.cgroups?.version === 2
-        ? this.joinFiles.map((file) => file.replace(/cgroup\.procs$/, "init/cgroup.procs"))
-        : this.joinFiles;
+    const joinFiles = this.options.cgroups?.version === 2 ? this.joinFiles.map(initFileOf) : this.joinFiles;
     return enterCommand(this.#initPid(), joinFiles, [program, ...args]);
   }
 

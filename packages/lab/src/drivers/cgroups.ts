@@ -56,9 +56,13 @@ export function createNodeCgroup(layout: CgroupLayout, labID: string, node: stri
     inheritCpuset(lab, folder);
     if (layout.version === 1) limitV1(hierarchy, folder, limits);
     else limitV2(folder, limits);
+    if (layout.version === 2) mkdirSync(`${folder}/init`, { recursive: true });
     return `${folder}/cgroup.procs`;
   });
 }
+
+/** In v2 a group that hands controllers down may hold no process: those of the node itself join by this file, below `joinFile`. */
+export const initFileOf = (joinFile: string): string => joinFile.replace(/cgroup\.procs$/, "init/cgroup.procs");
 
 function enableControllers(folder: string): void {
   const available = readFileSync(`${folder}/cgroup.controllers`, "utf8").trim().split(" ").filter(Boolean);
