@@ -1,4 +1,5 @@
 // Three projects by cost: unit (no sockets, disk or real timers), int (real processes on loopback), e2e (a whole lab).
+// A fourth needs a kernel that can do more than most machines for tests: scripts/test-kernel.mjs.
 const shared = {
   runner: "<rootDir>/scripts/jest-native/runner.mjs",
   transform: {},
@@ -14,9 +15,16 @@ export default {
       ...shared,
       displayName: "unit",
       testMatch: ["<rootDir>/packages/*/src/**/*.test.ts"],
-      testPathIgnorePatterns: ["/node_modules/", "\\.int\\.test\\.ts$", "\\.e2e\\.test\\.ts$"],
+      testPathIgnorePatterns: ["/node_modules/", "\\.int\\.test\\.ts$", "\\.e2e\\.test\\.ts$", "\\.kernel\\.test\\.ts$"],
     },
     { ...shared, displayName: "int", testMatch: ["<rootDir>/packages/*/src/**/*.int.test.ts"] },
     { ...shared, displayName: "e2e", testMatch: ["<rootDir>/packages/*/src/**/*.e2e.test.ts"] },
+    {
+      ...shared,
+      displayName: "kernel",
+      // Looking through all files takes minutes there.
+      roots: ["kubelet", "lab"].map((name) => `<rootDir>/packages/${name}/src`),
+      testMatch: ["<rootDir>/packages/*/src/**/*.kernel.test.ts"],
+    },
   ],
 };
