@@ -84,7 +84,7 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const healthServer = bind === undefined ? undefined : await serveHealth({ ...bind, health, metrics });
   informers.start();
   return {
-    failed: informers.failed,
+    failed: Promise.race([informers.failed, server.failed]),
     close: async () => {
       forwarder?.close();
       await server.close();

@@ -2,11 +2,12 @@
 //
 // D1. A packet that cannot be read is dropped (UDP) or ends its connection (TCP); it never reaches the answering function.
 // D2. At most `pendingMax` questions wait for their answer at once; more are dropped, and asked again by their resolvers.
-import { createSocket, type Socket as UDPSocket } from "node:dgram";
 import { lookup } from "node:dns/promises";
+import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import packet, { type DecodedPacket } from "dns-packet";
 import { encodeReply, type Reply, refuseQuery, type Transport } from "../core/respond.js";
+import { Datagrams } from "./datagrams.js";
 
 export interface Query {
   readonly name: string;
@@ -39,8 +40,7 @@ const pendingMax = 4_096;
 
 export class DNSServer {
   readonly #sockets = new Set<Socket>();
-  /** Peers are addresses already; by default each answer would go through a resolver, and wait for the next tick. */
-  readonly #udp: UDPSocket = createSocket({ type: "udp4", lookup: (address, _family, found) => found(null, address, 4) });
+  #udp: Datagrams | undefined;
   readonly #tcp: Server = createServer((socket) => this.#serveConnection(socket));
   #pending = 0;
 
@@ -57,38 +57,28 @@ export class DNSServer {
     const { port } = this.options;
     const { address } = await lookup(this.options.address, 4);
     this.#tcp.maxConnections = tcpConnectionsMax;
-    this.#udp.on("message", (message, peer) => {
-      const ready = this.options.ready?.find(message);
-      if (ready !== undefined) {
-        this.#udp.send(ready, peer.port, peer.address);
-        return;
-      }
-      void this.#respond(message, "udp").then((reply) => {
-        // A peer that is gone is no concern of ours.
-        if (reply !== undefined && !this.#isClosed) this.#udp.send(reply, peer.port, peer.address, () => {});
-      });
-    });
-    await Promise.all([
-      new Promise<void>((resolve, reject) => {
-        this.#udp.once("error", reject);
-        this.#udp.bind(port, address, resolve);
-      }),
-      new Promise<void>((resolve, reject) => {
-        this.#tcp.once("error", reject);
-        this.#tcp.listen(port, address, resolve);
-      }),
-    ]);
-    this.#udp.on("error", () => {});
+    this.#udp = await Datagrams.open({ address, port, onMessage: (message, answer) => this.#onDatagram(message, answer) });
+    try {
+      await once(this.#tcp.listen(port, address), "listening");
+    } catch (error) {
+      await this.#udp.close();
+      throw error;
+    }
   }
 
-  #isClosed = false;
+  /** Resolves when the UDP port was lost. */
+  get failed(): Promise<Error> {
+    return this.#udp?.failed ?? new Promise(() => {});
+  }
+
+  #onDatagram(message: Buffer, answer: (message: Buffer) => void): void {
+    const ready = this.options.ready?.find(message);
+    if (ready !== undefined) answer(ready);
+    else void this.#respond(message, "udp").then((reply) => reply !== undefined && answer(reply));
+  }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
-    const closed = Promise.all([
-      new Promise<void>((resolve) => this.#udp.close(() => resolve())),
-      new Promise<void>((resolve) => this.#tcp.close(() => resolve())),
-    ]);
+    const closed = Promise.all([this.#udp?.close(), new Promise<void>((resolve) => this.#tcp.close(() => resolve()))]);
     for (const socket of this.#sockets) socket.destroy();
     await closed;
   }

@@ -12,6 +12,8 @@ export interface SpawnOptions {
   /** A command that becomes the program, such as nsenter with its arguments. */
   readonly through?: readonly string[];
   readonly timeoutMs?: number;
+  /** Its standard input is a pipe, too. */
+  readonly hasInput?: boolean;
 }
 
 /** This machine's. Throws where there is no launcher for it. */
@@ -21,11 +23,11 @@ export function architecture(): Architecture {
 }
 
 /** Its standard output is a pipe. */
-export function spawnProgram(program: AssembledProgram, { through = [], timeoutMs }: SpawnOptions = {}): ChildProcess {
+export function spawnProgram(program: AssembledProgram, { through = [], timeoutMs, hasInput = false }: SpawnOptions = {}): ChildProcess {
   const files = openNameless([encodeLauncher(architecture()), program.image]);
   const [command = "", ...args] = [...through, "/proc/self/fd/3", "/proc/self/fd/4"];
   try {
-    return spawn(command, args, { stdio: ["ignore", "pipe", "ignore", ...files], timeout: timeoutMs });
+    return spawn(command, args, { stdio: [hasInput ? "pipe" : "ignore", "pipe", "ignore", ...files], timeout: timeoutMs });
   } finally {
     for (const file of files) closeSync(file);
   }
