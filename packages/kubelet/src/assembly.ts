@@ -50,6 +50,8 @@ export interface KubeletPorts extends Shared, Pick<StatusReporterOptions, "onCon
   readonly nodeCredentials?: ((image: string) => Promise<readonly string[]>) | undefined;
   /** Of which containers have a part each; undefined: as the runtime has it. */
   readonly swapBytes?: number | undefined;
+  /** A container that runs out of memory loses all its processes, not only the largest. */
+  readonly killsWholeOnOOM?: boolean | undefined;
   /** Undefined: all containers share all processors. */
   readonly cpus?: CPUManager | undefined;
   /** Undefined: the kernel decides from which memory nodes containers have their memory. */
@@ -367,6 +369,7 @@ export class Kubelet {
         podPidsMax: config.podPidsMax,
         memoryCapacityBytes: ports.facts.memoryBytes,
         swapBytes: ports.swapBytes,
+        killsWholeOnOOM: ports.killsWholeOnOOM,
         seccompDefault: config.seccompDefault,
         allocatable: allocatable(this.facts),
         syncIntervalMs: config.syncMs,

@@ -50,6 +50,7 @@ export interface KubeletConfig {
   /** Undefined: the kernel decides from which memory nodes containers have their memory. */
   readonly reservedMemory: readonly MemoryReservation[] | undefined;
   readonly hasLimitedSwap: boolean;
+  readonly singleProcessOOMKill: boolean;
   readonly credentialPrograms: { readonly file: string; readonly folder: string } | undefined;
   /** When the node goes down; empty: pods are not ended. */
   readonly shutdown: readonly ShutdownPeriod[];
@@ -134,6 +135,7 @@ export function decideConfig(options: KubeletOptions): KubeletConfig {
       options.imageCredentialProviderConfig === ""
         ? undefined
         : { file: options.imageCredentialProviderConfig, folder: options.imageCredentialProviderBinDir },
+    singleProcessOOMKill: options.singleProcessOomKill,
     hasLimitedSwap: options.memorySwapBehavior === "LimitedSwap",
     shutdown: shutdownPeriods(options),
     allowedUnsafeSysctls: options.allowedUnsafeSysctls,

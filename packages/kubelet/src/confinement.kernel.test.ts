@@ -41,6 +41,11 @@ it("gives a container its limits, and no disk of the node", async () => {
   expect(text.split("\n")).toEqual(["67108864", "50000 100000", "head: /dev/disk: Operation not permitted"]);
 });
 
+it("ends all of a container of which one process has run out of memory", async () => {
+  const script = "busybox dd if=/dev/zero of=/dev/null bs=100M count=1; echo survived";
+  expect(await run("whole", script, { resources: { limits: { memory: "64Mi" } } })).toEqual({ reason: "OOMKilled", text: "" });
+});
+
 describe("swap", () => {
   const resources = { requests: { memory: "400Mi" } };
   const small = { requests: { memory: "60Mi" }, limits: { memory: "64Mi" } };

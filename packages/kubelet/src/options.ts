@@ -90,6 +90,7 @@ export const kubeletFlags = {
   "memory-swap-behavior": stringFlag(
     "LimitedSwap: Burstable pods may swap in proportion to the memory that they requested (needs cgroup v2); NoSwap, or nothing: none may",
   ),
+  "single-process-oom-kill": boolFlag("Of a container that runs out of memory kill one process, as cgroup v1 does, not all", false),
   "fail-swap-on": boolFlag("Accepted and ignored: swap is not looked at", true),
 } as const;
 

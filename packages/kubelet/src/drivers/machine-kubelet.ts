@@ -115,7 +115,8 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     users: new UserRanges(`${rootDirectory}/pods`),
     pullRecords: new PullRecordStore(rootDirectory),
     nodeCredentials: config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger }).configsFor,
-    swapBytes: await readSwapBytes(cgroups?.podsPath ?? "", config.hasLimitedSwap, logger),
+    killsWholeOnOOM: !config.singleProcessOOMKill && cgroups?.hasSetting("memory.oom.group") === true,
+    swapBytes: await readSwapBytes(cgroups?.hasSetting("memory.swap.max") === true, config.hasLimitedSwap, logger),
     cpus:
       config.exclusiveCPUs &&
       new CPUManager(

@@ -140,6 +140,7 @@ async function configure(
     targetID,
     memoryCapacityBytes: ports.settings.memoryCapacityBytes,
     swapBytes: ports.settings.swapBytes,
+    killsWholeOnOOM: ports.settings.killsWholeOnOOM,
     cpusetCpus: ports.cpus?.processorsOf(facts.pod, container.name),
     cpusetMems: formatCPUSet(ports.memory?.nodesOf(facts.pod, container.name) ?? []),
     seccompDefault: ports.settings.seccompDefault ? "RuntimeDefault" : "Unconfined",

@@ -26,6 +26,8 @@ export interface PodSettings {
   readonly memoryCapacityBytes: number;
   /** For containers that may swap; undefined: as the runtime has it. */
   readonly swapBytes?: number | undefined;
+  /** A container that runs out of memory loses all its processes, not only the largest. */
+  readonly killsWholeOnOOM?: boolean | undefined;
   readonly seccompDefault: boolean;
   readonly allocatable: Readonly<Record<string, string>>;
   /** Pods are looked at this often even when nothing happened. */

@@ -29,6 +29,8 @@ export interface ContainerConfigInput {
   readonly memoryCapacityBytes: number;
   /** The node's, where containers have a part of it; absent: as the runtime has it. */
   readonly swapBytes?: number | undefined;
+  /** A container that runs out of memory loses all its processes, not only the largest. */
+  readonly killsWholeOnOOM?: boolean | undefined;
   /** Processors that it may run on; absent: all. */
   readonly cpusetCpus?: string | undefined;
   /** Memory nodes (NUMA); empty: any. */
@@ -76,7 +78,7 @@ export function containerConfig(input: ContainerConfigInput): Draft<cri.Containe
         ...containerResources(pod, container, input.memoryCapacityBytes),
         cpusetCpus: input.cpusetCpus ?? "",
         cpusetMems: input.cpusetMems ?? "",
-        unified: swapSettings(input),
+        unified: { ...swapSettings(input), ...(input.killsWholeOnOOM === true && { "memory.oom.group": "1" }) },
       },
       securityContext: containerSecurity(pod, container, input.imageUser, input.targetID, input.seccompDefault, input.users),
     },

@@ -47,9 +47,9 @@ export class CgroupTree implements PodCgroups {
     return this.hierarchies.length > 0;
   }
 
-  /** The group around all pods. */
-  get podsPath(): string {
-    return this.#place("/kubepods");
+  /** Whether groups of pods have this file of version 2; known after prepareRoot(). */
+  hasSetting(file: string): boolean {
+    return this.version === 2 && existsSync(join(mountPoint, this.#place("/kubepods"), file));
   }
 
   /** Makes the levels above the pods; `allocatable` bounds all pods together. */

@@ -99,9 +99,9 @@ async function readText(path: string): Promise<string | undefined> {
   return readFile(path, "utf8").catch(() => undefined);
 }
 
-/** What pods may share of the machine's; undefined where `podsCgroup` cannot limit it, which is said to who wants it limited. */
-export async function readSwapBytes(podsCgroup: string, isLimited: boolean, logger: Logger): Promise<number | undefined> {
-  if ((await readText(`${cgroupRoot}${podsCgroup}/memory.swap.max`)) === undefined) {
+/** What pods may share of the machine's; undefined where its cgroups cannot limit it, which is said to who wants it limited. */
+export async function readSwapBytes(canLimit: boolean, isLimited: boolean, logger: Logger): Promise<number | undefined> {
+  if (!canLimit) {
     if (isLimited) logger.warn("Swap is not limited: memory.swap.max needs cgroup v2");
     return undefined;
   }
