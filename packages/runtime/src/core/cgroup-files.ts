@@ -51,8 +51,15 @@ export function planLimits(version: CgroupVersion, resources: LinuxContainerReso
   }
   for (const { pageSize, limit: pages } of resources.hugepageLimits)
     add("hugetlb", version === 1 ? `hugetlb.${pageSize}.limit_in_bytes` : `hugetlb.${pageSize}.max`, pages, true);
-  if (version === 2) for (const [file, value] of Object.entries(resources.unified)) add(file.split(".")[0] ?? "", file, value);
-  return writes;
+  if (version === 1) return writes;
+  // A file that is named wins over what follows from the fields.
+  const named = Object.entries(resources.unified).map(([file, value]) => ({
+    controller: file.split(".")[0] ?? "",
+    file,
+    value,
+    optional: false,
+  }));
+  return [...writes.filter(({ file }) => !(file in resources.unified)), ...named];
 }
 
 /** Shares 2..262144 to weight 1..10000. */

@@ -292,9 +292,11 @@ export class Containers {
     const record = this.get(id);
     if (record.state.name === "exited")
       throw new RuntimeError("UNKNOWN", `failed to update container "${record.id}": container is in CONTAINER_EXITED state`);
-    if (record.state.name === "running") this.environment.cgroups.applyLimits(record.cgroupPath, resources);
     const linux = record.config.linux ?? { resources: undefined, securityContext: undefined };
-    this.#save({ ...record, config: { ...record.config, linux: { ...linux, resources: mergeResources(linux.resources, resources) } } });
+    const merged = mergeResources(linux.resources, resources);
+    // A new limit of memory must not take the container's swap away.
+    if (record.state.name === "running") this.environment.cgroups.applyLimits(record.cgroupPath, { ...resources, unified: merged.unified });
+    this.#save({ ...record, config: { ...record.config, linux: { ...linux, resources: merged } } });
   }
 
   reopenLog(id: string): void {
