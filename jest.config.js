@@ -23,7 +23,7 @@ export default {
       ...shared,
       displayName: "kernel",
       // Looking through all files takes minutes there.
-      roots: ["kubelet", "lab"].map((name) => `<rootDir>/packages/${name}/src`),
+      roots: ["kubelet", "lab", "runtime"].map((name) => `<rootDir>/packages/${name}/src`),
       testMatch: ["<rootDir>/packages/*/src/**/*.kernel.test.ts"],
     },
   ],

@@ -1,3 +1,4 @@
+export { handControllersDown } from "./drivers/cgroup-controllers.js";
 export {
   type ComponentContext,
   type ComponentDefinition,

@@ -16,7 +16,7 @@ function leftovers(id: string): string[] {
       return false;
     }
   });
-  const cgroups = readdirSync("/sys/fs/cgroup").flatMap((hierarchy) => {
+  const cgroups = ["", ...readdirSync("/sys/fs/cgroup")].flatMap((hierarchy) => {
     try {
       return readdirSync(`/sys/fs/cgroup/${hierarchy}`).filter((name) => name === `lenj-${id}`);
     } catch {

@@ -3,6 +3,7 @@
 // Both layouts: v1 (a folder for each controller) and v2 (one tree). Where nothing may be written (an ordinary user),
 // the lab runs without; the nodes then say so.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs";
+import { handControllersDown } from "@lenj/component-base";
 
 const root = "/sys/fs/cgroup";
 
@@ -48,9 +49,9 @@ export function createNodeCgroup(layout: CgroupLayout, labID: string, node: stri
   return layout.hierarchies.map((hierarchy) => {
     const lab = labFolder(hierarchy, labID);
     const folder = `${lab}/${node}`;
-    if (layout.version === 2) enableControllers(hierarchy);
+    if (layout.version === 2) handControllersDown(hierarchy);
     mkdirSync(lab, { recursive: true });
-    if (layout.version === 2) enableControllers(lab);
+    if (layout.version === 2) handControllersDown(lab);
     inheritCpuset(hierarchy, lab);
     mkdirSync(folder, { recursive: true });
     inheritCpuset(lab, folder);
@@ -63,17 +64,6 @@ export function createNodeCgroup(layout: CgroupLayout, labID: string, node: stri
 
 /** In v2 a group that hands controllers down may hold no process: those of the node itself join by this file, below `joinFile`. */
 export const initFileOf = (joinFile: string): string => joinFile.replace(/cgroup\.procs$/, "init/cgroup.procs");
-
-function enableControllers(folder: string): void {
-  const available = readFileSync(`${folder}/cgroup.controllers`, "utf8").trim().split(" ").filter(Boolean);
-  for (const controller of available) {
-    try {
-      writeFileSync(`${folder}/cgroup.subtree_control`, `+${controller}`);
-    } catch {
-      // A controller that cannot be delegated here (processes in the group, or bound to v1) is one limit less.
-    }
-  }
-}
 
 /** A v1 cpuset group takes no process before its processors and memory nodes are set. */
 function inheritCpuset(parent: string, folder: string): void {
@@ -92,6 +82,8 @@ function limitV1(hierarchy: string, folder: string, limits: NodeLimits): void {
 }
 
 function limitV2(folder: string, limits: NodeLimits): void {
+  if ((limits.memoryBytes !== undefined || limits.cpus !== undefined) && !existsSync(`${folder}/memory.max`))
+    throw new Error(`Cannot limit a node: ${root} hands no controllers down, as in a container whose processes are in that group itself`);
   if (limits.memoryBytes !== undefined) writeFileSync(`${folder}/memory.max`, String(limits.memoryBytes));
   if (limits.cpus !== undefined) writeFileSync(`${folder}/cpu.max`, `${Math.round(limits.cpus * 100_000)} 100000`);
 }

@@ -13,7 +13,7 @@ export function describeLimits(rights: NodeRights, hasCgroups: boolean): Runtime
       "ResourceLimitsAvailable",
       hasCgroups,
       "NoWritableCgroup",
-      "no control group is writable: containers run without limits of processor and memory",
+      "no control group with controllers is writable: containers run without limits of processor and memory",
     ],
     ["UserIDsAvailable", rights.manyIDs, "SingleUserID", "one user ID is mapped: containers of another user or group than 0 do not start"],
     [

@@ -2,11 +2,13 @@
 //
 // Owns:  directories below the parents that the kubelet makes.
 // G1. Where no hierarchy can be written (no root), groups are not made and limits and statistics are absent; `kind` says so.
+//     Where version 2 hands a controller not down (in a container, often all), its limits alone are absent; `hasLimits` says so.
 // G2. Removing kills what is still inside.
 import { closeSync, mkdirSync, openSync, readFileSync, rmdirSync, writeFileSync, writeSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { handControllersDown } from "@lenj/component-base";
 import type { LinuxContainerResources } from "@lenj/proto/cri";
 import {
   type CgroupVersion,
@@ -51,6 +53,8 @@ const unlimitedFrom = 1n << 62n;
 export class Cgroups {
   readonly kind: "v1" | "v2" | "none";
   readonly #hierarchies: readonly Hierarchy[];
+  /** That groups have. */
+  readonly #controllers: readonly string[];
 
   constructor(mountInfo: string = readFileSync("/proc/self/mountinfo", "utf8")) {
     const found = parseHierarchies(mountInfo);
@@ -58,6 +62,14 @@ export class Cgroups {
     const v2 = found.filter((hierarchy) => hierarchy.name === "").filter(isWritable);
     this.#hierarchies = v1.length > 0 ? v1 : v2;
     this.kind = v1.length > 0 ? "v1" : v2.length > 0 ? "v2" : "none";
+    this.#controllers = this.#hierarchies.flatMap(({ name, controllers, mountPoint }) =>
+      name === "" ? handControllersDown(mountPoint) : controllers,
+    );
+  }
+
+  /** Of processor and memory. */
+  get hasLimits(): boolean {
+    return this.#controllers.includes("cpu") && this.#controllers.includes("memory");
   }
 
   /** What a container sees below /sys/fs/cgroup. */
@@ -95,7 +107,9 @@ export class Cgroups {
   /** Throws RuntimeError UNKNOWN when the kernel refuses a value. */
   applyLimits(path: string, resources: LinuxContainerResources | undefined): void {
     if (resources === undefined) return;
-    const writes = planLimits(this.#version, resources);
+    const isPossible = ({ controller }: CgroupWrite): boolean =>
+      this.kind !== "v2" || controller === "cgroup" || this.#controllers.includes(controller);
+    const writes = planLimits(this.#version, resources).filter(isPossible);
     // Growing memory needs the swap limit raised first, shrinking the other way round: a second round settles both.
     const failed = writes.filter((write) => !this.#write(path, write));
     for (const write of failed) {
@@ -207,7 +221,7 @@ export class Cgroups {
       this.#makeDirectory(hierarchy, dirname(directory));
       mkdirSync(directory, { recursive: true });
     }
-    if (this.kind === "v2") enableControllers(dirname(directory));
+    if (this.kind === "v2") handControllersDown(dirname(directory));
     else if (hierarchy.controllers.includes("cpuset")) inheritProcessors(directory);
   }
 
@@ -276,19 +290,6 @@ const fromRoot = (path: string): string => normalize(`/${path}`);
 function inheritProcessors(directory: string): void {
   if (readFileSync(`${directory}/cpuset.cpus`, "utf8").trim() !== "") return;
   for (const file of ["cpuset.cpus", "cpuset.mems"]) writeFileSync(`${directory}/${file}`, readFileSync(`${dirname(directory)}/${file}`));
-}
-
-/** A version 2 parent must hand its controllers down. */
-function enableControllers(directory: string): void {
-  const namesIn = (file: string): string[] => readFileSync(`${directory}/${file}`, "utf8").trim().split(" ");
-  try {
-    const enabled = namesIn("cgroup.subtree_control");
-    for (const controller of namesIn("cgroup.controllers")) {
-      if (controller !== "" && !enabled.includes(controller)) writeFileSync(`${directory}/cgroup.subtree_control`, `+${controller}`);
-    }
-  } catch {
-    // A parent with processes of its own cannot delegate: limits of that controller are then refused when they are set.
-  }
 }
 
 /** False: it is still there. */

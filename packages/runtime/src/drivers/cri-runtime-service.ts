@@ -222,7 +222,7 @@ function describeRuntime(runtime: Runtime, verbose: boolean): StatusResponse {
               reason: "NetworkPluginNotReady",
               message: `Network plugin returns error: ${problem}`,
             },
-        ...describeLimits(runtime.environment.rights, runtime.cgroups.kind !== "none"),
+        ...describeLimits(runtime.environment.rights, runtime.cgroups.hasLimits),
       ],
     },
     info: verbose

@@ -9,6 +9,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, 
 import { access, constants, readdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Logger } from "@lenj/base";
+import { handControllersDown } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type CgroupDriver, type CgroupSettings, podSettings, roomForBoth, sharesOf, weightOf } from "../../core/resources/cgroup.js";
 import { podCgroup, podRequests, qosClass } from "../../core/resources/pod-resources.js";
@@ -120,7 +121,7 @@ export class CgroupTree implements PodCgroups {
       const folder = join(hierarchy, path);
       try {
         mkdirSync(folder, { recursive: true });
-        if (this.version === 2) await this.#delegate(hierarchy, path);
+        if (this.version === 2) this.#delegate(hierarchy, path);
         else if (isCpuset(hierarchy)) for (const file of ["cpuset.cpus", "cpuset.mems"]) inherit(folder, file);
       } catch (error) {
         this.logger.warn("Making a cgroup failed", { path: folder, error: (error as Error).message });
@@ -129,13 +130,10 @@ export class CgroupTree implements PodCgroups {
   }
 
   // v2: a controller works in a cgroup only when every one above passes it on.
-  async #delegate(root: string, path: string): Promise<void> {
+  #delegate(root: string, path: string): void {
     let folder = root;
     for (const part of path.split("/").filter((name) => name !== "")) {
-      const [has, passes] = [readWords(join(folder, "cgroup.controllers")), readWords(join(folder, "cgroup.subtree_control"))];
-      for (const controller of ["cpu", "cpuset", "memory", "pids", "io", "hugetlb"])
-        if (has.includes(controller) && !passes.includes(controller))
-          await this.#write(join(folder, "cgroup.subtree_control"), `+${controller}`);
+      handControllersDown(folder);
       folder = join(folder, part);
     }
   }
@@ -196,8 +194,6 @@ function entriesOf(folder: string): string[] {
     return [];
   }
 }
-
-const readWords = (file: string): string[] => readFileSync(file, "utf8").trim().split(" ");
 
 /** v1: an empty cpuset takes no process; it starts as its parent is. */
 function inherit(folder: string, file: string): string {
