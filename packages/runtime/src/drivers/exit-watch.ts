@@ -2,7 +2,7 @@
 //
 // W1. Every exit file is reported once, also one that was written while nobody watched.
 // W2. A shim that died without writing its file is reported as lost. Those whose end the starter does not tell are found by a sweep.
-import { existsSync, type FSWatcher, mkdirSync, readFileSync, watch } from "node:fs";
+import { existsSync, type FSWatcher, mkdirSync, readdirSync, readFileSync, watch } from "node:fs";
 import { exitFileBytes } from "../core/launch/container-program.js";
 import { exitCodeOf } from "../core/launch/reports.js";
 
@@ -36,11 +36,11 @@ export class ExitWatch {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     this.#watcher = watch(directory, (_, fileName) => {
       if (fileName !== null) this.#check(fileName);
-      // Some events were dropped.
-      else for (const id of [...this.#watched.keys()]) this.#check(id);
     });
-    this.#watcher.on("error", () => {}); // The end of the shim tells, too, only later.
+    this.#watcher.on("error", () => {}); // The sweep alone is enough, only slower.
     this.#sweep = setInterval(() => {
+      // Events may be dropped.
+      if (this.#watched.size > 0) for (const id of filesIn(directory)) this.#check(id);
       for (const id of [...this.#untold]) this.#sweepOne(id);
     }, sweepIntervalMs);
     this.#sweep.unref();
@@ -88,8 +88,15 @@ export class ExitWatch {
   #sweepOne(id: string): void {
     const watched = this.#watched.get(id);
     if (watched === undefined) this.#untold.delete(id);
-    else if (isProcessAlive(watched.shim.shimPID)) this.#check(id);
-    else this.#shimEnded(id);
+    else if (!isProcessAlive(watched.shim.shimPID)) this.#shimEnded(id);
+  }
+}
+
+function filesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return []; // Out of descriptors, for one: the next sweep tries again.
   }
 }
 
