@@ -20,6 +20,8 @@ export interface NodeSettings {
   /** Folder of the programs; empty: those of this checkout. */
   readonly programs: string;
   readonly pods: number;
+  /** Of each pod. */
+  readonly containers: number;
   readonly rounds: number;
 }
 
@@ -37,7 +39,7 @@ export interface NodeResult {
 }
 
 const [folder = "", side = "", settings = "{}"] = process.argv.slice(2);
-const { programs, pods, rounds } = JSON.parse(settings) as NodeSettings;
+const { programs, pods, containers, rounds } = JSON.parse(settings) as NodeSettings;
 const namespace = "default";
 const image = "test/wait:1";
 const waitMsMax = 180_000;
@@ -101,7 +103,11 @@ function podOf(name: string): corev1.Pod {
     spec: {
       nodeName: "n1",
       serviceAccountName: "default",
-      containers: [{ name: "wait", image: `${registry.host}/${image}`, volumeMounts: [mount] }],
+      containers: Array.from({ length: containers }, (_, place) => ({
+        name: `wait-${place}`,
+        image: `${registry.host}/${image}`,
+        volumeMounts: [mount],
+      })),
       volumes: [{ name: "access", projected: { defaultMode: 0o644, sources } }],
     },
   };

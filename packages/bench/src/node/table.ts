@@ -19,6 +19,7 @@ const flags = {
   sides: listFlag(`Container runtimes, of ${sides.join(", ")}; default: all that are here`),
   programs: stringFlag("Folder with other programs of ours than those of this checkout, such as dist/programs/packages of another one"),
   pods: intFlag("Pods that come and go at once", 100),
+  containers: intFlag("Containers of each pod; what one more costs is the difference between two runs", 1),
   rounds: intFlag("Times that they do", 3),
 } as const;
 
@@ -35,7 +36,12 @@ export async function benchNode(argv: readonly string[]): Promise<void> {
   if (problems.length > 0) process.exit(2);
   if (process.getuid?.() !== 0) throw new Error("pods need root");
   const here = spawnSync("containerd", ["--version"]).status === 0 ? sides : ["lenj"];
-  const settings = { programs: values.programs === "" ? "" : resolve(values.programs), pods: values.pods, rounds: values.rounds };
+  const settings = {
+    programs: values.programs === "" ? "" : resolve(values.programs),
+    pods: values.pods,
+    containers: values.containers,
+    rounds: values.rounds,
+  };
   console.log(
     `${values.pods} pods of a tiny image on one node, ${cpus().length} processors (${cpus()[0]?.model}); medians of ${values.rounds}.`,
   );
