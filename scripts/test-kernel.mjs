@@ -68,7 +68,7 @@ function writeFirstFiles(command) {
   for (const file of ["modules.dep", ...files.filter((name) => name !== "")])
     cpSync(`${modules}/${file}`, `${folder}/first/lib/modules/${release}/${file}`);
   cpSync(output("sh", ["-c", "command -v busybox"]), `${folder}/first/bin/busybox`, { dereference: true });
-  const inside = `cd ${quoted(root)}; set -o pipefail; ${command.map(quoted).join(" ")} 2>&1 | cat; echo $? > /dev/ttyS1; echo o > /proc/sysrq-trigger; sleep 60`;
+  const inside = `cd ${quoted(root)}; set -o pipefail; ${command.map(quoted).join(" ")} 2>&1 | cat; echo $? > /dev/ttyS1; echo o > /proc/sysrq-trigger; while :; do :; done`;
   const init = `#!/bin/busybox sh
 set -e
 /bin/busybox --install -s /bin
