@@ -80,7 +80,8 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
   };
 }
 
-function isAnswered(path: string): Promise<boolean> {
+/** A socket's file is there before anybody listens, and after. */
+export function isAnswered(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
     socket.once("connect", () => {

@@ -10,8 +10,10 @@ export interface CRIClient {
 
 /** `socket`: path of the runtime's unix socket. */
 export function connectCRI(socket: string): CRIClient {
-  const runtime = new RuntimeServiceClient(`unix:${socket}`, credentials.createInsecure());
-  const images = new ImageServiceClient(`unix:${socket}`, credentials.createInsecure());
+  // Else a new client would share what an earlier one knows of a runtime that was killed.
+  const options = { "grpc.use_local_subchannel_pool": 1 };
+  const runtime = new RuntimeServiceClient(`unix:${socket}`, credentials.createInsecure(), options);
+  const images = new ImageServiceClient(`unix:${socket}`, credentials.createInsecure(), options);
   return {
     runtime,
     images,

@@ -1,10 +1,11 @@
 // A node for tests: network, mount, uts, ipc and pid namespaces with an init of its own, in which a runtime is started and killed.
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { programOf } from "@lenj/base/programs";
+import { isAnswered } from "../drivers/cri-server.js";
 
 /** Waits until `check` gives something other than undefined or false. Rejects after `timeoutMs`, naming what it waited for. */
 export async function eventually<T>(
@@ -91,7 +92,7 @@ while :; do sleep 1000 & wait; done`;
     startRuntime: async () => {
       rmSync(socket, { force: true });
       runtime = starter({ directory, socket, enter });
-      await eventually("the runtime's socket", () => existsSync(socket));
+      await eventually("the runtime's socket", () => isAnswered(socket));
     },
     killRuntime: async () => {
       const child = runtime;
