@@ -74,7 +74,9 @@ it.each([
   ["receiver", 1],
 ])("goes on answering when its %s is killed", async (_, place) => {
   const { port } = await open(twice);
-  const [killed = 0, other = 0] = place === 0 ? helpers() : helpers().reverse();
+  const pids = helpers();
+  expect(pids).toHaveLength(2);
+  const [killed, other] = (place === 0 ? pids : pids.reverse()) as [number, number];
   // So that no question is answered by what is about to end.
   process.kill(other, "SIGSTOP");
   process.kill(killed, "SIGKILL");
