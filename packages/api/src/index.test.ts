@@ -1,30 +1,12 @@
-import { beforeCreate, beforeUpdate, cloneJSON, initializeNewObject, type KubernetesObject, type RequestContext } from "@lenj/apimachinery";
-import { SeededRandom } from "@lenj/base";
-import { ManualClock } from "@lenj/base/testing";
+import { beforeUpdate, cloneJSON, type KubernetesObject } from "@lenj/apimachinery";
 import { builtinResources, findKind } from "./index.js";
-
-const context: RequestContext = {
-  clock: new ManualClock(),
-  random: new SeededRandom(1),
-  user: { name: "tester", uid: "", groups: [], extra: {} },
-  namespace: "default",
-  name: "",
-  dryRun: false,
-};
+import { admit, context } from "./testing/writes.js";
 
 const template = { metadata: { labels: { app: "web" } }, spec: { containers: [{ name: "c", image: "nginx" }] } };
 
 type Anything = KubernetesObject & { spec?: Record<string, unknown>; status?: Record<string, unknown> };
 
-function create(group: string, kind: string, object: object): Anything {
-  const declaration = findKind(group, "v1", kind);
-  if (declaration === undefined) throw new Error(`no ${kind}`);
-  const made = cloneJSON(object) as Anything;
-  declaration.defaults(made);
-  initializeNewObject(made, context);
-  beforeCreate(declaration, made, context);
-  return made;
-}
+const create = admit<Anything>;
 
 describe("builtinResources", () => {
   it("gives every row as many cells as there are columns", () => {

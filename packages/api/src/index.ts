@@ -193,6 +193,7 @@ export function findKind(group: string, version: string, kind: string): Resource
 export { setPodDefaults } from "./core/v1/pod/defaults.js";
 export { podQOSClass, type QOSClass } from "./core/v1/pod/qos.js";
 export { validatePodAsStored } from "./core/v1/pod/validation.js";
+export { adoptAppArmorAnnotations } from "./core/v1/pod-spec/apparmor-annotations.js";
 // For admission plugins.
 export { isExtendedResource } from "./core/v1/resources/resource-names.js";
 export { keepAllocations as keepServiceAllocations } from "./core/v1/service/strategy.js";

@@ -21,6 +21,13 @@ export interface FieldError {
   readonly field: string;
   /** The message without the path: `Invalid value: -1: must be greater than or equal to 0`. */
   readonly body: string;
+  /** See sparingStored(). */
+  readonly sparesStored?: true;
+}
+
+/** For rules that a released version did not have: an object that was stored in spite of one can still be changed, and deleted. */
+export function sparingStored(errors: readonly FieldError[]): FieldError[] {
+  return errors.map((error) => ({ ...error, sparesStored: true }));
 }
 
 /** Strings are quoted, numbers and booleans bare, objects compact JSON. */

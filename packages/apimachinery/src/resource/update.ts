@@ -1,5 +1,6 @@
 // What the server does to an object before it replaces a stored one. Source: k8s.io/apiserver pkg/registry/rest/update.go.
 import { newInvalid } from "../errors/status-error.js";
+import type { FieldError } from "../field/field-error.js";
 import { withoutNulls } from "../meta/json.js";
 import { type KubernetesObject, metadataOf } from "../meta/object.js";
 import { nameIsPathSegment } from "../validation/names.js";
@@ -38,12 +39,19 @@ export function beforeUpdate<T extends KubernetesObject>(
   const errors = [
     ...validateObjectMeta(meta, { namespaced: declaration.scope === "Namespaced", validateName: nameIsPathSegment }),
     ...validateObjectMetaUpdate(meta, oldMeta),
-    ...(strategy.validateUpdate?.(after, before, context) ?? []),
+    ...newErrors((changed) => strategy.validateUpdate?.(changed, before, context) ?? [], after, before),
   ];
   if (errors.length > 0) throw newInvalid(declaration.gvk, meta.name ?? "", errors);
   const warnings = strategy.warningsOnUpdate?.(after, before, context) ?? [];
   strategy.canonicalize?.(object);
   return warnings;
+}
+
+function newErrors<T>(validate: (object: T) => FieldError[], after: T, before: T): FieldError[] {
+  const errors = validate(after);
+  if (!errors.some(({ sparesStored }) => sparesStored)) return errors;
+  const stored = validate(before).filter(({ sparesStored }) => sparesStored);
+  return errors.filter((error) => !stored.some(({ field, body }) => field === error.field && body === error.body));
 }
 
 function assign<T extends object, K extends keyof T>(target: T, key: K, value: T[K] | undefined): void {

@@ -15,6 +15,7 @@ import {
 } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
 import { setPodTemplateDefaults } from "../../../core/v1/pod-spec/defaults.js";
+import { podTemplateWarnings } from "../../../core/v1/pod-spec/warnings.js";
 import { selectorCell, templateCells } from "../../../table/cells.js";
 import { checkOneOf } from "../../../validation/checks.js";
 import { validateJobTemplateSpec } from "../job/validation.js";
@@ -38,7 +39,12 @@ export const cronJob = defineResource<batchv1.CronJob>({
     spec.failedJobsHistoryLimit ??= 1;
     setPodTemplateDefaults(spec.jobTemplate?.spec?.template);
   },
-  strategy: withStatus({ validateCreate: validate, validateUpdate: validate }),
+  strategy: withStatus({
+    validateCreate: validate,
+    validateUpdate: validate,
+    warningsOnCreate: ({ spec }) =>
+      podTemplateWarnings(spec?.jobTemplate?.spec?.template, FieldPath.of("spec", "jobTemplate", "spec", "template")),
+  }),
   subresources: [statusSubresource(gvk)],
   table: defineTable<batchv1.CronJob>([
     name,

@@ -10,6 +10,7 @@ import {
   withStatus,
 } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
+import { podTemplateWarnings } from "../../../core/v1/pod-spec/warnings.js";
 import { selectorCell, templateCells } from "../../../table/cells.js";
 import { generateSelector, setJobDefaults } from "./defaults.js";
 import { validateJobSpec, validateJobUpdate } from "./validation.js";
@@ -29,6 +30,7 @@ export const job = defineResource<batchv1.Job>({
     prepareForCreate: generateSelector,
     validateCreate: ({ spec }) => validateJobSpec(spec, FieldPath.of("spec")),
     validateUpdate: validateJobUpdate,
+    warningsOnCreate: ({ spec }) => podTemplateWarnings(spec?.template, FieldPath.of("spec", "template")),
   }),
   subresources: [statusSubresource(gvk)],
   selectableFields: [{ label: "status.successful", value: ({ status }) => String(status?.succeeded ?? 0) }],

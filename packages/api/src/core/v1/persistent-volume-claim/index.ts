@@ -27,6 +27,10 @@ export const persistentVolumeClaim = defineResource<corev1.PersistentVolumeClaim
     prepareForCreate: (object) => void (object.status = { phase: "Pending" }),
     validateCreate: ({ spec }) => validateClaimSpec(spec ?? {}, FieldPath.of("spec")),
     validateUpdate: validateClaimUpdate,
+    warningsOnCreate: ({ spec }) =>
+      Object.keys(spec?.resources?.limits ?? {}).length === 0
+        ? []
+        : ["spec.resources.limits: a volume may be larger; the field has no effect"],
   }),
   subresources: [statusSubresource(gvk)],
   unknownFieldLabel: coreUnknownFieldLabel,

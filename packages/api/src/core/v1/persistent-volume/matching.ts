@@ -82,6 +82,13 @@ export interface ClaimedVolume {
   readonly isEphemeral: boolean;
 }
 
+/** Why the claim that has the name of an ephemeral volume is not the pod's, but a stranger's or that of an earlier pod; undefined: it is. */
+export function ownerProblem(claim: corev1.PersistentVolumeClaim, { metadata: pod }: corev1.Pod): string | undefined {
+  if (claim.metadata?.ownerReferences?.some(({ controller, uid }) => controller === true && uid === pod?.uid)) return undefined;
+  const namespace = pod?.namespace ?? "";
+  return `PVC ${namespace}/${claim.metadata?.name ?? ""} was not created for pod ${namespace}/${pod?.name ?? ""} (pod is not owner)`;
+}
+
 /** The claims that a pod's volumes stand on. */
 export function claimNamesOf({ metadata, spec }: corev1.Pod): ClaimedVolume[] {
   return (spec?.volumes ?? []).flatMap(({ name: volume, persistentVolumeClaim, ephemeral }): ClaimedVolume[] => {

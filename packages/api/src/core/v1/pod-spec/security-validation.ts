@@ -1,7 +1,8 @@
 // Security contexts. Source: kubernetes pkg/apis/core/validation (ValidateSecurityContext, validatePodSpecSecurityContext).
-import { duplicate, type FieldError, type FieldPath, invalid, notSupported, required } from "@lenj/apimachinery";
+import { duplicate, type FieldError, type FieldPath, forbidden, invalid, notSupported, required, sparingStored } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkEach, checkLocalDescendingPath, checkOptionalOneOf, checkRange } from "../../../validation/checks.js";
+import { placedContainers } from "./containers.js";
 
 const idMax = 2 ** 31 - 1;
 
@@ -25,7 +26,17 @@ export function validatePodSecurityContext(spec: corev1.PodSpec, path: FieldPath
     ...validateAppArmor(context.appArmorProfile, at.child("appArmorProfile")),
     ...checkOptionalOneOf(context.supplementalGroupsPolicy, at.child("supplementalGroupsPolicy"), ["Merge", "Strict"]),
     ...checkOptionalOneOf(context.seLinuxChangePolicy, at.child("seLinuxChangePolicy"), ["MountOption", "Recursive"]),
+    ...(spec.hostUsers === false ? sparingStored(validateOwnUsers(spec, path)) : []),
   ];
+}
+
+/** What is the node's cannot be used by users of the pod's own. The capitals are upstream's. */
+function validateOwnUsers(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
+  const shared = Object.entries({ hostNetwork: spec.hostNetwork, HostPID: spec.hostPID, HostIPC: spec.hostIPC });
+  return [
+    ...shared.flatMap(([field, isShared]) => (isShared === true ? [path.child(field)] : [])),
+    ...placedContainers(spec, path).flatMap(({ container, at }) => (container.volumeDevices?.length ? [at.child("volumeDevices")] : [])),
+  ].map((at) => forbidden(at, "when `hostUsers` is false"));
 }
 
 const sysctlSource = "([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?";

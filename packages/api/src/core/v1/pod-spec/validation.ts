@@ -9,6 +9,7 @@ import {
   isDNS1123Subdomain,
   isQualifiedName,
   required,
+  sparingStored,
   tooLong,
   validateAnnotations,
   validateLabels,
@@ -24,8 +25,10 @@ import {
   checkRange,
   checkRule,
 } from "../../../validation/checks.js";
-import { validateResourceRequirements } from "../resources/requirements.js";
+import { validateAppArmorAnnotations } from "./apparmor-annotations.js";
 import { validateContainers, validateEphemeralContainers, validateInitContainers } from "./container-validation.js";
+import { placedContainers } from "./containers.js";
+import { validatePodResources } from "./resource-validation.js";
 import { validateScheduling } from "./scheduling-validation.js";
 import { validatePodSecurityContext } from "./security-validation.js";
 import { validateVolumes } from "./volume-validation.js";
@@ -35,6 +38,7 @@ export function validatePodTemplate(template: corev1.PodTemplateSpec, path: Fiel
   const errors = [
     ...validateLabels(template.metadata?.labels, path.child("labels")),
     ...validateAnnotations(template.metadata?.annotations, path.child("annotations")),
+    ...validateAppArmorAnnotations(template, path.child("annotations"), path.child("spec")),
     ...validatePodSpec(spec, path.child("spec"), { podName: "", isPod: false }),
   ];
   if ((spec.ephemeralContainers ?? []).length > 0)
@@ -58,7 +62,7 @@ export function validatePodSpec(spec: corev1.PodSpec, path: FieldPath, options: 
     ...validateContainers(path, surroundings),
     ...validateInitContainers(path, surroundings),
     ...validateEphemeralContainers(path, surroundings),
-    ...validatePodResources(spec, path, surroundings.podClaimNames),
+    ...validatePodResources(spec, path),
     ...validateHostNetworkPorts(spec, path, options.isPod),
     ...checkOneOf(spec.restartPolicy, path.child("restartPolicy"), ["Always", "OnFailure", "Never"]),
     ...checkOneOf(spec.dnsPolicy, path.child("dnsPolicy"), ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"]),
@@ -119,14 +123,6 @@ function validateResourceClaims(claims: readonly corev1.PodResourceClaim[] | und
   });
 }
 
-function validatePodResources(spec: corev1.PodSpec, path: FieldPath, podClaimNames: ReadonlySet<string>): FieldError[] {
-  if (spec.resources === undefined) return [];
-  const at = path.child("resources");
-  const errors =
-    spec.resources.claims === undefined ? [] : [forbidden(at.child("claims"), "claims may not be set for Resources at pod-level")];
-  return [...errors, ...validateResourceRequirements({ ...spec.resources, claims: undefined }, at, podClaimNames)];
-}
-
 function validateHostNetworkPorts(spec: corev1.PodSpec, path: FieldPath, isPod: boolean): FieldError[] {
   if (spec.hostNetwork !== true) return [];
   return checkEach(spec.containers, path.child("containers"), (container, at) =>
@@ -179,7 +175,10 @@ function validateOS(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
   if (!spec.os.name) return [required(at, "cannot be empty")];
   const errors = checkOptionalOneOf(spec.os.name, at, ["linux", "windows"]);
   if (spec.os.name !== "linux") return errors;
-  if (spec.securityContext?.windowsOptions !== undefined)
-    errors.push(forbidden(path.child("securityContext", "windowsOptions"), "windows options cannot be set for a linux pod"));
-  return errors;
+  const refuse = ({ securityContext }: Pick<corev1.Container, "securityContext">, where: FieldPath): FieldError[] =>
+    securityContext?.windowsOptions === undefined
+      ? []
+      : [forbidden(where.child("securityContext", "windowsOptions"), "windows options cannot be set for a linux pod")];
+  const ofContainers = placedContainers(spec, path).flatMap(({ container, at: where }) => refuse(container, where));
+  return [...errors, ...refuse(spec, path), ...sparingStored(ofContainers)];
 }

@@ -1,12 +1,30 @@
 // Things that are legal and rarely meant, or that nobody acts on. Source: kubernetes pkg/api/pod/warnings.go.
-import type { FieldPath } from "@lenj/apimachinery";
+import { FieldPath } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { appArmorAnnotationWarnings } from "./apparmor-annotations.js";
+import { placedContainers } from "./containers.js";
 
 export function podTemplateWarnings(template: corev1.PodTemplateSpec | undefined, path: FieldPath): string[] {
-  return template?.spec === undefined ? [] : podSpecWarnings(template.spec, path.child("spec"));
+  return template === undefined ? [] : warningsOf(template, path.child("metadata", "annotations"), path.child("spec"));
 }
 
-export function podSpecWarnings(spec: corev1.PodSpec, path: FieldPath): string[] {
+export function podWarnings(pod: corev1.Pod): string[] {
+  return warningsOf(pod, FieldPath.of("metadata", "annotations"), FieldPath.of("spec"));
+}
+
+function warningsOf(pod: corev1.PodTemplateSpec, annotationsPath: FieldPath, specPath: FieldPath): string[] {
+  if (pod.spec === undefined) return [];
+  const seccomp = Object.keys(pod.metadata?.annotations ?? {}).filter((key) => seccompAnnotation.test(key));
+  return [
+    ...seccomp.map((key) => `${annotationsPath.key(key)}: non-functional in v1.27+; use the "seccompProfile" field instead`),
+    ...appArmorAnnotationWarnings(pod, annotationsPath),
+    ...podSpecWarnings(pod.spec, specPath),
+  ];
+}
+
+const seccompAnnotation = /^(seccomp\.security\.alpha\.kubernetes\.io\/pod$|container\.seccomp\.security\.alpha\.kubernetes\.io\/)/;
+
+function podSpecWarnings(spec: corev1.PodSpec, path: FieldPath): string[] {
   const warnings: string[] = [];
   for (const label of Object.keys(spec.nodeSelector ?? {})) {
     const replacement = deprecatedNodeLabels[label];
@@ -22,7 +40,23 @@ export function podSpecWarnings(spec: corev1.PodSpec, path: FieldPath): string[]
     for (const [position, container] of (spec[field] ?? []).entries())
       warnings.push(...containerWarnings(container, path.child(field).index(position)));
   }
-  return [...warnings, ...duplicatePortWarnings(spec, path)];
+  return [...warnings, ...duplicatePortWarnings(spec, path), ...securityWarnings(spec, path)];
+}
+
+/** Many charts have such fields, empty. */
+function securityWarnings(spec: corev1.PodSpec, path: FieldPath): string[] {
+  const isSet = (options: object | undefined): boolean => Object.values(options ?? {}).some(Boolean);
+  const warnings: string[] = [];
+  if (spec.securityContext?.seLinuxChangePolicy === "MountOption")
+    warnings.push(`${path.child("securityContext", "seLinuxChangePolicy")}: volumes are not mounted with a label; it is as with Recursive`);
+  for (const { container, at } of [{ container: spec, at: path }, ...placedContainers(spec, path)]) {
+    const { seLinuxOptions, windowsOptions } = container.securityContext ?? {};
+    if (isSet(seLinuxOptions))
+      warnings.push(`${at.child("securityContext", "seLinuxOptions")}: has no effect with the embedded runtime, or without SELinux`);
+    if (isSet(windowsOptions) && spec.os?.name !== "windows")
+      warnings.push(`${at.child("securityContext", "windowsOptions")}: has no effect on Linux nodes`);
+  }
+  return warnings;
 }
 
 const deprecatedNodeLabels: Readonly<Record<string, string>> = {

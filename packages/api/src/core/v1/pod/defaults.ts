@@ -1,5 +1,7 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { setPodSpecDefaults } from "../pod-spec/defaults.js";
+import { containersNeed, isPodLevelResource } from "../resources/pod-amounts.js";
+import { isHugePages } from "../resources/resource-names.js";
 
 export function setPodDefaults(pod: corev1.Pod): void {
   const { spec } = pod;
@@ -9,12 +11,24 @@ export function setPodDefaults(pod: corev1.Pod): void {
   // Templates keep what they say. Source: pkg/apis/core/v1/conversion.go.
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
   for (const container of [...(spec.initContainers ?? []), ...(spec.containers ?? [])]) setRequestDefaults(container.resources);
-  setRequestDefaults(spec.resources);
+  setPodLevelDefaults(spec);
   if (spec.hostNetwork === true) {
     for (const container of [...(spec.initContainers ?? []), ...(spec.containers ?? [])]) {
       for (const port of container.ports ?? []) port.hostPort ||= port.containerPort;
     }
   }
+}
+
+/** A pod with limits asks for what its containers ask for, and else for the limit. Source: pkg/apis/core/v1/defaults.go. */
+function setPodLevelDefaults(spec: corev1.PodSpec): void {
+  const { resources } = spec;
+  if (resources === undefined || Object.keys({ ...resources.limits, ...resources.requests }).length === 0) return;
+  for (const [name, amount] of containersNeed(spec, "limits"))
+    if (isHugePages(name) && resources.requests?.[name] === undefined) (resources.limits ??= {})[name] ??= amount.toString();
+  if (Object.keys(resources.limits ?? {}).length === 0) return;
+  for (const [name, amount] of containersNeed(spec, "requests"))
+    if (isPodLevelResource(name) && !isHugePages(name)) (resources.requests ??= {})[name] ??= amount.toString();
+  setRequestDefaults(resources);
 }
 
 /** What is limited and not asked for is asked for in full. */

@@ -2,13 +2,12 @@ import {
   actionSubresource,
   coreUnknownFieldLabel,
   defineResource,
-  FieldPath,
   objectSubresource,
   statusSubresource,
   withStatus,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { podSpecWarnings } from "../pod-spec/warnings.js";
+import { podWarnings } from "../pod-spec/warnings.js";
 import { setPodDefaults } from "./defaults.js";
 import { ephemeralContainersStrategy, podGracePeriodSeconds, prepareNewPod, preparePodStatus, resizeStrategy } from "./strategy.js";
 import { podTable } from "./table.js";
@@ -16,7 +15,6 @@ import { validatePod, validatePodStatusUpdate, validatePodUpdate } from "./valid
 
 const gvk = { group: "", version: "v1", kind: "Pod" } as const;
 const options = (kind: string) => ({ group: "", version: "v1", kind });
-const specPath = FieldPath.of("spec");
 
 export const pod = defineResource<corev1.Pod>({
   gvk,
@@ -31,7 +29,7 @@ export const pod = defineResource<corev1.Pod>({
     prepareForCreate: prepareNewPod,
     validateCreate: validatePod,
     validateUpdate: validatePodUpdate,
-    warningsOnCreate: ({ spec }) => (spec === undefined ? [] : podSpecWarnings(spec, specPath)),
+    warningsOnCreate: podWarnings,
   }),
   subresources: [
     actionSubresource("attach", options("PodAttachOptions"), ["create", "get"]),

@@ -1,11 +1,13 @@
 // What endpoints of pods may change, and how pods end. Source: kubernetes pkg/registry/core/pod/strategy.go.
 import { cloneJSON, type UpdateStrategy } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { adoptAppArmorAnnotations } from "../pod-spec/apparmor-annotations.js";
 import { podQOSClass } from "./qos.js";
 import { validateEphemeralContainersUpdate, validateResize } from "./update-validation.js";
 
 export function prepareNewPod(pod: corev1.Pod): void {
   const spec = pod.spec ?? ({ containers: [] } as corev1.PodSpec);
+  adoptAppArmorAnnotations(pod);
   pod.status = { phase: "Pending", qosClass: podQOSClass(spec) };
   if ((spec.schedulingGates ?? []).length > 0) {
     pod.status.conditions = [

@@ -2,6 +2,7 @@
 import { type FieldError, FieldPath, forbidden, invalid, isDNS1123Subdomain, isQualifiedName } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkEach, checkIP, checkOptionalRule, checkRule } from "../../../validation/checks.js";
+import { validateAppArmorAnnotations } from "../pod-spec/apparmor-annotations.js";
 import { validateImageText } from "../pod-spec/container-validation.js";
 import { validatePodSpec } from "../pod-spec/validation.js";
 
@@ -27,6 +28,7 @@ export function validatePodAsStored(pod: corev1.Pod): FieldError[] {
     ...validatePodSpec(spec, specPath, { podName: pod.metadata?.name ?? "", isPod: true }),
     ...checkEach(spec.containers, specPath.child("containers"), validateImageText),
     ...checkEach(spec.initContainers, specPath.child("initContainers"), validateImageText),
+    ...validateAppArmorAnnotations(pod, FieldPath.of("metadata", "annotations"), specPath),
     ...validateMirror(pod, spec),
   ];
 }

@@ -2,8 +2,9 @@
 import { compileLabelSelector, Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podQOSClass } from "../pod/qos.js";
+import { type Amounts, addAmounts, parseAmounts, pickAmounts } from "../resources/amounts.js";
+import { sumContainers } from "../resources/pod-amounts.js";
 import { isHugePages, isNativeResource } from "../resources/resource-names.js";
-import { type Amounts, addAmounts, maxAmounts, nothing, parseAmounts, pickAmounts } from "./amounts.js";
 import type { QuotaRules } from "./usage.js";
 
 const one = Quantity.of(1);
@@ -75,24 +76,6 @@ function namesInQuotas(requests: Amounts, limits: Amounts): Amounts {
 
 const isExtendedRequest = (name: string): boolean =>
   name.startsWith("requests.") && (!isNativeResource(name) || name.startsWith("requests.deviceclass.resource.kubernetes.io/"));
-
-/**
- * The larger of what all containers need together and what the start needs at its worst: each init container beside the
- * sidecars started before it. What the pod says as a whole replaces that.
- */
-export function sumContainers({ spec = noSpec }: corev1.Pod, which: "requests" | "limits"): Amounts {
-  const of = (container: corev1.Container): Amounts => parseAmounts(container.resources?.[which]);
-  const running = (spec.containers ?? []).map(of).reduce(addAmounts, nothing);
-  let sidecars = nothing;
-  let worstStart = nothing;
-  for (const container of spec.initContainers ?? []) {
-    const during = addAmounts(sidecars, of(container));
-    if (container.restartPolicy === "Always") sidecars = during;
-    worstStart = maxAmounts(worstStart, during);
-  }
-  const whole = pickAmounts(parseAmounts(spec.resources?.[which]), (name) => name === "cpu" || name === "memory" || isHugePages(name));
-  return new Map([...maxAmounts(addAmounts(running, sidecars), worstStart), ...whole]);
-}
 
 /** With what running the pod costs beside its containers. */
 function podAmounts(pod: corev1.Pod, which: "requests" | "limits"): Amounts {

@@ -1,3 +1,3 @@
-export { type Amounts, addAmounts, formatAmounts, parseAmounts, pickAmounts } from "./amounts.js";
-export { sumContainers } from "./pod-usage.js";
+export { type Amounts, addAmounts, formatAmounts, parseAmounts, pickAmounts } from "../resources/amounts.js";
+export { sumContainers } from "../resources/pod-amounts.js";
 export { isInQuota, type QuotaRules, type QuotaWrite, quotaRulesOf, usageInQuota } from "./usage.js";

@@ -1,5 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { formatAmounts } from "./amounts.js";
+import { formatAmounts } from "../resources/amounts.js";
 import { isInQuota, quotaRulesOf, usageInQuota } from "./usage.js";
 
 const nowMs = Date.UTC(2026, 0, 1);

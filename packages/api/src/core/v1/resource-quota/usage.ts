@@ -4,7 +4,7 @@
 // Source: kubernetes pkg/quota/v1, k8s.io/apiserver pkg/quota/v1.
 import { type KubernetesObject, Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { type Amounts, pickAmounts } from "./amounts.js";
+import { type Amounts, pickAmounts } from "../resources/amounts.js";
 import { podQuota } from "./pod-usage.js";
 
 export interface QuotaWrite<T> {

@@ -1,4 +1,4 @@
-// Sums of resources by name, as quotas count them: exact, in the notation in which they were written.
+// Sums of resources by name: exact, in the notation in which they were written.
 import { Quantity } from "@lenj/apimachinery";
 
 export type Amounts = ReadonlyMap<string, Quantity>;

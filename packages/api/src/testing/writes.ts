@@ -1,0 +1,28 @@
+// What the api-server does to an object on its way to the store, for tests of a kind's rules.
+import { beforeCreate, cloneJSON, initializeNewObject, type KubernetesObject, type RequestContext } from "@lenj/apimachinery";
+import { SeededRandom } from "@lenj/base";
+import { ManualClock } from "@lenj/base/testing";
+import { findKind } from "../index.js";
+
+export const context: RequestContext = {
+  clock: new ManualClock(),
+  random: new SeededRandom(1),
+  user: { name: "tester", uid: "", groups: [], extra: {} },
+  namespace: "default",
+  name: "",
+  dryRun: false,
+};
+
+function create(group: string, kind: string, object: object): { made: KubernetesObject; warnings: string[] } {
+  const declaration = findKind(group, "v1", kind);
+  if (declaration === undefined) throw new Error(`no ${kind}`);
+  const made = cloneJSON(object) as KubernetesObject;
+  declaration.defaults(made);
+  initializeNewObject(made, context);
+  return { made, warnings: beforeCreate(declaration, made, context) };
+}
+
+/** The object as it would be stored. Throws what the client would be told. */
+export const admit = <T extends KubernetesObject>(group: string, kind: string, object: object): T => create(group, kind, object).made as T;
+
+export const warningsOf = (group: string, kind: string, object: object): string[] => create(group, kind, object).warnings;
