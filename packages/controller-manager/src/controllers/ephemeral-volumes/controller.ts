@@ -1,5 +1,5 @@
 // Makes the claims of volumes that live and die with their pod. Source: pkg/controller/volume/ephemeral.
-import { claimNamesOf } from "@lenj/api/volume-matching";
+import { claimNamesOf, ownerProblem } from "@lenj/api/volume-matching";
 import { objectName, resources } from "@lenj/client";
 import { type Action, defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -14,7 +14,7 @@ export interface ObservedPodVolumes {
 }
 
 export function planEphemeralClaims({ object: pod, claimNamed }: ObservedPodVolumes): Plan {
-  const { namespace, name = "", uid, deletionTimestamp } = pod.metadata ?? {};
+  const { namespace, deletionTimestamp } = pod.metadata ?? {};
   if (deletionTimestamp !== undefined) return {};
   const actions: Action[] = [];
   const problems: string[] = [];
@@ -23,8 +23,8 @@ export function planEphemeralClaims({ object: pod, claimNamed }: ObservedPodVolu
     if (!isEphemeral || template === undefined) continue;
     const existing = claimNamed(claim);
     if (existing !== undefined) {
-      if (controllerOf(existing)?.uid !== uid)
-        problems.push(`PVC ${namespace ?? ""}/${claim} was not created for pod ${namespace ?? ""}/${name} (pod is not owner)`);
+      const problem = ownerProblem(existing, pod);
+      if (problem !== undefined) problems.push(problem);
       continue;
     }
     const { labels, annotations } = template.metadata ?? {};

@@ -1,5 +1,5 @@
 // What a pod's claims stand for, as volume plugins see them. Pure.
-import { bindCompleted, claimNamesOf, storageClassOf } from "@lenj/api/volume-matching";
+import { bindCompleted, claimNamesOf, ownerProblem, storageClassOf } from "@lenj/api/volume-matching";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { VolumeView } from "../../core/node-snapshot.js";
 
@@ -24,7 +24,7 @@ export function readClaims(pod: corev1.Pod, view: VolumeView): ClaimedVolumes | 
   const claims: corev1.PersistentVolumeClaim[] = [];
   for (const { claim: name, isEphemeral } of names) {
     const claim = view.claim(pod.metadata?.namespace ?? "", name);
-    const problem = problemOf(claim, name, isEphemeral);
+    const problem = problemOf(claim, name, isEphemeral) ?? (isEphemeral && claim !== undefined ? ownerProblem(claim, pod) : undefined);
     if (claim === undefined || problem !== undefined) return { ...(problem !== undefined && { problem }), claims, bound: [], waiting: [] };
     claims.push(claim);
   }

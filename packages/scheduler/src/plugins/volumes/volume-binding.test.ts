@@ -1,6 +1,7 @@
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { VolumeView } from "../../core/node-snapshot.js";
 import { node, pod, reasonsOf, snapshotOf } from "../../testing/cluster.js";
+import { readClaims } from "./claimed-volumes.js";
 import { volumeBinding } from "./volume-binding.js";
 
 const claim: corev1.PersistentVolumeClaim = { metadata: { name: "data" }, spec: { storageClassName: "zonal" } };
@@ -37,4 +38,17 @@ it("has a volume made only where its driver has room, if the driver tells", () =
   const reason = ["node(s) did not have enough free storage"];
   expect(reasonsOf(volumeBinding, mounting, { ...snapshotOf(nodes), volumes: view(true) })).toEqual({ n2: reason, n3: reason, n4: reason });
   expect(reasonsOf(volumeBinding, mounting, { ...snapshotOf(nodes), volumes: view(false) })).toEqual({});
+});
+
+it("places no pod whose ephemeral volume has the name of another's claim", () => {
+  const wanted = {
+    metadata: { name: "a", namespace: "shop", uid: "new" },
+    spec: { containers: [], volumes: [{ name: "b", ephemeral: {} }] },
+  };
+  const problemWith = (uid: string): string | undefined => {
+    const ownerReferences = [{ apiVersion: "v1", kind: "Pod", name: "a", uid, controller: true }];
+    const found = { ...claim, metadata: { name: "a-b", ownerReferences } };
+    return readClaims(wanted, { claim: () => found, volume: () => undefined, volumes: () => [], storageClass: () => zonal })?.problem;
+  };
+  expect([problemWith("new"), problemWith("old")]).toEqual([undefined, "PVC shop/a-b was not created for pod shop/a (pod is not owner)"]);
 });
