@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { type FlagValues, stringFlag } from "@lenj/component-base";
 import type { Upstream } from "./drivers/forwarder.js";
 
@@ -46,19 +47,20 @@ export function parseUpstreams(text: string): Upstream[] | string {
   const upstreams: Upstream[] = [];
   for (const part of text.split(",").map((entry) => entry.trim())) {
     if (part === "") continue;
-    const bind = parseBindAddress(part.includes(":") ? part : `${part}:${dnsPort}`);
-    if (bind === undefined || !/^(\d{1,3}\.){3}\d{1,3}$/.test(bind.address) || bind.port === 0)
-      return `must be IPv4 addresses with an optional port, separated by commas, got ${JSON.stringify(part)}`;
-    upstreams.push(bind);
+    const [, bracketed, plain, port = dnsPort] = /^(?:\[(.+)\]|([^:]+)):(\d+)$/.exec(part) ?? [];
+    const address = bracketed ?? plain ?? part;
+    if (isIP(address) === 0 || Number(port) < 1 || Number(port) > 65_535)
+      return `must be IP addresses with an optional port, separated by commas, got ${JSON.stringify(part)}`;
+    upstreams.push({ address, port: Number(port) });
   }
   return upstreams;
 }
 
-/** The servers that a file in the form of resolv.conf(5) names. IPv4. */
+/** The servers that a file in the form of resolv.conf(5) names. */
 export function parseResolvConf(text: string): Upstream[] {
   return text.split("\n").flatMap((line) => {
-    const address = /^\s*nameserver\s+(\d+\.\d+\.\d+\.\d+)\s*$/.exec(line)?.[1];
-    return address === undefined ? [] : [{ address, port: dnsPort }];
+    const address = /^\s*nameserver\s+([^\s#;]+)/.exec(line)?.[1] ?? "";
+    return isIP(address) === 0 ? [] : [{ address, port: dnsPort }];
   });
 }
 

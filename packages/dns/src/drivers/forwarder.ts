@@ -135,7 +135,7 @@ function exchangeOnce(query: Buffer, upstream: Upstream, transport: Transport, s
 type Exchange = (query: Buffer, upstream: Upstream, onReply: (reply: Buffer) => void, onError: (error: Error) => void) => () => void;
 
 const exchangeUDP: Exchange = (query, upstream, onReply, onError) => {
-  const socket = createSocket("udp4");
+  const socket = createSocket(upstream.address.includes(":") ? "udp6" : "udp4");
   let isClosed = false;
   socket.on("error", onError);
   socket.on("message", onReply);
