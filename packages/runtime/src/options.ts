@@ -14,7 +14,7 @@ export const runtimeFlags = {
     "Folder of CNI configurations (.conflist, .conf): pods get the first one's network; empty, or without any: the runtime's own",
   ),
   "cni-bin-dir": listFlag("Folders of the plugins that these name", ["/opt/cni/bin", "/usr/lib/cni"]),
-  "seccomp-profile-root": stringFlag("Folder of Localhost seccomp profiles", "/var/lib/kubelet/seccomp"),
+  "seccomp-profile-root": stringFlag("Folder of Localhost seccomp profiles that the kubelet's own lacks", "/var/lib/kubelet/seccomp"),
   "health-address": stringFlag("Address of the health and metrics server", "127.0.0.1"),
   "health-port": intFlag("Port of that server; 0 for none", 0),
 } as const;

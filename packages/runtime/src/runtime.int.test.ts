@@ -19,6 +19,7 @@ import { type CRIClient, call, connectCRI } from "./testing/cri-client.js";
 import { createTestNode, eventually, type TestNode } from "./testing/node-harness.js";
 import { TestRegistry } from "./testing/test-registry.js";
 
+const tellProgram = `const socket = require("dgram").createSocket("udp4"); socket.bind(40053, () => socket.send("?", 5353, "127.0.0.1", () => socket.close()))`;
 const isRoot = process.geteuid?.() === 0;
 const describeNode = isRoot && busyboxPath !== undefined ? describe : describe.skip;
 
@@ -249,6 +250,26 @@ describeNode("runtime on a node of namespaces", () => {
     await call(client.runtime, client.runtime.stopPodSandbox, { podSandboxId: local });
     expect(ask("127.0.0.1")).toBe("ECONNREFUSED");
     await answers("127.0.0.2", "other");
+  }, 60_000);
+
+  it("brings a steady UDP sender to the pod that has a host port now", async () => {
+    const [program = "", ...args] = [...node.enter, process.execPath, "-e", tellProgram];
+    const tell = (): unknown => spawnSync(program, args);
+    // Without such a rule the kernel tracks nothing.
+    const track =
+      "add table ip lenj-seen; add chain ip lenj-seen out { type nat hook output priority 0; }; add rule ip lenj-seen out ct state new accept";
+    spawnSync(node.enter[0] as string, [...node.enter.slice(1), "nft", track]);
+    tell();
+    for (let turn = 0; turn < 2; turn += 1) {
+      const portMappings = [{ protocol: 1, containerPort: 53, hostPort: 5353, hostIp: "" }];
+      const sandbox = await run(PodSandboxConfig.fromPartial({ ...sandboxConfig(), portMappings }));
+      const id = await start(sandbox, ["sleep", "1000"]);
+      // Nobody listens; the pod's kernel counts what came.
+      const unheard = async (): Promise<boolean> => /^Udp: 0 [1-9]/m.test(String((await exec(id, ["cat", "/proc/net/snmp"])).stdout));
+      tell();
+      await eventually("a datagram", unheard);
+      await call(client.runtime, client.runtime.stopPodSandbox, { podSandboxId: sandbox.id });
+    }
   }, 60_000);
 
   it("says OOMKilled when memory ran out", async () => {

@@ -82,6 +82,8 @@ export class Program {
   failure: Label | undefined;
   /** Header words that hold the last failure: record address, negative error number. */
   readonly lastFailure: Pointer = { kind: "header", offset: wordBytes };
+  /** The second of them. */
+  readonly lastError: Variable = { kind: "variable", cell: { kind: "header", offset: 2 * wordBytes } };
 
   constructor(readonly architecture: Architecture) {}
 

@@ -1,10 +1,10 @@
 // Which endpoints take a client's traffic, and what is said of them.
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
-import type { Flow } from "./conntrack.js";
+import type { Flow } from "@lenj/syscalls";
 import { answerServiceHealth, observeServiceHealth } from "./health-checks.js";
 import { isInRange, parseRanges } from "./ip-ranges.js";
 import { observeServicePorts } from "./service-map.js";
-import { hasLostEndpoint, planStaleFlows } from "./stale-flows.js";
+import { hasLostEndpoint, hasNewUDPTarget, planStaleFlows } from "./stale-flows.js";
 
 const service: corev1.Service = {
   metadata: { name: "web", namespace: "default" },
@@ -109,7 +109,15 @@ describe("stale flows", () => {
     expect(planStaleFlows(ports, [...alive, ...dead], ["10.200.1.1"])).toEqual(dead);
   });
 
-  it("can only come about when an endpoint went away", () => {
+  it("come about when UDP is served at an address for the first time, or again", () => {
+    const udp = ports.map((port) => ({ ...port, protocol: "udp" as const }));
+    const empty = udp.map((port) => ({ ...port, clusterEndpoints: [], servingEndpoints: [] }));
+    const wider = udp.map((port) => ({ ...port, externalIPs: ["192.0.2.7"] }));
+    expect([hasNewUDPTarget([], udp), hasNewUDPTarget(empty, udp), hasNewUDPTarget(udp, wider)]).toEqual([true, true, true]);
+    expect([hasNewUDPTarget([], ports), hasNewUDPTarget([], empty), hasNewUDPTarget(udp, udp)]).toEqual([false, false, false]);
+  });
+
+  it("come about when an endpoint went away", () => {
     const more = observeServicePorts([service], [slice([{ node: "n1" }, { node: "n2" }])], "n1");
     expect([hasLostEndpoint(ports, more), hasLostEndpoint(more, ports), hasLostEndpoint(more, [])]).toEqual([false, true, true]);
   });

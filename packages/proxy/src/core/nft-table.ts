@@ -41,6 +41,23 @@ export function formatChange(layout: TableLayout, installed: TableContent, desir
   return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
 }
 
+interface ListedSet {
+  readonly table: string;
+  readonly name: string;
+  readonly elem?: readonly { readonly elem?: { readonly val: string } }[];
+}
+
+/** A script that puts back the clients of the affinity sets that `content` has too. `listing`: of `nft -j list sets`, before a replacement. */
+export function formatRemembered(layout: Pick<TableLayout, "family" | "name">, content: TableContent, listing: string): string {
+  const { nftables } = JSON.parse(listing) as { readonly nftables: readonly { readonly set?: ListedSet }[] };
+  const lines = nftables.flatMap(({ set }) => {
+    const clients = (set?.elem ?? []).flatMap(({ elem }) => elem?.val ?? []);
+    if (set?.table !== layout.name || !content.affinitySets.has(set.name) || clients.length === 0) return [];
+    return `add element ${layout.family} ${layout.name} ${set.name} { ${clients.join(", ")} }\n`;
+  });
+  return lines.join("");
+}
+
 function changes({ family, name: table, maps }: TableLayout, installed: TableContent, desired: TableContent): string[] {
   const lines: string[] = [];
   const changedSets = [...desired.affinitySets].filter(([name, seconds]) => installed.affinitySets.get(name) !== seconds);

@@ -116,7 +116,7 @@ describe("session affinity", () => {
   const [name, chain] = [...sticky.chains][0] ?? ["", []];
 
   it("sends a client back to the endpoint that remembers it, else to any with equal chance", () => {
-    const sets = ["10x244x1x2", "10x244x1x3"].map((ip) => `aff-${name}-${ip}-8080`);
+    const sets = ["10x244x1x2", "10x244x1x3"].map((ip) => `${name.replace("svc", "aff")}-${ip}-8080`);
     expect(chain.slice(-4)).toEqual([
       `meta l4proto tcp ip saddr @${sets[0]} update @${sets[0]} { ip saddr } dnat to 10.244.1.2:8080`,
       `meta l4proto tcp ip saddr @${sets[1]} update @${sets[1]} { ip saddr } dnat to 10.244.1.3:8080`,

@@ -101,7 +101,7 @@ class Planner {
       rules.push(
         ...(port.localEndpoints.length === 0
           ? ["drop"]
-          : choiceRules(this.#ip, port, port.localEndpoints, this.#affinity(chain, port, port.localEndpoints))),
+          : choiceRules(this.#ip, port, port.localEndpoints, this.#affinity(port, port.localEndpoints))),
       );
       this.chains.set(chain, rules);
     } else {
@@ -113,15 +113,15 @@ class Planner {
   }
 
   #endpointChain(chain: string, port: ServicePort, endpoints: readonly Endpoint[], first: readonly string[]): string {
-    this.chains.set(chain, [...first, ...choiceRules(this.#ip, port, endpoints, this.#affinity(chain, port, endpoints))]);
+    this.chains.set(chain, [...first, ...choiceRules(this.#ip, port, endpoints, this.#affinity(port, endpoints))]);
     return chain;
   }
 
-  /** One set an endpoint remembers its clients. */
-  #affinity(chain: string, port: ServicePort, endpoints: readonly Endpoint[]): ((endpoint: Endpoint) => string) | undefined {
+  /** One set an endpoint remembers its clients, by whichever address they came. */
+  #affinity(port: ServicePort, endpoints: readonly Endpoint[]): ((endpoint: Endpoint) => string) | undefined {
     const { affinitySeconds } = port;
     if (affinitySeconds === undefined) return undefined;
-    const setOf = (endpoint: Endpoint): string => `aff-${chain}-${endpoint.ip.replaceAll(/[.:]/g, "x")}-${endpoint.port}`;
+    const setOf = (endpoint: Endpoint): string => `aff-${chainHash(port)}-${endpoint.ip.replaceAll(/[.:]/g, "x")}-${endpoint.port}`;
     for (const endpoint of endpoints) this.affinitySets.set(setOf(endpoint), affinitySeconds);
     return setOf;
   }

@@ -3,7 +3,7 @@
 // A flow keeps its endpoint for as long as it is used. A UDP client never learns that it is gone, and a TCP client whose
 // connection never came about meets the same dead end when it uses that port again within two minutes.
 // Upstream: pkg/proxy/conntrack, which leaves out TCP.
-import type { Flow } from "./conntrack.js";
+import type { Flow } from "@lenj/syscalls";
 import type { ServicePort } from "./service-map.js";
 
 /** Flows to a service that lead to none of its endpoints. */
@@ -26,6 +26,20 @@ export function hasLostEndpoint(before: readonly ServicePort[], after: readonly 
   const now = new Set(after.flatMap((port) => endpointsOf(port).map((endpoint) => `${port.name} ${port.protocol} ${endpoint}`)));
   return before.some((port) => endpointsOf(port).some((endpoint) => !now.has(`${port.name} ${port.protocol} ${endpoint}`)));
 }
+
+/** Whether a UDP address begins to be served: who has sent to it before has a flow that leads nowhere. */
+export function hasNewUDPTarget(before: readonly ServicePort[], after: readonly ServicePort[]): boolean {
+  const served = new Set(udpTargetsOf(before));
+  return udpTargetsOf(after).some((target) => !served.has(target));
+}
+
+const udpTargetsOf = (ports: readonly ServicePort[]): string[] =>
+  ports
+    .filter((port) => port.protocol === "udp" && endpointsOf(port).length > 0)
+    .flatMap(({ clusterIPs, externalIPs, port, nodePort }) => [
+      ...[...clusterIPs, ...externalIPs].map((ip) => `${ip}:${port}`),
+      `${port} at ${nodePort}`,
+    ]);
 
 const endpointsOf = (port: ServicePort): string[] =>
   (port.servingEndpoints ?? port.clusterEndpoints).map((endpoint) => `${endpoint.ip}:${endpoint.port}`);

@@ -84,7 +84,7 @@ describe("FlowCleaner", () => {
 
   it("knows flows of IPv6, too, and has the kernel forget one and no other", () => {
     const program = `
-      const { listFlows, forgetFlows } = await import(${JSON.stringify(new URL("./kernel-flows.js", import.meta.url).href)});
+      const { listFlows, forgetFlows } = await import(${JSON.stringify(new URL("../../../syscalls/dist/drivers/kernel-flows.js", import.meta.url).href)});
       const { createSocket } = await import("node:dgram");
       const client = createSocket("udp6");
       for (const port of [53, 54]) await new Promise((resolve) => client.send("?", port, "fd00:10::7", resolve));

@@ -1,9 +1,9 @@
 // Makes the kernel forget connections to endpoints that are gone.
 import type { Logger } from "@lenj/base";
+import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
 import type { IPFamily } from "../core/ip-family.js";
 import type { ServicePort } from "../core/service-map.js";
-import { hasLostEndpoint, planStaleFlows } from "../core/stale-flows.js";
-import { forgetFlows, listFlows } from "./kernel-flows.js";
+import { hasLostEndpoint, hasNewUDPTarget, planStaleFlows } from "../core/stale-flows.js";
 
 export class FlowCleaner {
   readonly #portsByService = new Map<string, readonly ServicePort[]>();
@@ -27,7 +27,7 @@ export class FlowCleaner {
       if (own.length === 0) this.#portsByService.delete(service);
       else this.#portsByService.set(service, own);
     }
-    const isNeeded = this.#isFirst || hasLostEndpoint(before, ports);
+    const isNeeded = this.#isFirst || hasLostEndpoint(before, ports) || hasNewUDPTarget(before, ports);
     this.#isFirst = false;
     if (!isNeeded) return 0;
     try {

@@ -38,7 +38,8 @@ export class HealthPorts {
       response.writeHead(status, headers).end(body);
     });
     try {
-      await new Promise<void>((resolve, reject) => server.once("error", reject).listen(port, "0.0.0.0", resolve));
+      // Without an address: both families, as far as the kernel has them.
+      await new Promise<void>((resolve, reject) => server.once("error", reject).listen(port, resolve));
       server.on("error", (error) => this.logger.warn("Service health check failed", { port, error }));
       this.#servers.set(port, server);
       this.#failed.delete(port);

@@ -128,6 +128,20 @@ describe("rules in the kernel", () => {
     expect(inNamespace([formatFullSync(rules, options)], askMany("10.96.0.7", 80, 20))).toHaveLength(1);
   });
 
+  it("keep it there by any address of the service, and across a restart of the proxy", () => {
+    const ports = [port({ clusterEndpoints: two, affinitySeconds: 60, nodePort: 30_080 })];
+    const client = `async (ask) => {
+      const { KernelRules } = await import(${JSON.stringify(new URL("./kernel-rules.js", import.meta.url).href)});
+      const answers = new Set();
+      for (let n = 0; n < 12; n++) {
+        await new KernelRules(console, ${JSON.stringify(options)}).syncRules(new Map([["web", ${JSON.stringify(ports)}]]));
+        answers.add(await ask("10.96.0.7", 80)).add(await ask("10.200.1.1", 30080));
+      }
+      return [...answers];
+    }`;
+    expect(inNamespace([], client)).toEqual([expect.stringMatching(/^10\.244\.1\./)]);
+  });
+
   it("load external policies, affinity and every map at once, and unload them again", () => {
     const all = planRules(
       [

@@ -4,9 +4,9 @@
 // K2. Syncs run one at a time.
 import type { Logger } from "@lenj/base";
 import { wordsOf } from "../core/ip-family.js";
-import { formatRemoval } from "../core/nft-table.js";
+import { formatRemembered, formatRemoval } from "../core/nft-table.js";
 import { RuleLedger } from "../core/rule-ledger.js";
-import { formatFullSync, formatIncrement, planPart, type RulePlanOptions, tableName } from "../core/rule-plan.js";
+import { formatFullSync, formatIncrement, planPart, type RulePlanOptions, type RuleSet, tableName } from "../core/rule-plan.js";
 import type { ServicePort } from "../core/service-map.js";
 import { feed, startWaiting } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
@@ -41,9 +41,22 @@ export class KernelRules {
         this.#isInstalled = false;
       }
     }
-    await this.#execute(formatFullSync(this.#ledger.whole(), options));
+    const whole = this.#ledger.whole();
+    await this.#execute(formatFullSync(whole, options) + (await this.#remembered(whole)));
     this.#isInstalled = true;
     return true;
+  }
+
+  /** Clients stay with their endpoints when the table is replaced, as at each start. */
+  async #remembered(rules: RuleSet): Promise<string> {
+    if (rules.affinitySets.size === 0) return "";
+    const family = wordsOf[this.options.family ?? "IPv4"].ip;
+    try {
+      return formatRemembered({ family, name: tableName }, rules, await feed("nft", ["-j", "list", "sets", family], ""));
+    } catch (error) {
+      this.logger.warn("Clients with session affinity may get other endpoints", { error });
+      return "";
+    }
   }
 
   /** The rules stay. */

@@ -73,12 +73,12 @@ export interface CapabilityRequest {
 
 /**
  * The sets of a container's processes. `available` is what this runtime has itself: nothing beyond can be given.
- * Names with or without CAP_, in any case; ALL means all. Throws RangeError for an unknown name, in containerd's words.
+ * Names with or without CAP_, in any case; ALL means all. Unknown names are passed over, as by runc.
  */
 export function planCapabilities(request: CapabilityRequest, available: bigint): CapabilitySets {
   if (request.privileged) return sets(available, 0n);
   let granted = request.add.some(isAll) ? available : maskOf(defaultCapabilities);
-  if (request.drop.some(isAll)) granted = request.add.some(isAll) ? granted : 0n;
+  if (request.drop.some(isAll)) granted = 0n;
   granted |= maskOf(request.add.filter((name) => !isAll(name)));
   granted &= ~maskOf(request.drop.filter((name) => !isAll(name)));
   const ambient = maskOf(request.addAmbient.filter((name) => !isAll(name)));
@@ -99,8 +99,7 @@ function maskOf(names: readonly string[]): bigint {
   for (const name of names) {
     const bare = name.toUpperCase().replace(/^CAP_/, "");
     const number = (capabilityNames as readonly string[]).indexOf(bare);
-    if (number < 0) throw new RangeError(`unknown capability "CAP_${bare}"`);
-    mask |= 1n << BigInt(number);
+    if (number >= 0) mask |= 1n << BigInt(number);
   }
   return mask;
 }

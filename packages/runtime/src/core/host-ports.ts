@@ -3,6 +3,7 @@
 // H1. The rules are one table, replaced as a whole: what a crash left is gone with the next change.
 // H2. Only packets from the node itself may carry its loopback addresses, although pods' links route them back.
 // Source: the CNI plugin portmap.
+import type { Flow } from "@lenj/syscalls";
 import { mapsPorts } from "./cni/network-list.js";
 import type { SandboxRecord } from "./records.js";
 
@@ -34,6 +35,28 @@ function portsOf(podIP: string, { portMappings }: SandboxRecord["config"]): Host
     // An address of the node serves its own family.
     if (hostPort <= 0 || name === undefined || (hostIp !== "" && isIPv6(hostIp) !== isIPv6(podIP))) return [];
     return [{ podIP, protocol: name, containerPort, hostPort, hostIP: everywhere.has(hostIp) ? undefined : hostIp }];
+  });
+}
+
+/**
+ * UDP flows to a host port that do not lead to its pod: a steady sender would stay with the pod before, or with the node itself, for ever.
+ * `former`: the ports before the change.
+ */
+export function planStaleFlows(
+  ports: readonly HostPort[],
+  former: readonly HostPort[],
+  flows: readonly Flow[],
+  nodeIPs: readonly string[],
+): Flow[] {
+  return flows.filter(({ protocol, serviceIP, servicePort, endpointIP }) => {
+    const isMeant = (port: HostPort): boolean =>
+      port.protocol === "udp" &&
+      port.hostPort === servicePort &&
+      isIPv6(port.podIP) === isIPv6(serviceIP) &&
+      (port.hostIP ?? serviceIP) === serviceIP;
+    if (protocol !== "udp" || !(nodeIPs.includes(serviceIP) || serviceIP.startsWith("127."))) return false;
+    const now = ports.find(isMeant);
+    return now === undefined ? former.some(isMeant) : now.podIP !== endpointIP;
   });
 }
 

@@ -38,6 +38,10 @@ export interface MountInputs {
   readonly requested: readonly RequestedMount[];
   /** Files of the sandbox shown unless the pod mounts its own: container path and node path. */
   readonly sandboxFiles: readonly { readonly containerPath: string; readonly source: string }[];
+  /** Folders that links of the image lead to on the way to a mount, and that it may lack. */
+  readonly linkedFolders?: readonly string[];
+  /** What the image calls its volumes, where the root is read-only. */
+  readonly writablePaths?: readonly string[];
   /** The pod's /dev/shm on the node. */
   readonly sharedMemory: string;
   readonly devices: readonly DeviceNode[];
@@ -73,7 +77,13 @@ const terminalGroup = 5;
 
 export function planMounts(inputs: MountInputs): MountStep[] {
   const overridden = new Set(inputs.requested.map((mount) => cleanPath(mount.containerPath)));
-  const steps = [...planKernelMounts(inputs, overridden), ...planDeviceMounts(inputs, overridden)];
+  const writable = (inputs.writablePaths ?? []).map(cleanPath).filter((path) => path !== "/" && !overridden.has(path));
+  const steps: MountStep[] = [
+    ...(inputs.linkedFolders ?? []).map((target) => ({ type: "directory", target }) as const),
+    ...writable.sort().map((target) => ({ type: "writable", target }) as const),
+    ...planKernelMounts(inputs, overridden),
+    ...planDeviceMounts(inputs, overridden),
+  ];
   for (const file of inputs.sandboxFiles) {
     if (!overridden.has(file.containerPath))
       steps.push(bindStep({ ...file, isDirectory: false, readonly: false, recursiveReadonly: false, propagation: "private" }));

@@ -153,7 +153,8 @@ describe("capabilities", () => {
     expect(planCapabilities({ ...request, addAmbient: ["KILL"] }, all)).toMatchObject({ ambient: 32n, inheritable: 32n });
     expect(planCapabilities(request, all).inheritable).toBe(0n);
   });
-  it("have names", () => expect(() => planCapabilities({ ...request, add: ["FLY"] }, all)).toThrow('unknown capability "CAP_FLY"'));
+  it("that nobody knows change nothing", () =>
+    expect(planCapabilities({ ...request, add: ["FLY"] }, all)).toEqual(planCapabilities(request, all)));
 });
 
 describe("signals", () => {

@@ -18,6 +18,8 @@ export interface ImageConfig {
   readonly Cmd?: readonly string[] | null;
   readonly WorkingDir?: string;
   readonly StopSignal?: string;
+  /** By path. */
+  readonly Volumes?: Readonly<Record<string, unknown>> | null;
 }
 
 /** What this node's kernel and this process's rights allow. */
@@ -144,14 +146,10 @@ function planExecutables(command: string, env: readonly string[], workingDirecto
 function planRights(context: LinuxContainerSecurityContext | undefined, rights: NodeRights): ProcessSpec["capabilities"] {
   const { addCapabilities = [], dropCapabilities = [], addAmbientCapabilities = [] } = context?.capabilities ?? {};
   const privileged = context?.privileged ?? false;
-  try {
-    return planCapabilities(
-      { privileged, add: addCapabilities, drop: dropCapabilities, addAmbient: addAmbientCapabilities },
-      rights.capabilities,
-    );
-  } catch (error) {
-    throw new RuntimeError("INVALID_ARGUMENT", `failed to generate container spec: ${(error as Error).message}`);
-  }
+  return planCapabilities(
+    { privileged, add: addCapabilities, drop: dropCapabilities, addAmbient: addAmbientCapabilities },
+    rights.capabilities,
+  );
 }
 
 function planSeccomp(context: LinuxContainerSecurityContext | undefined, granted: bigint, inputs: ProcessInputs): Uint8Array | undefined {

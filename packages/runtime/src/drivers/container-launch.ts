@@ -11,12 +11,13 @@ import { hostIDOf } from "../core/launch/user-namespace.js";
 import { type DeviceNode, decodeDevice, planMounts, type RequestedMount } from "../core/mount-plan.js";
 import { planProcess } from "../core/process-plan.js";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
-import type { SeccompProfile } from "../core/seccomp/bpf.js";
+import { parseSeccompProfile, type SeccompProfile } from "../core/seccomp/bpf.js";
 import type { Environment } from "./environment.js";
+import { accountsOf, linkedFolder } from "./images/image-facts.js";
 import type { StoredImage } from "./images/image-store.js";
 import { exitDraft, networkPin, pidFile, pipe, runDirectory, sharedMemory, shimName } from "./layout.js";
 import { ownUsersOf } from "./own-users.js";
-import { readTextInRoot, resolveInRoot } from "./rooted-path.js";
+import { resolveInRoot } from "./rooted-path.js";
 import { provideSandboxFiles, readHostname } from "./sandbox-files.js";
 
 const seccompLocalhost = 2;
@@ -41,7 +42,7 @@ export function describeProcess(
   const planned = planProcess({
     config,
     image: image.config,
-    accounts: { passwd: readTextInRoot(image.rootfs, "/etc/passwd"), group: readTextInRoot(image.rootfs, "/etc/group") },
+    accounts: accountsOf(image),
     rights: environment.rights,
     hostname: readHostname(environment.sandboxRecords.directoryOf(sandbox.id)),
     localhostSeccomp: loadLocalhostSeccomp(environment, config.linux?.securityContext),
@@ -87,6 +88,10 @@ export function describeLaunch(
   }
   const namespaces = planNamespaces(environment, sandbox, context, targetPID);
   const ownsIPC = sandbox.config.linux?.securityContext?.namespaceOptions?.ipc !== NamespaceMode.NODE;
+  const requested = config.mounts.map((mount) => observeMount(environment, mount));
+  const sandboxFiles = provideSandboxFiles(environment.sandboxRecords.directoryOf(sandbox.id), config.mounts);
+  const writablePaths = context?.readonlyRootfs === true ? Object.keys(image.config.Volumes ?? {}) : [];
+  const targets = [...requested, ...sandboxFiles, ...writablePaths.map((containerPath) => ({ containerPath, isDirectory: true }))];
   return {
     architecture: rights.architecture,
     shimName,
@@ -108,8 +113,8 @@ export function describeLaunch(
     users: users && { ...users, image: image.rootfs, lower },
     overlayOptions: `lowerdir=${lower},upperdir=${directory}/upper,workdir=${directory}/work`,
     mounts: planMounts({
-      requested: config.mounts.map((mount) => observeMount(environment, mount)),
-      sandboxFiles: provideSandboxFiles(environment.sandboxRecords.directoryOf(sandbox.id), config.mounts),
+      ...{ requested, sandboxFiles, writablePaths },
+      linkedFolders: targets.flatMap((target) => linkedFolder(image, target) ?? []),
       sharedMemory: ownsIPC ? sharedMemory(layout, sandbox.id) : "/dev/shm",
       devices: observeDevices(config),
       cgroups: cgroups.views,
@@ -222,11 +227,11 @@ function walkDevices(hostPath: string, containerPath: string, permissions: strin
 
 function loadLocalhostSeccomp(environment: Environment, context: LinuxContainerSecurityContext | undefined): SeccompProfile | undefined {
   if (context?.seccomp?.profileType !== seccompLocalhost) return undefined;
-  const path = context.seccomp.localhostRef.startsWith("/")
-    ? context.seccomp.localhostRef
-    : join(environment.seccompDirectory, context.seccomp.localhostRef);
+  const { localhostRef } = context.seccomp;
+  const own = join(environment.seccompDirectory, localhostRef.replace(/^\/(.*?\/)?seccomp\//, ""));
+  const path = localhostRef.startsWith("/") && (existsSync(localhostRef) || !existsSync(own)) ? localhostRef : own;
   try {
-    return JSON.parse(readFileSync(path, "utf8")) as SeccompProfile;
+    return parseSeccompProfile(readFileSync(path, "utf8"));
   } catch (error) {
     throw new RuntimeError(
       "UNKNOWN",

@@ -1,14 +1,17 @@
 // Keeps the kernel's host ports at what the sandboxes ask for.
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
 import type { Logger } from "@lenj/base";
-import { formatHostPorts, observeHostPorts } from "../core/host-ports.js";
+import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
+import { formatHostPorts, type HostPort, observeHostPorts, planStaleFlows } from "../core/host-ports.js";
 import type { SandboxRecord } from "../core/records.js";
 
 export class HostPortRules {
   /** The script that the kernel took last; undefined: what is there is unknown. */
   #installed: string | undefined;
   #last: Promise<void> = Promise.resolve();
+  #ports: readonly HostPort[] = [];
   #hasIPv6 = false;
 
   constructor(
@@ -36,6 +39,19 @@ export class HostPortRules {
     this.#installed = undefined;
     await runNFT(script);
     this.#installed = script;
+    const former = this.#ports;
+    this.#ports = ports;
+    await this.#forgetFlows(former).catch((error: unknown) =>
+      this.logger.warn("UDP flows to former host ports last until they time out", { error }),
+    );
+  }
+
+  async #forgetFlows(former: readonly HostPort[]): Promise<void> {
+    const udp = [...former, ...this.#ports].filter(({ protocol }) => protocol === "udp");
+    for (const family of new Set(udp.map(({ podIP }) => (podIP.includes(":") ? "IPv6" : "IPv4")))) {
+      const nodeIPs = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses.map(({ address }) => address));
+      await forgetFlows(family, planStaleFlows(this.#ports, former, await listFlows(family), nodeIPs));
+    }
   }
 }
 

@@ -1,6 +1,6 @@
 // Connections that the kernel keeps track of, in its own words (ctnetlink): asking for them, reading them, forgetting them. Pure.
 // Source: linux/netfilter/nfnetlink_conntrack.h, linux/netfilter/nfnetlink.h, netlink(7).
-import type { IPFamily } from "./ip-family.js";
+import type { IPFamily } from "@lenj/base";
 
 const subsystem = 1 << 8;
 const getMessage = subsystem | 1;

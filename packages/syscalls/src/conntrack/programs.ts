@@ -10,7 +10,7 @@ import {
   SOCK_CLOEXEC,
   SOCK_RAW,
   type Variable,
-} from "@lenj/syscalls";
+} from "../index.js";
 
 /** The most that the kernel puts into one piece. */
 const pieceBytes = 65_536;

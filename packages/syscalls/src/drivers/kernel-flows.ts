@@ -1,9 +1,9 @@
 // Asks the kernel for the connections that it keeps track of, and has it forget some.
-import { type AssembledProgram, formatErrno } from "@lenj/syscalls";
-import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
-import { decodeFlows, encodeFlowRequest, encodeForget, type Flow } from "../core/conntrack.js";
-import { assembleListing, assembleRequests } from "../core/conntrack-program.js";
-import type { IPFamily } from "../core/ip-family.js";
+import type { IPFamily } from "@lenj/base";
+import { decodeFlows, encodeFlowRequest, encodeForget, type Flow } from "../conntrack/messages.js";
+import { assembleListing, assembleRequests } from "../conntrack/programs.js";
+import { type AssembledProgram, formatErrno } from "../index.js";
+import { architecture, spawnProgram } from "./spawn.js";
 
 /** Flows forgotten by one program: it has room for more. */
 const forgottenAtOnce = 1_000;

@@ -297,13 +297,13 @@ function emitPlainDescriptors(program: Program, pipes: Pipes, input: Variable, o
   program.call("dup3", [input, 0, 0]);
   program.call("dup3", [101, 1, 0]);
   program.call("dup3", [102, 2, 0]);
-  emitOwnDescriptors(program, owner);
+  emitOwnDescriptors(program, owner, pipes.stdin !== undefined);
 }
 
-/** So that /dev/stdout and the like can be opened by name by the process's user. */
-export function emitOwnDescriptors(program: Program, owner: number | undefined): void {
+/** So that /dev/stdout and the like can be opened by name by the process's user. Without input, descriptor 0 is /dev/null. */
+export function emitOwnDescriptors(program: Program, owner: number | undefined, hasInput: boolean): void {
   if (owner === undefined) return;
-  for (const descriptor of [1, 2]) program.call("fchown", [descriptor, owner, -1], { onError: "ignore" });
+  for (const descriptor of hasInput ? [0, 1, 2] : [1, 2]) program.call("fchown", [descriptor, owner, -1], { onError: "ignore" });
 }
 
 /** Makes the container's terminal in its own devpts and hands the master to the shim through the shared descriptor table. */

@@ -6,6 +6,7 @@
 
 import {
   AF_INET,
+  AF_INET6,
   type Architecture,
   type AssembledProgram,
   AT_FDCWD,
@@ -102,7 +103,7 @@ export function assembleExec(launch: ExecLaunch): AssembledProgram {
     program.call("dup3", [ends.stdin.read, 0, 0]);
     program.call("dup3", [ends.stdout.write, 1, 0]);
     program.call("dup3", [ends.stderr.write, 2, 0]);
-    emitOwnDescriptors(program, owner);
+    emitOwnDescriptors(program, owner, ends.hasStdin);
   }
   emitDefaultSignals(program);
   if (users !== undefined) emitEnterUsers(program, users, false);
@@ -178,7 +179,7 @@ export interface ForwardLaunch {
 }
 
 /**
- * Compiles a relay between descriptors 0 and 1 and a TCP connection to 127.0.0.1:port. The started report says that the connection
+ * Compiles a relay between descriptors 0 and 1 and a TCP connection to a port of loopback. The started report says that the connection
  * is up. End of file on 0 closes the sending half; the process ends when the peer has closed its own.
  */
 export function assembleForward(launch: ForwardLaunch): AssembledProgram {
@@ -195,10 +196,7 @@ export function assembleForward(launch: ForwardLaunch): AssembledProgram {
     program.call("setns", [namespace, CLONE_NEWNET], { note: launch.networkNamespace });
     program.call("close", [namespace]);
   }
-  const socket = program.variable();
-  const address = Uint8Array.of(AF_INET, 0, launch.port >> 8, launch.port & 0xff, 127, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0);
-  program.call("socket", [AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0], { into: socket });
-  program.call("connect", [socket, program.bytes(address), address.length], { note: `127.0.0.1:${launch.port}` });
+  const socket = emitConnect(program, launch.port);
   const helper = program.variable();
   const inputHelper = program.variable();
   emitStartedReport(program, socket);
@@ -211,4 +209,22 @@ export function assembleForward(launch: ForwardLaunch): AssembledProgram {
   program.place(failed);
   emitFailureReport(program, 125);
   return program.assemble();
+}
+
+/** By IPv4, else by IPv6. Where neither works the first is tried again: its error is the one to tell. */
+function emitConnect(program: Program, port: number): Variable {
+  const [socket, connected] = [program.variable(), program.label()];
+  const head = (family: number): number[] => [family, 0, port >> 8, port & 0xff];
+  const ipv4 = Uint8Array.of(...head(AF_INET), 127, 0, 0, 1, ...new Uint8Array(8));
+  const ipv6 = Uint8Array.of(...head(AF_INET6), ...new Uint8Array(19), 1, ...new Uint8Array(4));
+  for (const [position, address] of [ipv4, ipv6, ipv4].entries()) {
+    const next = program.label();
+    const outcome = { note: `127.0.0.1:${port}`, ...(position < 2 && { onError: next }) };
+    program.call("socket", [address[0] as number, SOCK_STREAM | SOCK_CLOEXEC, 0], { into: socket, ...outcome });
+    program.call("connect", [socket, program.bytes(address), address.length], outcome);
+    program.jump(connected);
+    program.place(next);
+  }
+  program.place(connected);
+  return socket;
 }

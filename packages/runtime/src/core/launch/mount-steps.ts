@@ -68,6 +68,9 @@ export type MountStep =
       readonly uid: number;
       readonly gid: number;
     }
+  | { readonly type: "directory"; readonly target: string }
+  /** A part of the root that stays writable when the root does not. */
+  | { readonly type: "writable"; readonly target: string }
   | { readonly type: "symlink"; readonly target: string; readonly to: string }
   | { readonly type: "remountReadonly"; readonly target: string; readonly flags: number }
   | { readonly type: "mask"; readonly target: string }
@@ -179,6 +182,13 @@ function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountS
       program.call("fchownat", [AT_FDCWD, target, step.uid, step.gid, 0], { onError: "ignore" });
       program.call("fchmodat", [AT_FDCWD, target, step.mode & 0o7777], { note: step.target });
       break;
+    case "directory":
+      emitMakeDirectories(program, step.target);
+      break;
+    case "writable":
+      emitMakeDirectories(program, step.target);
+      program.call("mount", [target, target, 0, MS_BIND, 0], { note: `${step.target} writable` });
+      break;
     case "symlink":
       program.call("symlinkat", [program.text(step.to), AT_FDCWD, target], { onError: "ignore" });
       break;
@@ -245,7 +255,7 @@ function emitReadonlyPath(program: Program, path: string): void {
 
 /** After a failed call: goes to `label` when the error was ENOENT. */
 function emitSkipIfMissing(program: Program, label: ReturnType<Program["label"]>): void {
-  program.jumpIfEqual({ kind: "variable", cell: { kind: "header", offset: program.lastFailure.offset + 8 } }, -2n, label);
+  program.jumpIfEqual(program.lastError, -2n, label);
 }
 
 function emitMakeDirectories(program: Program, path: string): void {

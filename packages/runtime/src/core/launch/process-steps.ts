@@ -21,6 +21,8 @@ import {
 } from "@lenj/syscalls";
 import { emitCloseOnExec } from "./reports.js";
 
+const enoexec = 8n;
+
 /** Bit n is the capability with number n. */
 export interface CapabilitySets {
   readonly bounding: bigint;
@@ -75,7 +77,11 @@ export function emitProcess(program: Program, spec: ProcessSpec, diesWithParent:
   const env = program.textArray(spec.env);
   for (const [position, executable] of spec.executables.entries()) {
     const isLast = position === spec.executables.length - 1;
-    program.call("execve", [program.text(executable), argv, env], { note: executable, ...(isLast ? {} : { onError: "ignore" as const }) });
+    const next = program.label();
+    program.call("execve", [program.text(executable), argv, env], { note: executable, ...(isLast ? {} : { onError: next }) });
+    program.place(next);
+    // It is there, but no program for this machine.
+    if (!isLast && program.failure !== undefined) program.jumpIfEqual(program.lastError, -enoexec, program.failure);
   }
 }
 

@@ -76,6 +76,24 @@ interface Instruction {
   value: number;
 }
 
+const comparisons: readonly unknown[] = ["EQ", "NE", "LT", "LE", "GE", "GT", "MASKED_EQ"].map((name) => `SCMP_CMP_${name}`);
+
+/** Reads a profile's file. Throws for what is none, or asks for what no filter here can do. */
+export function parseSeccompProfile(text: string): SeccompProfile {
+  const profile = JSON.parse(text.replace(/^\uFEFF/, "")) as SeccompProfile;
+  const rules = profile?.syscalls ?? [];
+  for (const action of [profile?.defaultAction, ...rules.map((rule) => rule.action)])
+    if (!Object.hasOwn(actionValues, action)) throw new Error(`string ${action} is not a valid action for seccomp`);
+  for (const { names, args } of rules) {
+    if (!Array.isArray(names)) throw new Error("a rule has no list of names");
+    for (const { op, index } of args ?? []) {
+      if (!comparisons.includes(op)) throw new Error(`string ${op} is not a valid operator for seccomp`);
+      if (![0, 1, 2, 3, 4, 5].includes(index)) throw new Error(`a system call has no argument ${index}`);
+    }
+  }
+  return profile;
+}
+
 /** The filter's instructions, 8 bytes each. Names that this CPU does not have are passed over. */
 export function compileSeccomp(profile: SeccompProfile, architecture: Architecture): Uint8Array {
   const code: Instruction[] = [];

@@ -230,10 +230,11 @@ export class ImageStore {
         requireSha256(layer.digest);
         const { mediaType, digest } = layer;
         const diffID = diffIDs[position] as string;
-        if (isDirect && !existsSync(this.#blobFile(digest))) {
+        const file = this.#blobFile(id, digest);
+        if (isDirect && !existsSync(file)) {
           await applyLayer(tree, await client.nearBlob(digest, signal), { mediaType, digest, diffID });
         } else {
-          const file = await this.#fetchBlob(client, layer, signal);
+          await this.#fetchBlob(client, layer, file, signal);
           await applyLayer(tree, createReadStream(file, { highWaterMark: 256 * 1024 }), { mediaType, diffID });
         }
       }
@@ -248,7 +249,7 @@ export class ImageStore {
         // Another node of the host was faster; its tree is the same.
         if (!existsSync(this.#treeOf(id))) throw error;
       }
-      for (const layer of layers) rmSync(this.#blobFile(layer.digest), { force: true });
+      for (const layer of layers) rmSync(this.#blobFile(id, layer.digest), { force: true });
     } finally {
       rmSync(draft, { recursive: true, force: true });
     }
@@ -269,11 +270,9 @@ export class ImageStore {
     return text.toString("utf8");
   }
 
-  /** I2. Returns the file of the complete blob. */
-  async #fetchBlob(client: RegistryClient, descriptor: Descriptor, signal: AbortSignal): Promise<string> {
-    requireSha256(descriptor.digest);
-    const file = this.#blobFile(descriptor.digest);
-    if (existsSync(file)) return file;
+  /** I2. */
+  async #fetchBlob(client: RegistryClient, descriptor: Descriptor, file: string, signal: AbortSignal): Promise<void> {
+    if (existsSync(file)) return;
     // Of this node alone, so that two nodes do not write into one part file.
     const part = `${file}.${this.options.userName}.part`;
     const have = existsSync(part) ? statSync(part).size : 0;
@@ -303,7 +302,6 @@ export class ImageStore {
     if (digest !== descriptor.digest || bytes !== descriptor.size) rmSync(part, { force: true });
     requireDigest(descriptor.digest, digest);
     renameSync(part, file);
-    return file;
   }
 
   /** Removes names, or with an ID the image. The tree goes when no container stands on it. Idempotent. */
@@ -413,8 +411,9 @@ export class ImageStore {
     return join(this.options.storeDirectory, "users", hexOf(id));
   }
 
-  #blobFile(digest: string): string {
-    return join(this.options.storeDirectory, "blobs", hexOf(digest));
+  /** Of one image: two with a common layer may be pulled at once. */
+  #blobFile(imageID: string, digest: string): string {
+    return join(this.options.storeDirectory, "blobs", `${hexOf(digest)}-${hexOf(imageID)}`);
   }
 
   #load(): void {

@@ -1,0 +1,32 @@
+// What starting a container has to know of its image's files. They never change, so each thing is looked up once.
+import { dirname } from "node:path";
+import type { AccountFiles } from "../../core/accounts.js";
+import { cleanPath } from "../../core/mount-plan.js";
+import { readTextInRoot, resolveInRoot } from "../rooted-path.js";
+import type { StoredImage } from "./image-store.js";
+
+/** Of one image; past that all are forgotten. */
+const pathsMax = 1_000;
+
+const accounts = new WeakMap<StoredImage["config"], AccountFiles>();
+const resolved = new WeakMap<StoredImage["config"], Map<string, string>>();
+
+export function accountsOf({ config, rootfs }: StoredImage): AccountFiles {
+  const files = accounts.get(config) ?? { passwd: readTextInRoot(rootfs, "/etc/passwd"), group: readTextInRoot(rootfs, "/etc/group") };
+  accounts.set(config, files);
+  return files;
+}
+
+/** The folder that has to be there for a mount whose path leads through a link of the image; undefined: there is no link. */
+export function linkedFolder(
+  { config, rootfs }: StoredImage,
+  mount: { readonly containerPath: string; readonly isDirectory?: boolean },
+): string | undefined {
+  const paths = resolved.get(config) ?? new Map<string, string>();
+  resolved.set(config, paths);
+  if (paths.size >= pathsMax) paths.clear();
+  const path = cleanPath(mount.containerPath);
+  const real = paths.get(path) ?? cleanPath(resolveInRoot(rootfs, path).slice(rootfs.length));
+  paths.set(path, real);
+  return real === path ? undefined : mount.isDirectory === true ? real : dirname(real);
+}
