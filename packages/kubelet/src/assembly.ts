@@ -8,7 +8,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterView } from "./cluster-view.js";
 import type { KubeletConfig } from "./config.js";
 import { defaultImageGCPolicy } from "./core/images/image-gc.js";
-import { allocatable, allocatableAmounts, type NodeFacts, type NodeHealth } from "./core/node/node-status.js";
+import { allocatable, allocatableAmounts, type NodeFacts, type NodeHealth, nodeLabels } from "./core/node/node-status.js";
 import { isMirrorPod, isStaticPod, podUID } from "./core/pod/identity.js";
 import { isMirrorOf, withMirrorStatus } from "./core/pod/static-pod.js";
 import type { CPUManager } from "./cpus/cpu-manager.js";
@@ -82,6 +82,8 @@ export interface StaticPodSource {
 
 /** Between news of the pods and looking for what they left. */
 const tidyAfterMs = 2_000;
+/** Static pods go on from what their mirrors say, if that comes so soon: the api-server may be one of them. */
+const mirrorsAwaitedMs = 2_000;
 /** A node that goes down waits no longer for the api-server to hear of its pods. */
 const lastWordsMs = 5_000;
 
@@ -168,6 +170,7 @@ export class Kubelet {
       transitionMs: config.pressureTransitionMs,
       intervalMs: config.checks.pressureMs,
       pods: () => this.workers.all(),
+      hasRemains: (uid) => (observer.get(uid)?.containers.length ?? 0) > 0,
       removeImages: (signal) => collector.removeUnused(signal),
       onChange: () => this.#nodeReporter.wake(),
       warnPod: (pod, reason, message) => events.record(pod, "Warning", reason, message),
@@ -186,19 +189,19 @@ export class Kubelet {
       observer,
       worker: (uid) => this.workers.get(uid),
       nodeIP: config.nodeIPs[0],
-      onChange: (uid) => this.workers.wake(uid),
+      onChange: (uid) => this.workers.get(uid)?.onVerdict(),
       warn: (pod, reason, message, name) => events.record(pod, "Warning", reason, message, name),
     });
     this.workers = new PodWorkers(this.#podPorts(events), () => ({
-      node: this.#nodeReporter.node ?? { metadata: { name: config.nodeName } },
+      node: this.#nodeReporter.node ?? { metadata: { name: config.nodeName, labels: { ...nodeLabels(this.facts), ...config.nodeLabels } } },
       allocatable: allocatableAmounts(this.facts),
       maxPods: config.maxPods,
       memoryPressure: this.#pressure.has("MemoryPressure"),
       diskPressure: this.#pressure.has("DiskPressure"),
       pidPressure: this.#pressure.has("PIDPressure"),
       isShuttingDown: this.#shutdown.hasBegun,
-      giveProcessors: ports.cpus && ((pod, others) => ports.cpus?.admit(pod, others)),
-      giveMemory: ports.memory && ((pod, others) => ports.memory?.admit(pod, others)),
+      giveProcessors: ports.cpus && ((pod, others) => ports.cpus?.admit(pod, others, this.workers.unmet())),
+      giveMemory: ports.memory && ((pod, others) => ports.memory?.admit(pod, others, this.workers.unmet())),
       allowedUnsafeSysctls: config.allowedUnsafeSysctls,
       hasAppArmor: ports.hasAppArmor,
       hasStrictGroups: this.health.features.supplementalGroupsPolicy === true,
@@ -216,7 +219,6 @@ export class Kubelet {
     this.health.start(this.#tasks);
     this.#nodeReporter.start(this.#tasks);
     this.#pressure.start(this.#tasks);
-    this.ports.cpus?.start(this.#tasks);
     this.#tasks.run("pods", (signal) => this.#watch(signal));
     this.#tasks.run("images", (signal) => this.#images.run(signal));
     logger.info("Kubelet started", { node: this.config.nodeName, runtime: this.health.nodeVersion });
@@ -266,20 +268,31 @@ export class Kubelet {
         onDelete: () => this.#nodeReporter.onNode(undefined),
       }),
     );
-    await view.whenSynced(signal);
     // What runs here must be known before pods are judged (admission, leftovers).
     while (observer.lastListMs === undefined) await delay(clock, 100, signal);
-    this.#detach.push(
-      view.pods.addHandler({
-        onAdd: (pod) => this.#onPod(pod),
-        onUpdate: (_, pod) => this.#onPod(pod),
-        onDelete: (pod) => this.#onPodGone(pod),
-      }),
-    );
+    this.ports.cpus?.start(this.#tasks);
+    let hasPods = false;
+    const answered = new Doorbell();
+    this.#tasks.run("pods of the api-server", async () => {
+      await view.whenSynced(signal);
+      this.#detach.push(
+        view.pods.addHandler({
+          onAdd: (pod) => this.#onPod(pod),
+          onUpdate: (_, pod) => this.#onPod(pod),
+          onDelete: (pod) => this.#onPodGone(pod),
+        }),
+      );
+      this.#mirrors.start(this.#tasks);
+      hasPods = true;
+      answered.ring();
+      this.#news.ring();
+    });
+    await answered.sleep(clock, mirrorsAwaitedMs, signal);
+    signal.throwIfAborted();
     staticPods.start(this.#tasks, {
       onPod: (pod) => {
         this.#mirrors.wake();
-        this.workers.onPod(withMirrorStatus(pod, this.#mirrors.of(pod)));
+        this.workers.onStaticPod(withMirrorStatus(pod, this.#mirrors.of(pod)));
       },
       onGone: (uid) => {
         this.#mirrors.wake();
@@ -287,11 +300,10 @@ export class Kubelet {
         this.#news.ring();
       },
     });
-    this.#mirrors.start(this.#tasks);
     while (!signal.aborted) {
       if (staticPods.hasSynced)
         await this.workers
-          .housekeep(signal)
+          .housekeep(hasPods, signal)
           .catch((error: unknown) => logger.warn("Housekeeping failed", { error: (error as Error).message }));
       await this.#news.sleep(clock, this.config.checks.leftoversMs, signal);
       await delay(clock, tidyAfterMs, signal).catch(() => undefined);
@@ -370,7 +382,7 @@ export class Kubelet {
         memoryCapacityBytes: ports.facts.memoryBytes,
         swapBytes: ports.swapBytes,
         killsWholeOnOOM: ports.killsWholeOnOOM,
-        seccompDefault: config.seccompDefault,
+        seccomp: { root: `${config.rootDirectory}/seccomp`, byDefault: config.seccompDefault ? "RuntimeDefault" : "Unconfined" },
         allocatable: allocatable(this.facts),
         syncIntervalMs: config.syncMs,
       },

@@ -1,4 +1,5 @@
 // The configuration this kubelet runs with, as /configz shows it: upstream's KubeletConfiguration with the fields that act here.
+import { splitThresholds } from "./core/eviction/thresholds.js";
 import type { KubeletOptions } from "./options.js";
 
 export function configDocument(options: KubeletOptions): unknown {
@@ -31,7 +32,7 @@ export function configDocument(options: KubeletOptions): unknown {
       podPidsLimit: options.podMaxPids,
       resolvConf: options.resolvConf,
       serializeImagePulls: options.serializeImagePulls,
-      evictionHard: Object.fromEntries(options.evictionHard.split(",").map((part) => part.split("<").map((word) => word.trim()))),
+      evictionHard: Object.fromEntries(splitThresholds(options.evictionHard)),
       kubeReserved: options.kubeReserved,
       systemReserved: options.systemReserved,
       cpuManagerPolicy: options.cpuManagerPolicy,

@@ -4,7 +4,7 @@ import { parseYAML } from "@lenj/apimachinery/yaml";
 import { parseDuration } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type ActingField, actingFields, type FieldType, groupFields, idleFields } from "./config-fields.js";
-import { parseAmount } from "./core/resources/amount.js";
+import { isIdle, isThreshold } from "./core/eviction/thresholds.js";
 import { type KubeletOptions, kubeletFlags, parseTaint, validateOptions } from "./options.js";
 
 type Group = Readonly<Record<string, unknown>>;
@@ -138,17 +138,12 @@ function taintText(taint: corev1.Taint | null, path: string): string {
   return text;
 }
 
-const shareSignals: ReadonlySet<string> = new Set(["nodefs.available", "nodefs.inodesFree"]);
-
 /** In the form of the flag --eviction-hard. Signals that nobody watches here are told, unless they are switched off anyway. */
 function thresholdsText(entries: readonly (readonly [signal: string, amount: string])[], path: string, idle: string[]): string {
   return entries
     .map(([signal, amount]) => {
-      const isShare = /^\d+(\.\d+)?%$/.test(amount);
-      if (!isShare && parseAmount(amount) === undefined)
-        throw new Error(`${path}.${signal}: ${JSON.stringify(amount)} is neither a quantity nor a percentage`);
-      const isWatched = signal === "pid.available" || (signal === "memory.available" ? !isShare : shareSignals.has(signal) && isShare);
-      if (!isWatched && Number.parseFloat(amount) !== 0) idle.push(`${path}.${signal}: ${amount}`);
+      if (!isThreshold(amount)) throw new Error(`${path}.${signal}: ${JSON.stringify(amount)} is neither a quantity nor a percentage`);
+      if (isIdle(signal, amount)) idle.push(`${path}.${signal}: ${amount}`);
       return `${signal}<${amount}`;
     })
     .join(",");

@@ -2,7 +2,8 @@
 import { parseDuration } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { parseCPUSet } from "./core/cpus/cpu-set.js";
-import { defaultThresholds, type EvictionThresholds, type SoftEviction } from "./core/eviction/eviction.js";
+import type { SoftEviction } from "./core/eviction/eviction.js";
+import { type EvictionThresholds, parseThresholds } from "./core/eviction/thresholds.js";
 import { type MemoryReservation, parseReservedMemory } from "./core/memory/reserved-memory.js";
 import { periodsOf, type ShutdownPeriod } from "./core/node/shutdown.js";
 import { milliUnits, wholeUnits } from "./core/resources/amount.js";
@@ -78,7 +79,6 @@ export function decideConfig(options: KubeletOptions): KubeletConfig {
   const reserved = [options.kubeReserved, options.systemReserved];
   const sum = (read: (reserved: Readonly<Record<string, string>>) => number): number =>
     reserved.reduce((total, entry) => total + read(entry), 0);
-  const eviction = parseThresholds(options.evictionHard);
   return Object.freeze({
     nodeName: nodeName(options),
     nodeIPs: options.nodeIp === "" ? defaultNodeIPs() : options.nodeIp.split(",").map((ip) => ip.trim()),
@@ -109,15 +109,14 @@ export function decideConfig(options: KubeletOptions): KubeletConfig {
     serializeImagePulls: options.serializeImagePulls,
     cgroupsPerQOS: options.cgroupsPerQos,
     cgroupDriver: options.cgroupDriver as CgroupDriver,
-    // What eviction keeps free is not offered to the scheduler either.
     reserved: {
       milliCPU: sum((entry) => milliUnits(entry["cpu"])),
-      memoryBytes: sum((entry) => wholeUnits(entry["memory"])) + eviction.memoryAvailableBytes,
+      memoryBytes: sum((entry) => wholeUnits(entry["memory"])),
       storageBytes: sum((entry) => wholeUnits(entry["ephemeral-storage"])),
     },
     imageGC: { highThresholdPercent: options.imageGcHighThreshold, lowThresholdPercent: options.imageGcLowThreshold },
     logRotation: { maxBytes: wholeUnits(options.containerLogMaxSize), maxFiles: options.containerLogMaxFiles },
-    eviction,
+    eviction: parseThresholds(options.evictionHard),
     softEviction: {
       thresholds: parseThresholds(options.evictionSoft),
       graceMs: {
@@ -159,21 +158,4 @@ function shutdownPeriods(options: KubeletOptions): ShutdownPeriod[] {
 
 function softGraceMs({ evictionSoftGracePeriod }: KubeletOptions, signal: string): number {
   return parseDuration(evictionSoftGracePeriod[signal] ?? "0s");
-}
-
-/** "memory.available<100Mi,nodefs.available<10%"; signals that are not named are not watched. */
-export function parseThresholds(text: string): EvictionThresholds {
-  const result: { -readonly [Key in keyof EvictionThresholds]: EvictionThresholds[Key] } = {
-    ...{ ...defaultThresholds, memoryAvailableBytes: 0, nodefsAvailable: 0, nodefsInodesFree: 0 },
-  };
-  for (const part of text.split(",")) {
-    const [signal, amount] = part.split("<").map((word) => word.trim());
-    if (signal === undefined || amount === undefined) continue;
-    const share = amount.endsWith("%") ? Number(amount.slice(0, -1)) / 100 : undefined;
-    if (signal === "memory.available") result.memoryAvailableBytes = wholeUnits(amount);
-    else if (signal === "nodefs.available" && share !== undefined) result.nodefsAvailable = share;
-    else if (signal === "nodefs.inodesFree" && share !== undefined) result.nodefsInodesFree = share;
-    else if (signal === "pid.available") result.pidAvailable = amount;
-  }
-  return result;
 }

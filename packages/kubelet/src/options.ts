@@ -1,6 +1,7 @@
 // Flags of the kubelet: upstream's names, units and defaults.
 import { hostname, networkInterfaces } from "node:os";
 import { boolFlag, durationFlag, type FlagValues, intFlag, listFlag, mapFlag, parseDuration, stringFlag } from "@lenj/component-base";
+import { isThreshold, parseThresholds, splitThresholds } from "./core/eviction/thresholds.js";
 import { parseReservedMemory, reservationProblems } from "./core/memory/reserved-memory.js";
 import { sysctlPatternProblem } from "./core/node/sysctls.js";
 import { milliUnits, parseAmount, wholeUnits } from "./core/resources/amount.js";
@@ -112,7 +113,7 @@ export function validateOptions(options: KubeletOptions): string[] {
     if (port < 0 || port > 65_535) problems.push(`--${flag} ${port} must be between 0 and 65535, inclusive`);
   }
   if (options.maxPods < 0) problems.push("--max-pods must not be negative");
-  problems.push(...intervalProblems(options), ...amountProblems(options), ...softEvictionProblems(options), ...shutdownProblems(options));
+  problems.push(...intervalProblems(options), ...amountProblems(options), ...evictionProblems(options), ...shutdownProblems(options));
   problems.push(...processorProblems(options), ...memoryProblems(options));
   if ((options.imageCredentialProviderConfig === "") !== (options.imageCredentialProviderBinDir === ""))
     problems.push("--image-credential-provider-config and --image-credential-provider-bin-dir must both be set");
@@ -163,7 +164,7 @@ function memoryProblems({
 }: KubeletOptions): string[] {
   if (policy !== "None" && policy !== "Static") return [`--memory-manager-policy: unknown policy: ${JSON.stringify(policy)}`];
   if (policy === "None" && reservedMemory === "") return [];
-  const eviction = /memory\.available\s*<\s*([^,\s]+)/.exec(evictionHard)?.[1];
+  const eviction = parseThresholds(evictionHard).memory;
   const reservedBytes = [kubeReserved["memory"], systemReserved["memory"], eviction].reduce((sum, amount) => sum + wholeUnits(amount), 0);
   try {
     const problems = reservationProblems(parseReservedMemory(reservedMemory), policy === "Static" ? reservedBytes : undefined);
@@ -189,8 +190,9 @@ function shutdownProblems(options: KubeletOptions): string[] {
   ];
 }
 
-function softEvictionProblems({ evictionSoft, evictionSoftGracePeriod }: KubeletOptions): string[] {
-  const signals = evictionSoft.split(",").flatMap((part) => (part.includes("<") ? [(part.split("<")[0] ?? "").trim()] : []));
+function evictionProblems({ evictionHard, evictionSoft, evictionSoftGracePeriod }: KubeletOptions): string[] {
+  const unread = splitThresholds(`${evictionHard},${evictionSoft}`).filter(([, amount]) => !isThreshold(amount));
+  const signals = splitThresholds(evictionSoft).map(([signal]) => signal);
   const lacking = signals.filter((signal) => evictionSoftGracePeriod[signal] === undefined);
   const wrong = Object.entries(evictionSoftGracePeriod).filter(([, period]) => {
     try {
@@ -200,6 +202,7 @@ function softEvictionProblems({ evictionSoft, evictionSoftGracePeriod }: Kubelet
     }
   });
   return [
+    ...unread.map(([signal, amount]) => `eviction threshold ${signal}: ${JSON.stringify(amount)} is neither a quantity nor a percentage`),
     ...lacking.map((signal) => `grace period must be specified for the soft eviction threshold ${signal}`),
     ...wrong.map(([signal, period]) => `invalid eviction grace period specified for ${signal}: ${period}, must be a positive value`),
   ];

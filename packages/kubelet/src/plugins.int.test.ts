@@ -255,7 +255,7 @@ describe("drivers beside the kubelet", () => {
       (pod) => pod?.status?.phase === "Succeeded",
     );
     const messages = ended?.status?.containerStatuses?.map(({ state }) => state?.terminated?.message?.trim().split("\n").sort());
-    expect(messages).toEqual([["/dev/card0", "/dev/card1", "CARD_0=yes", "CARD_1=yes"], ["/dev/card1", "CARD_1=yes"], undefined]);
+    expect(messages).toEqual([["/dev/card0", "/dev/card1", "CARD_0=yes", "CARD_1=yes"], undefined, ["/dev/card1", "CARD_1=yes"]]);
     await node.until(asked, (names) => names.at(-1) === "nodeUnprepareResources");
     expect(await asked()).toEqual(["nodePrepareResources", "nodeUnprepareResources"]);
   });

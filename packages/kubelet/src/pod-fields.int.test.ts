@@ -198,6 +198,24 @@ exec busybox sleep 12321`;
     await until("sized", (pod) => pod.status?.conditions?.every(({ type }) => type !== "PodResizePending") === true);
   });
 
+  it("fills variables into a probe's command, and lowers no limit below the memory in use", async () => {
+    const limited = (memory: string): corev1.Container =>
+      shell("app", "busybox head -c 20000000 /dev/zero > /dev/shm/held; touch /tmp/up; exec sleep 1000", {
+        resources: { requests: { memory: "8Mi" }, limits: { memory } },
+        env: [{ name: "FILE", value: "/tmp/up" }],
+        readinessProbe: { exec: { command: ["cat", "$(FILE)"] }, periodSeconds: 1 },
+      });
+    await create("holds", { containers: [limited("64Mi")] });
+    await until("holds", (pod) => pod.status?.containerStatuses?.[0]?.ready === true);
+    const now = await read("holds");
+    await node.call("update", "pods", { ...now, spec: { ...now?.spec, containers: [limited("16Mi")] } });
+    const refused = await until("holds", (pod) => pod.status?.conditions?.some(({ reason }) => reason === "Error") === true);
+    expect(refused.status?.conditions?.find(({ type }) => type === "PodResizeInProgress")?.message).toMatch(
+      /^cannot decrease memory limits: attempting to set container "app" memory limit \(16777216\) below current usage/,
+    );
+    expect(refused.status?.containerStatuses?.[0]).toMatchObject({ ready: true, resources: { limits: { memory: "64Mi" } } });
+  });
+
   it("shows a debugging container the processes of its target", async () => {
     await create("debugged", { containers: [shell("app", "exec busybox sleep 12345")] });
     const running = await until("debugged", (pod) => pod.status?.containerStatuses?.[0]?.state?.running !== undefined);
@@ -209,6 +227,26 @@ exec busybox sleep 12321`;
 
   // Older releases of containerd know nothing of image mounts, and the images of its node are imported: no registry is asked.
   if (runtime !== "lenj") return;
+
+  it("keeps an image's volumes writable below a read-only root, mounts through links that lead nowhere, and names what is no program", async () => {
+    const odd = image.replace("busybox", "odd");
+    const script =
+      "(touch /data/new && ls /data; touch /tmp/x; ls -d /run/secrets/own; grep -c search /etc/resolv.conf) > /dev/termination-log 2>&1";
+    await create("odd", {
+      volumes: [{ name: "own", emptyDir: {} }],
+      containers: [
+        shell("app", script, {
+          image: odd,
+          securityContext: { readOnlyRootFilesystem: true },
+          volumeMounts: [{ name: "own", mountPath: "/var/run/secrets/own" }],
+        }),
+        { name: "text", image: odd, command: ["plain"] },
+      ],
+    });
+    const ended = await until("odd", (pod) => pod.status?.phase === "Failed");
+    expect(message(ended)?.trim().split("\n")).toEqual(["new", "seed", "touch: /tmp/x: Read-only file system", "/run/secrets/own", "1"]);
+    expect(message(ended, 1)).toContain("exec format error");
+  });
 
   it("mounts images as volumes", async () => {
     const volumes = [{ name: "image", image: { reference: image, pullPolicy: "Always" as const } }];

@@ -7,6 +7,7 @@ import type { ComponentContext, RunningComponent } from "@lenj/component-base";
 import { readTLSFiles, serveHealth, serverIdentity, watchTLSFiles } from "@lenj/component-base";
 import { decideConfig } from "./config.js";
 import { configDocument } from "./config-document.js";
+import { isIdle, splitThresholds } from "./core/eviction/thresholds.js";
 import { bootstrapIdentity, keepIdentity, keepServingCertificate } from "./drivers/bootstrap.js";
 import { withConfigFile } from "./drivers/config-source.js";
 import { type MachineKubelet, startKubelet } from "./drivers/machine-kubelet.js";
@@ -21,6 +22,8 @@ import type { KubeletOptions } from "./options.js";
 export async function startProcess(given: KubeletOptions, context: ComponentContext): Promise<RunningComponent> {
   const { clock, random, logger } = context;
   const options = await withConfigFile(given, (message) => logger.warn(message, { file: given.config }));
+  for (const [signal, amount] of splitThresholds(`${given.evictionHard},${given.evictionSoft}`))
+    if (isIdle(signal, amount)) logger.warn("Nobody watches this eviction threshold", { signal, amount });
   const config = decideConfig(options);
   await bootstrapIdentity(options, context);
   const first = await createApiClient(

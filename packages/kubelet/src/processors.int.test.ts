@@ -12,11 +12,11 @@ const describeWithProcessors = availableParallelism() > 1 ? describe : describe.
 
 describeWithProcessors("the static policies for processors and memory", () => {
   let node: NodeCapsule;
+  const flags = [
+    ...["--cpu-manager-policy=static", "--reserved-cpus=0", "--cpu-manager-reconcile-period=200ms"],
+    ...["--memory-manager-policy=Static", "--kube-reserved=memory=28Mi", "--reserved-memory=0:memory=128Mi"],
+  ];
   beforeAll(async () => {
-    const flags = [
-      ...["--cpu-manager-policy=static", "--reserved-cpus=0", "--cpu-manager-reconcile-period=200ms"],
-      ...["--memory-manager-policy=Static", "--kube-reserved=memory=28Mi", "--reserved-memory=0:memory=128Mi"],
-    ];
     node = await NodeCapsule.start({ runtime: "lenj", flags });
   });
   afterAll(() => node?.close());
@@ -44,7 +44,7 @@ describeWithProcessors("the static policies for processors and memory", () => {
   const seen = async (name: string): Promise<string> =>
     (await node.run("cat", `${node.folder}/${name}/cpus`)).text.split(":").at(-1)?.trim() ?? "";
 
-  it("gives a Guaranteed pod a processor that nobody else has, until it is gone", async () => {
+  it("gives a Guaranteed pod a processor that nobody else has, across a restart and until it is gone", async () => {
     const last = availableParallelism() - 1;
     await create("shared", {});
     const all = `0-${last}`;
@@ -79,6 +79,14 @@ describeWithProcessors("the static policies for processors and memory", () => {
       return [labels["io.kubernetes.pod.name"], linux?.resources?.cpusetMems];
     });
     expect(Object.fromEntries(told)).toEqual({ shared: "", own: "0" });
+    await node.call("restart", ...flags);
+    await create("later", {});
+    const later = await node.until(
+      () => seen("later"),
+      (cpus) => /^[\d,-]+$/.test(cpus),
+      60_000,
+    );
+    expect([await seen("own"), later]).toEqual([own, await seen("shared")]);
     await node.call("delete", "pods", "default", "own");
     await node.until(
       () => seen("shared"),

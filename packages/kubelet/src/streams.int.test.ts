@@ -55,6 +55,8 @@ describe.each([
           container("c", "trap 'exit 0' TERM; while :; do sleep 0.1; done"),
           // Answers with what it was sent, and then with a lot.
           container("port", "while :; do nc -l -p 8080 -e sh -c 'read x; echo got $x; seq 1 300000'; done"),
+          container("six", "busybox httpd -f -p [::1]:8086 -h /etc"),
+          container("user", "trap 'exit 0' TERM; while :; do sleep 0.1; done", { securityContext: { runAsUser: 1000 } }),
           container("input", "while read x; do echo heard $x; done; echo over", { stdin: true, stdinOnce: true }),
         ],
       },
@@ -128,6 +130,33 @@ describe.each([
     expect(error).toBe("");
     expect(answer === `got hello\n${numbers}`).toBe(true);
     expect((await forward(9)).error).toContain("connection refused");
+  });
+
+  // containerd looks "localhost" up, which not every machine knows for IPv6.
+  if (runtime === "lenj")
+    it("forwards to a port that only IPv6 has", async () => {
+      const request = {
+        transport: "spdy",
+        protocol: "portforward.k8s.io",
+        tls,
+        text: "GET /passwd HTTP/1.0\r\n\r\n",
+        url: `${base}/portForward/default/p`,
+      };
+      await node.until(
+        () => node.call<{ answer: string }>("port", request, 8086),
+        ({ answer }) => answer.includes("root:x:0:0"),
+      );
+    });
+
+  it("lets a user other than root open its input by name", async () => {
+    const url = `${base}/exec/default/p/user?input=1&output=1&error=1&command=cat&command=/dev/stdin`;
+    const request = { transport: "spdy", protocol: "v4.channel.k8s.io", tls, url, text: "mine" };
+    expect(await node.call("command", request)).toMatchObject({ stdout: "mine", stderr: "" });
+  });
+
+  it("begins its answer to who follows a log that is empty", async () => {
+    const follow = `require("https").get(process.argv[1], { ...${JSON.stringify(tls)}, rejectUnauthorized: false, timeout: 20000 }, ({ statusCode }) => { console.log(statusCode); process.exit(0); }).on("timeout", () => process.exit(1))`;
+    expect((await node.run(process.execPath, "-e", follow, `${base}/containerLogs/default/p/c?follow=true`)).text).toBe("200\n");
   });
 
   it("attaches: input to the container, its output to the client, the end to both", async () => {

@@ -77,6 +77,52 @@ describe("the end of pods", () => {
     expect(await story("db")).toEqual(["first runs", "first flushed", "second runs", "second flushed"]);
   });
 
+  it("starts a static pod again whose file came back while it stopped", async () => {
+    const ran = (times: number): Promise<string[]> =>
+      node.until(
+        () => story("back"),
+        (lines) => lines.filter((line) => line === "c runs").length === times,
+      );
+    const content = staticPod("back", [{ ...program("c", "back"), lifecycle: { preStop: says("back", "told") } }]);
+    await write(manifest("back"), content);
+    await ran(1);
+    await shell(`rm ${manifest("back")}`);
+    await node.until(
+      () => story("back"),
+      (lines) => lines.includes("told"),
+    );
+    await write(manifest("back"), content);
+    expect(await ran(2)).toEqual(["c runs", "told", "c flushed", "c runs"]);
+    await shell(`rm ${manifest("back")}`);
+    await node.until(
+      () => read("back-n1"),
+      (value) => value === undefined,
+    );
+  });
+
+  it("runs and replaces static pods without an api-server, which may be one of them", async () => {
+    await node.create("pods", pod("bound", [program("c", "bound")]));
+    await node.until(
+      () => story("bound"),
+      (lines) => lines[0] === "c runs",
+    );
+    await node.call("restartAlone", `--pod-manifest-path=${node.folder}/manifests`);
+    for (const name of ["first", "second"]) {
+      const { spec, ...rest } = staticPod("alone", [program(name, "alone")]) as corev1.Pod;
+      await write(manifest("alone"), { ...rest, spec: { ...spec, hostNetwork: true, nodeSelector: { "kubernetes.io/os": "linux" } } });
+      await node.until(
+        () => story("alone"),
+        (lines) => lines.includes(`${name} runs`),
+      );
+    }
+    expect(await story("alone")).toEqual(["first runs", "first flushed", "second runs"]);
+    // Nobody has said that it is not wanted.
+    expect(await story("bound")).toEqual(["c runs"]);
+    await shell(`rm ${manifest("alone")}`);
+    await node.call("restart", `--pod-manifest-path=${node.folder}/manifests`);
+    await node.call("delete", "pods", "default", "bound", 0);
+  });
+
   it("shows good static pods beside files that it cannot run", async () => {
     await write(manifest("a-broken"), "kind: [Pod");
     await write(manifest("b-refers"), staticPod("refers", [{ name: "c", image, envFrom: [{ secretRef: { name: "x" } }] }]));

@@ -47,6 +47,78 @@ describe.each([
     };
   }
 
+  /** The container's last words. */
+  async function told(
+    name: string,
+    script: string,
+    spec: Partial<corev1.PodSpec>,
+    container: Partial<corev1.Container>,
+  ): Promise<string[]> {
+    await node.create("pods", pod(name, `(${script}) > /dev/termination-log 2>&1`, spec, container));
+    const ended = await node.until(
+      async () => (await read(name))?.status?.containerStatuses?.[0]?.state?.terminated,
+      (state) => state !== undefined,
+    );
+    return (ended?.message ?? "").trim().split("\n");
+  }
+
+  it("mounts volumes inside those that are read-only", async () => {
+    const volumes = [
+      { name: "map", configMap: { name: "app" } },
+      { name: "secret", secret: { secretName: "key" } },
+      { name: "data", emptyDir: {} },
+    ];
+    const volumeMounts = [
+      { name: "map", mountPath: "/etc/app/" },
+      { name: "secret", mountPath: "/etc/app/tls" },
+      { name: "data", mountPath: "/etc/app/tls/deep/er" },
+    ];
+    expect(
+      await told("nested", "cat /etc/app/tls/key; touch /etc/app/tls/deep/er/new && echo ' written'", { volumes }, { volumeMounts }),
+    ).toEqual(["hush written"]);
+  });
+
+  it("gives a local folder to the pod's group unless it only reads, with the volume's options and group", async () => {
+    const path = `${node.folder}/disk`;
+    await node.run("sh", "-c", `mkdir -m 755 ${path}; echo old > ${path}/old`);
+    const annotations = { "pv.beta.kubernetes.io/gid": "77" };
+    await node.create<corev1.PersistentVolume>("persistentVolumes", {
+      metadata: { name: "disk", annotations },
+      spec: { local: { path }, mountOptions: ["noexec"] },
+    });
+    await node.create<corev1.PersistentVolumeClaim>("persistentVolumeClaims", {
+      ...{ metadata: { name: "stranger-disk", namespace: "default" }, spec: { volumeName: "disk" }, status: { phase: "Bound" } },
+    });
+    const volumeMounts = [{ name: "disk", mountPath: "/disk" }];
+    const script = "id -G; busybox stat -c '%g %a' /disk/old; grep ' /disk ' /proc/mounts | grep -c noexec";
+    const claimed = (readOnly: boolean): Partial<corev1.PodSpec> => ({
+      securityContext: { runAsUser: 5, runAsGroup: 5, fsGroup: 66 },
+      volumes: [{ name: "disk", persistentVolumeClaim: { claimName: "stranger-disk", readOnly } }],
+    });
+    // runc drops a mount's options when it makes it read-only.
+    expect(await told("reader", script, claimed(true), { volumeMounts })).toEqual([
+      "5 66 77",
+      "0 644",
+      runtime === "lenj" ? "1" : expect.any(String),
+    ]);
+    await node.until(
+      () => node.run("grep", "-c", "uid-reader/volumes", "/proc/mounts"),
+      ({ text }) => text.trim() === "0",
+    );
+    expect(await told("writer", script, claimed(false), { volumeMounts })).toEqual(["5 66 77", "66 664", "1"]);
+    // Its ephemeral volume has the name of that claim.
+    await node.create("pods", pod("stranger", "true", { volumes: [{ name: "disk", ephemeral: {} }] }, { volumeMounts }));
+    await node.until(
+      () => node.list<corev1.Event>("events"),
+      (events) =>
+        events.some(({ message }) =>
+          message?.endsWith("PVC default/stranger-disk was not created for pod default/stranger (pod is not owner)"),
+        ),
+    );
+    await node.call("delete", "pods", "default", "stranger");
+    expect((await node.run("cat", `${path}/old`)).text).toBe("old\n");
+  });
+
   it("shows single files of objects, writable sub-paths of the pod's own folders, and memory as large as allowed", async () => {
     const script = `
 cat /etc/resolv.conf /etc/secret /etc/projected /etc/downward

@@ -1,6 +1,7 @@
 // The policy `static` of the CPU manager: which containers have processors of their own, kept on disk, and the others kept off them.
 //
 // V1. What is assigned is on disk before a container starts with it: a restarted kubelet gives it to nobody else.
+// V2. Pods that the runtime has, and a restarted kubelet has not heard of yet, keep what they have.
 import { type Clock, Doorbell, type Logger, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { chooseProcessors, type Processor } from "../core/cpus/cpu-set.js";
@@ -28,6 +29,8 @@ interface CPUManagerPorts {
   readonly logger: Logger;
   /** Pods that have not ended. */
   readonly pods: () => readonly corev1.Pod[];
+  /** UIDs, V2. */
+  readonly unmet: () => readonly string[];
   readonly runtimeOf: (uid: string) => PodRuntimeState | undefined;
 }
 
@@ -48,9 +51,9 @@ export class CPUManager {
     this.#assignments = store.read();
   }
 
-  /** Gives a pod that is about to be admitted what it asks for. Returns why it cannot have it; undefined: it has. */
-  admit(pod: corev1.Pod, others: readonly corev1.Pod[]): string | undefined {
-    const present = new Set(others.map(podUID));
+  /** Gives a pod that is about to be admitted what it asks for. Returns why it cannot have it; undefined: it has. `unmet`: V2. */
+  admit(pod: corev1.Pod, others: readonly corev1.Pod[], unmet: readonly string[] = []): string | undefined {
+    const present = new Set([...others.map(podUID), ...unmet]);
     const kept = Object.fromEntries(Object.entries(this.#assignments).filter(([uid]) => present.has(uid)));
     const own = assignProcessors(pod, kept, { all: this.options.processors, reserved: this.#reserved });
     if (typeof own === "string") return own;
@@ -83,9 +86,9 @@ export class CPUManager {
   }
 
   async #reconcile(signal: AbortSignal): Promise<void> {
-    const { pods, runtimeOf, cri } = this.ports;
+    const { pods, unmet, runtimeOf, cri } = this.ports;
     const active = pods();
-    const present = new Set(active.map(podUID));
+    const present = new Set([...active.map(podUID), ...unmet()]);
     this.#set(Object.fromEntries(Object.entries(this.#assignments).filter(([uid]) => present.has(uid))));
     const running = active.flatMap((pod) =>
       (runtimeOf(podUID(pod))?.containers ?? []).filter(({ state }) => state === "running").map(({ id, name }) => ({ id, name, pod })),

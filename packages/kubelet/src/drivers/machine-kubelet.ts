@@ -1,5 +1,5 @@
 // The kubelet on this machine: its disk, its control groups, and a container runtime behind a socket.
-import { mkdir } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -108,20 +108,35 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   const volumes = new PodVolumes(openVolumeDisk(rootDirectory, { objects, tokens, client, csi }));
   const claimUsage = (pod: corev1.Pod): Promise<readonly VolumeUsage[]> =>
     readClaimUsage({ volumes, csi, wallMs: () => clock.wallMs() }, pod);
+  const programs = config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger });
   const kubelet: Kubelet = new Kubelet(config, {
     ...{ client, clock, random, logger, view, cri, observer, objects, tokens, cgroups, facts, hasAppArmor, getHTTP },
     volumes,
     files: openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logger }),
     users: new UserRanges(`${rootDirectory}/pods`),
     pullRecords: new PullRecordStore(rootDirectory),
-    nodeCredentials: config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger }).configsFor,
+    nodeCredentials: async (image) => [
+      ...((await programs?.configsFor(image)) ?? []),
+      // Read for each pull: logins expire.
+      ...(await readFile(`${rootDirectory}/config.json`, "utf8").then(
+        (text) => [text],
+        () => [],
+      )),
+    ],
     killsWholeOnOOM: !config.singleProcessOOMKill && cgroups?.hasSetting("memory.oom.group") === true,
     swapBytes: await readSwapBytes(cgroups?.hasSetting("memory.swap.max") === true, config.hasLimitedSwap, logger),
     cpus:
       config.exclusiveCPUs &&
       new CPUManager(
         { ...config.exclusiveCPUs, processors: readProcessors(), store: openCPUStore(rootDirectory) },
-        { cri, clock, logger, pods: () => kubelet.workers.active(), runtimeOf: (uid) => observer.get(uid) },
+        {
+          cri,
+          clock,
+          logger,
+          pods: () => kubelet.workers.active(),
+          unmet: () => kubelet.workers.unmet(),
+          runtimeOf: (uid) => observer.get(uid),
+        },
       ),
     memory:
       config.reservedMemory && new MemoryManager(readMemoryNodes(facts.memoryBytes), config.reservedMemory, openMemoryStore(rootDirectory)),

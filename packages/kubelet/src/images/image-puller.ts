@@ -32,6 +32,7 @@ export interface PullRecords {
   keepOnly(imageRefs: readonly string[]): Promise<void>;
 }
 
+type SecretCredential = RegistryCredential & { readonly secret: PullSecret };
 type EnsureInput = Parameters<PodImages["ensure"]>[0];
 
 export class ImagePuller implements PodImages {
@@ -154,9 +155,12 @@ export class ImagePuller implements PodImages {
 
   async #pullAndRecord(image: string, input: EnsureInput): Promise<{ id: string; status: wire.Image | undefined }> {
     const { cri, clock, records } = this.options;
-    await records.begin(image);
+    const secrets = await this.#credentials(image, input.pod, input.signal);
+    // The note of an earlier pull is not this one's to take back: that one may have brought the image.
+    const isNoted = secrets.length > 0 && !(await records.wasBegun(image));
+    if (isNoted) await records.begin(image);
     try {
-      const { id, secret } = await this.#pull(image, input);
+      const { id, secret } = await this.#pull(image, secrets, input);
       const status = await cri.imageStatus(id === "" ? image : id, { signal: input.signal });
       const imageRef = status?.id ?? id;
       const now = formatTime(clock.wallMs());
@@ -164,19 +168,20 @@ export class ImagePuller implements PodImages {
       return { id: imageRef, status };
     } catch (error) {
       // Interrupted, it may go on in the runtime: whether it was begun stays on disk.
-      if (!input.signal.aborted) await records.end(image, undefined);
+      if (isNoted && !input.signal.aborted) await records.end(image, undefined);
       throw error;
     }
   }
 
-  async #pull(image: string, input: EnsureInput): Promise<{ id: string; secret: PullSecret | undefined }> {
+  async #pull(
+    image: string,
+    secrets: readonly SecretCredential[],
+    input: EnsureInput,
+  ): Promise<{ id: string; secret: PullSecret | undefined }> {
     const { cri } = this.options;
     const { sandboxConfig, signal } = input;
     const ofNode = pullCredentials(image, (await this.options.nodeCredentials?.(image)) ?? [], decodeBase64);
-    const credentials = [
-      ...(await this.#credentials(image, input.pod, signal)),
-      ...ofNode.map((credential) => ({ ...credential, secret: undefined })),
-    ];
+    const credentials = [...secrets, ...ofNode.map((credential) => ({ ...credential, secret: undefined }))];
     if (credentials.length === 0) return { id: await cri.pullImage(image, undefined, sandboxConfig, { signal }), secret: undefined };
     let failure: unknown;
     for (const { username, password, secret } of credentials) {
@@ -190,7 +195,7 @@ export class ImagePuller implements PodImages {
     throw failure;
   }
 
-  async #credentials(image: string, pod: corev1.Pod, signal: AbortSignal): Promise<(RegistryCredential & { secret: PullSecret })[]> {
+  async #credentials(image: string, pod: corev1.Pod, signal: AbortSignal): Promise<SecretCredential[]> {
     const names = (pod.spec?.imagePullSecrets ?? []).flatMap((reference) =>
       reference.name === undefined || reference.name === "" ? [] : [reference.name],
     );

@@ -1,6 +1,7 @@
 // The policy `Static` of the memory manager: from which memory nodes containers of Guaranteed pods have their memory, kept on disk.
 //
 // V1. What is assigned is on disk before a container starts with it: a restarted kubelet gives it to nobody else.
+// V2. Pods that the runtime has, and a restarted kubelet has not heard of yet, keep what they have.
 import type { corev1 } from "@lenj/proto/k8s";
 import { assignMemory, type MachineMemory, type MemoryAssignments, type MemoryNode, machineMemory } from "../core/memory/memory-nodes.js";
 import type { MemoryReservation } from "../core/memory/reserved-memory.js";
@@ -53,9 +54,9 @@ export class MemoryManager {
       );
   }
 
-  /** Gives a pod that is about to be admitted what it asks for. Returns why it cannot have it; undefined: it has. */
-  admit(pod: corev1.Pod, others: readonly corev1.Pod[]): string | undefined {
-    const present = new Set(others.map(podUID));
+  /** Gives a pod that is about to be admitted what it asks for. Returns why it cannot have it; undefined: it has. `unmet`: V2. */
+  admit(pod: corev1.Pod, others: readonly corev1.Pod[], unmet: readonly string[] = []): string | undefined {
+    const present = new Set([...others.map(podUID), ...unmet]);
     const kept = Object.fromEntries(Object.entries(this.#assignments).filter(([uid]) => present.has(uid)));
     const own = assignMemory(pod, kept, this.#nodes);
     if (typeof own === "string") return own;

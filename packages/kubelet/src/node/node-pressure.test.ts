@@ -5,7 +5,6 @@ import { pod } from "../testing/pod-fixtures.js";
 import { type EvictablePod, NodePressure } from "./node-pressure.js";
 
 const mebibyte = 2 ** 20;
-const none = { memoryAvailableBytes: 0, nodefsAvailable: 0, nodefsInodesFree: 0 };
 
 /** A node whose one pod holds the memory that it lacks. */
 function start(availableMebibytes: number): {
@@ -20,28 +19,30 @@ function start(availableMebibytes: number): {
   const stops: number[] = [];
   let supply: NodeSupply = {
     ...{ memoryAvailableBytes: availableMebibytes * mebibyte, nodefsAvailableBytes: 9, nodefsCapacityBytes: 10 },
-    ...{ nodefsInodesFree: 9, nodefsInodes: 10 },
+    ...{ memoryCapacityBytes: 2 ** 31, nodefsInodesFree: 9, nodefsInodes: 10 },
   };
   const worker = {
     pod: pod({ terminationGracePeriodSeconds: 20 }),
     stage: "running" as EvictablePod["stage"],
+    isCleaned: false,
     stop({ graceSeconds }: { graceSeconds: number }) {
       stops.push(graceSeconds);
       worker.stage = "stopped";
+      worker.isCleaned = true;
       supply = { ...supply, memoryAvailableBytes: 2 ** 30 };
     },
   };
   const used = { memoryBytes: 900 * mebibyte, storageBytes: 0, containers: new Map(), volumes: new Map() };
   const pressure = new NodePressure({
     meter: { supply: async () => supply, pods: async () => new Map([["u1", used]]) } as never,
-    thresholds: { ...none, memoryAvailableBytes: 100 * mebibyte },
+    thresholds: { memory: "100Mi" },
     soft: {
-      thresholds: { ...none, memoryAvailableBytes: 300 * mebibyte },
+      thresholds: { memory: "300Mi" },
       graceMs: { memory: 60_000, "ephemeral-storage": 0, inodes: 0, pids: 0 },
       podGraceSecondsMax: 15,
     },
     ...{ clock, logger: silentLogger, transitionMs: 0, intervalMs: 10_000, pods: () => [worker], removeImages: async () => undefined },
-    ...{ onChange: () => undefined, warnNode: () => undefined, warnPod: () => undefined },
+    ...{ hasRemains: () => false, onChange: () => undefined, warnNode: () => undefined, warnPod: () => undefined },
   });
   pressure.start(tasks);
   return {

@@ -9,7 +9,6 @@ import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/
 import type { corev1 } from "@lenj/proto/k8s";
 import {
   chooseVictim,
-  type EvictionThresholds,
   evictionMessage,
   notePressures,
   noteShortages,
@@ -19,6 +18,7 @@ import {
   shortages,
 } from "../core/eviction/eviction.js";
 import { brokenStorageLimit, hasStorageLimit } from "../core/eviction/storage-limits.js";
+import type { EvictionThresholds } from "../core/eviction/thresholds.js";
 import { isCriticalPod, podKey, podUID } from "../core/pod/identity.js";
 import type { PodVerdict } from "../core/pod/status.js";
 import type { NodeMeter } from "./node-meter.js";
@@ -26,6 +26,8 @@ import type { NodeMeter } from "./node-meter.js";
 export interface EvictablePod {
   readonly pod: corev1.Pod;
   readonly stage: "running" | "stopping" | "stopped";
+  /** It has stopped, and its volumes are gone. */
+  readonly isCleaned: boolean;
   stop(options: { readonly verdict: PodVerdict; readonly graceSeconds: number }): void;
 }
 
@@ -40,6 +42,8 @@ export interface NodePressureOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly pods: () => readonly EvictablePod[];
+  /** The runtime still has containers of the pod, with their files. */
+  readonly hasRemains: (uid: string) => boolean;
   /** Removes all images that nobody uses. */
   readonly removeImages: (signal: AbortSignal) => Promise<void>;
   readonly onChange: () => void;
@@ -156,11 +160,11 @@ export class NodePressure {
 
   /** E1. */
   async #end(worker: EvictablePod, verdict: PodVerdict, signal: AbortSignal, graceSeconds = hardGraceSeconds): Promise<void> {
-    const { clock, logger, warnPod } = this.options;
+    const { clock, logger, warnPod, hasRemains } = this.options;
     logger.info("Evicting a pod", { pod: podKey(worker.pod), because: verdict.message });
     warnPod(worker.pod, verdict.reason, verdict.message);
     worker.stop({ verdict, graceSeconds });
     const endMs = clock.monotonicMs() + graceSeconds * 1000 + endedWithinMs;
-    while (worker.stage !== "stopped" && clock.monotonicMs() < endMs) await delay(clock, 1_000, signal);
+    while ((!worker.isCleaned || hasRemains(podUID(worker.pod))) && clock.monotonicMs() < endMs) await delay(clock, 1_000, signal);
   }
 }

@@ -7,7 +7,16 @@
 import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
-import { conditionEvents, isSameStatus, type NodeFacts, type NodeHealth, nodeLabels, nodeStatus } from "../core/node/node-status.js";
+import {
+  conditionEvents,
+  hasNewResources,
+  isSameStatus,
+  type NodeFacts,
+  type NodeHealth,
+  nodeLabels,
+  nodeStatus,
+  statusPatch,
+} from "../core/node/node-status.js";
 import { formatMicroTime, formatTime } from "../core/time-text.js";
 
 export interface NodeReporterOptions {
@@ -27,8 +36,6 @@ export interface NodeReporterOptions {
   readonly leaseSeconds: number;
 }
 
-/** Addresses are merged by their type, and a node of two families has two of one type. */
-const replaceAll = { $patch: "replace" };
 const leaseNamespace = "kube-node-lease";
 const isTakenForDead = ({ status }: corev1.Node): boolean =>
   (status?.conditions ?? []).some((condition) => condition.type === "Ready" && condition.status === "Unknown");
@@ -61,7 +68,7 @@ export class NodeReporter {
   onNode(node: corev1.Node | undefined): void {
     this.#node = node;
     // Deleted under a living kubelet: it registers again. Taken for dead by the node controller, which alone says Unknown: it says that it lives.
-    if (node === undefined || isTakenForDead(node)) this.wake();
+    if (node === undefined || isTakenForDead(node) || hasNewResources(node.status ?? {})) this.wake();
   }
 
   /** Looks at the status now. */
@@ -159,7 +166,7 @@ export class NodeReporter {
       this.#node = await client.patch<corev1.Node>(
         resources.nodes,
         { name: nodeName },
-        { type: "strategic", body: { status: { ...status, addresses: [...(status.addresses ?? []), replaceAll] } } },
+        { type: "strategic", body: { status: statusPatch(this.options.facts(), status, before) } },
         { subresource: "status", signal },
       );
     } catch (error) {

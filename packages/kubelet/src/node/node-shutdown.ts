@@ -1,7 +1,7 @@
 // A node that goes down in order: it says so, takes no pods any more, and ends those that it has by their priority.
 //
 // Z1. Once begun it is never taken back: the machine goes down.
-// Z2. A group gets its time and no more; what does not end in it goes down with the machine.
+// Z2. A group gets its time, for its volumes too, and no more; what does not end in it goes down with the machine.
 import { type Clock, delay, type Logger } from "@lenj/base";
 import { planShutdown, type ShutdownPeriod } from "../core/node/shutdown.js";
 import { podKey } from "../core/pod/identity.js";
@@ -49,7 +49,7 @@ export class NodeShutdown {
         worker.stop({ verdict, graceSeconds: Math.max(1, Math.min(own, group.graceSeconds)) });
       }
       const endMs = clock.monotonicMs() + group.graceSeconds * 1_000;
-      while (group.pods.some(({ stage }) => stage !== "stopped") && clock.monotonicMs() < endMs) await delay(clock, pollMs);
+      while (group.pods.some(({ isCleaned }) => !isCleaned) && clock.monotonicMs() < endMs) await delay(clock, pollMs);
     }
   }
 }

@@ -12,7 +12,7 @@ import type { DownwardFacts } from "../core/env/field-ref.js";
 import { serviceVariables } from "../core/env/service-variables.js";
 import { isKubeletCoreError, KubeletCoreError } from "../core/errors.js";
 import type { ContainerRole } from "../core/pod/containers.js";
-import { podIdentity, podNamespace } from "../core/pod/identity.js";
+import { podIdentity, podNamespace, podUID } from "../core/pod/identity.js";
 import { graceSeconds } from "../core/pod/termination.js";
 import type { UserRange } from "../core/pod/user-range.js";
 import { latestContainer, type PodRuntimeState } from "../core/runtime-state.js";
@@ -92,15 +92,29 @@ export async function startContainer(ports: PodPorts, input: StartInput): Promis
     return { reason: "CreateContainerError", message };
   }
   record("Normal", "Created", "Container created");
+  // It is not judged before its hook has ended.
+  const release = ports.probes.hold(podUID(pod), container.name);
+  return launch(ports, input, { id: containerID, attempt }).finally(release);
+}
+
+async function launch(
+  ports: PodPorts,
+  input: StartInput,
+  { id: containerID, attempt }: { id: string; attempt: number },
+): Promise<StartFailure | undefined> {
+  const {
+    container,
+    facts: { pod },
+  } = input;
   try {
     // From here on an abort must not leave a container half started: the call itself is short.
     await ports.cri.startContainer(containerID);
   } catch (error) {
     const message = describeCRIError(error);
-    record("Warning", "Failed", `Error: ${message}`);
+    ports.events.record(pod, "Warning", "Failed", `Error: ${message}`, container.name);
     return { reason: "RunContainerError", message };
   }
-  record("Normal", "Started", "Container started");
+  ports.events.record(pod, "Normal", "Started", "Container started", container.name);
   await ports.files.linkLog(podIdentity(pod), { name: container.name, id: containerID, attempt });
   return runPostStart(ports, input, containerID);
 }
@@ -143,7 +157,8 @@ async function configure(
     killsWholeOnOOM: ports.settings.killsWholeOnOOM,
     cpusetCpus: ports.cpus?.processorsOf(facts.pod, container.name),
     cpusetMems: formatCPUSet(ports.memory?.nodesOf(facts.pod, container.name) ?? []),
-    seccompDefault: ports.settings.seccompDefault ? "RuntimeDefault" : "Unconfined",
+    seccomp: ports.settings.seccomp,
+    volumeGroups: [...volumes.values()].flatMap(({ groupID }) => groupID ?? []),
     users: input.users,
   });
 }

@@ -17,12 +17,10 @@ describe("runHook()", () => {
     },
   } as unknown as PodPorts;
 
-  it("asks the container's server, and minds its answer", async () => {
+  it("asks the container's server, and takes any answer", async () => {
     await runHook(ports, { httpGet: { path: "/drain", port: 80 } }, input);
-    expect(asked).toEqual(["GET /drain"]);
-    await expect(runHook(ports, { httpGet: { path: "/missing", port: 80 } }, input)).rejects.toThrow(
-      'HTTP lifecycle hook (/missing) for Container "app" failed - error: status code 404',
-    );
+    await runHook(ports, { httpGet: { path: "/missing", port: 80 } }, input);
+    expect(asked).toEqual(["GET /drain", "GET /missing"]);
   });
 
   it("sleeps as long as it is told, and no longer than there is time", async () => {

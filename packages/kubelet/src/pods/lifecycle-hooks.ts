@@ -38,14 +38,11 @@ export async function runHook(
     );
   }
   if (handler.httpGet !== undefined) {
-    const { code } = await ports.getHTTP(handler.httpGet, input, {
+    // Any answer will do, as upstream.
+    await ports.getHTTP(handler.httpGet, input, {
       timeoutMs: input.timeoutMs === 0 ? 60_000 : input.timeoutMs,
       userAgent: `kube-lifecycle/${kubernetesRelease}`,
     });
-    if (code >= 400)
-      throw new Error(
-        `HTTP lifecycle hook (${handler.httpGet.path ?? "/"}) for Container ${JSON.stringify(input.container.name)} failed - error: status code ${code}`,
-      );
     return;
   }
   if (handler.sleep !== undefined) {

@@ -5,6 +5,7 @@ import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Draft } from "../core/cri/draft.js";
 import type { cri } from "../core/cri/messages.js";
+import type { SeccompSettings } from "../core/cri/security-context.js";
 import type { PreparedDevice } from "../core/devices/claims.js";
 import type { DownwardFacts } from "../core/env/field-ref.js";
 import type { DNSSettings } from "../core/network/resolv-conf.js";
@@ -28,7 +29,7 @@ export interface PodSettings {
   readonly swapBytes?: number | undefined;
   /** A container that runs out of memory loses all its processes, not only the largest. */
   readonly killsWholeOnOOM?: boolean | undefined;
-  readonly seccompDefault: boolean;
+  readonly seccomp: SeccompSettings;
   readonly allocatable: Readonly<Record<string, string>>;
   /** Pods are looked at this often even when nothing happened. */
   readonly syncIntervalMs: number;
@@ -44,6 +45,8 @@ export interface ReadyVolume {
   readonly isDevice?: boolean;
   /** It may grow, or change, while it is mounted. */
   readonly isAlive?: boolean;
+  /** A group that the pod's processes get in order to use it. */
+  readonly groupID?: number;
 }
 
 export interface PreparedVolumes {
@@ -140,6 +143,8 @@ export interface PodProbes {
   removePod(uid: string): void;
   /** Looks at a pod's probes now: its containers changed. */
   poke(uid: string): void;
+  /** The container is not probed until the result is called. */
+  hold(uid: string, containerName: string): () => void;
   verdict(uid: string, containerName: string, kind: ProbeKind, containerID: string): ProbeVerdict;
 }
 
@@ -149,6 +154,8 @@ export interface PodCgroups {
   pathOf(pod: corev1.Pod): string;
   /** Makes the pod's group and gives it room for the pod, and for `before`, as its containers still run. */
   ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before?: corev1.Pod): Promise<void>;
+  /** Bytes of memory that the pod, or one container of it, holds now; 0 where nobody counts. */
+  memoryInUse(pod: corev1.Pod, containerID?: string): number;
   /** Removes a pod's groups, which must hold no process any more. */
   removePod(uid: string): Promise<void>;
   /** UIDs of the pods that have a group. */

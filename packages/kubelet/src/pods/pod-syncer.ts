@@ -11,10 +11,19 @@ import { hostNetworkHostsFile, hostsFile, kernelHostname, podHostname } from "..
 import { podDNS } from "../core/network/resolv-conf.js";
 import type { Backoff } from "../core/pod/backoff.js";
 import { restartingAllContainers, type WaitingReason } from "../core/pod/container-status.js";
-import { findPodContainer, podContainers } from "../core/pod/containers.js";
+import { findPodContainer, podContainers, shouldStart } from "../core/pod/containers.js";
 import { formatPod, podIdentity, podKey, podUID } from "../core/pod/identity.js";
 import { backoffKey, type ContainerFindings, type PodPlan, planPod, type ResetStep } from "../core/pod/plan.js";
-import { isResized, noteApplied, planResize, type ResizeProblem, restartsToResize, wholePod, withApplied } from "../core/pod/resize.js";
+import {
+  isResized,
+  memoryProblem,
+  noteApplied,
+  planResize,
+  type ResizeProblem,
+  restartsToResize,
+  wholePod,
+  withApplied,
+} from "../core/pod/resize.js";
 import { probeGraceSeconds } from "../core/pod/termination.js";
 import type { UserRange } from "../core/pod/user-range.js";
 import { latestContainer, type PodRuntimeState } from "../core/runtime-state.js";
@@ -100,6 +109,8 @@ export class PodSyncer {
     if (!applied.has(wholePod)) applied.set(wholePod, pod.spec?.resources ?? {});
     await cgroups?.ensurePod(pod, settings.podPidsMax, withApplied(pod, applied));
     if (!isResized(pod, applied)) return undefined;
+    const problem = memoryProblem(pod, steps, applied, (id) => cgroups?.memoryInUse(pod, id) ?? 0);
+    if (problem !== undefined) return problem;
     for (const { containerID, container } of steps) {
       try {
         await cri.updateContainerResources(containerID, containerResources(pod, container, settings.memoryCapacityBytes), { signal });
@@ -136,6 +147,12 @@ export class PodSyncer {
       );
     }
     const runtime = await this.#stop(plan, input);
+    for (const { name } of plan.start.filter(({ name }) => plan.kill.some((step) => step.name === name))) {
+      const container = findPodContainer(pod, name)?.container;
+      // Else it would count as done.
+      if (container !== undefined && !shouldStart(pod, container, latestContainer(runtime, name)))
+        waiting.set(name, { reason: "ContainerCreating", message: "", isCertain: true });
+    }
     const isReplacing = plan.killPod === undefined && plan.kill.length > 0 && plan.kill.every(({ reason }) => reason === "changed");
     if (!isReplacing && (plan.killPod !== undefined || plan.kill.length > 0)) input.onProgress(waiting);
     if (plan.reset !== undefined) return this.#reset(plan.reset, input);
@@ -233,6 +250,7 @@ export class PodSyncer {
         signal,
       });
       runtime = await ports.observer.observe(podUID(pod), signal);
+      waiting.delete(step.name);
       if (failure !== undefined) {
         waiting.set(step.name, failure);
         const wallNowMs = ports.clock.wallMs();
@@ -261,7 +279,7 @@ export class PodSyncer {
     const waiting = new Map<string, WaitingReason>(
       podContainers(pod)
         .filter(({ role }) => role !== "ephemeral")
-        .map(({ container }) => [container.name, { reason: restartingAllContainers, message: because }]),
+        .map(({ container }) => [container.name, { reason: restartingAllContainers, message: because, isCertain: true }]),
     );
     input.onProgress(waiting);
     const cause = findPodContainer(pod, name);

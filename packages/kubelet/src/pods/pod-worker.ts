@@ -52,10 +52,13 @@ export class PodWorker {
   /** Text of the last failure: the same one is said once. */
   #failure = "";
   #retryMs = firstRetryMs;
+  #isCleaned = false;
   #resize: ResizeProblem | undefined;
   /** Status of a pod that was over, or refused, before this kubelet started: there is nothing to add to it. */
   #lastWord: corev1.PodStatus | undefined;
   #loop: Promise<void> | undefined;
+  /** What the last status was made of. The runtime may have more: a container whose hook still runs. */
+  #shown: PodRuntimeState | undefined;
 
   constructor(
     readonly ports: PodPorts,
@@ -80,6 +83,17 @@ export class PodWorker {
     return this.#stage.name;
   }
 
+  /** The pod with the resources that the node has set aside for it. */
+  get granted(): corev1.Pod {
+    const isWaiting = this.#resize?.reason === "Deferred" || this.#resize?.reason === "Infeasible";
+    return isWaiting ? withApplied(this.#pod, this.#applied) : this.#pod;
+  }
+
+  /** It has stopped, and its volumes are gone. */
+  get isCleaned(): boolean {
+    return this.#isCleaned;
+  }
+
   start(): void {
     this.#loop ??= this.#run();
   }
@@ -92,12 +106,18 @@ export class PodWorker {
     if (isNews) this.retry();
   }
 
-  /** The runtime or a probe has news. */
+  /** The runtime has news. */
   wake(): void {
     this.#wake.abort(news);
     // The loop waits for containers to end then, for minutes maybe; whether they still serve is told meanwhile.
     const runtime = this.#stage.name === "stopping" ? this.ports.observer.get(this.uid) : undefined;
     if (runtime?.containers.some(({ state }) => state === "running") === true && !this.#close.signal.aborted) this.#report(runtime);
+  }
+
+  /** A probe has changed its mind. That is told at once: the loop may wait for a hook, a pull or the end of a container. */
+  onVerdict(): void {
+    if (this.#stage.name === "running" && this.#shown !== undefined && !this.#close.signal.aborted) this.#report(this.#shown);
+    this.wake();
   }
 
   /** What made the last step fail may be gone (K5). */
@@ -254,6 +274,7 @@ export class PodWorker {
     await this.#removeVolumes(async () => {
       await devices.release(this.uid, this.#close.signal);
       await volumes.remove(this.uid);
+      this.#isCleaned = true;
     });
   }
 
@@ -290,6 +311,7 @@ export class PodWorker {
 
   #report(runtime: PodRuntimeState): corev1.PodStatus {
     const { reporter, settings, clock, runtimeName, runtimeFeatures, runtimeHandler } = this.ports;
+    this.#shown = runtime;
     const own = reporter.get(this.uid);
     const theirs = this.#pod.status ?? {};
     if (own === undefined && isTerminalPhase(theirs.phase) && runtime.containers.length === 0) this.#lastWord = theirs;

@@ -2,13 +2,14 @@
 //
 // Owns:  the workers; the verdict on pods that are refused.
 // W1. A pod is admitted once, before anything of it is made; one that already runs here (after a restart) was admitted before.
-// W2. Nothing in the runtime, on disk or in the cgroups is treated as left over before all sources were read once.
+// W2. Nothing in the runtime, on disk or in the cgroups is treated as left over before all sources were read once, but what is a static pod's.
 // W3. A pod that left its source ends with its own grace period, and no longer counts when others are admitted.
-// W4. A static pod starts only when the one of the same name before it has ended.
+// W4. A static pod starts only when the one of the same name before it has ended; one whose file came back, when nothing of it is left.
 // Source: pkg/kubelet/kubelet_pods.go HandlePodCleanups, kubelet.go HandlePodAdditions.
 import type { corev1 } from "@lenj/proto/k8s";
 import { criErrorCode, criNotFound } from "../core/cri/errors.js";
 import { type AdmitInput, admitPod, resizeProblem } from "../core/node/admit.js";
+import { choosePreempted, preempted } from "../core/node/preemption.js";
 import { planGarbage } from "../core/pod/garbage.js";
 import { isStaticPod, podKey, podUID } from "../core/pod/identity.js";
 import { isTerminalPhase } from "../core/pod/phase.js";
@@ -31,7 +32,8 @@ export class PodWorkers {
   readonly #leaving = new Set<string>();
   /** Static pods whose turn has not come (W4), oldest first. */
   readonly #queued = new Map<string, corev1.Pod>();
-  readonly #closing = new Set<Promise<void>>();
+  /** By UID. */
+  readonly #closing = new Map<string, Promise<void>>();
 
   constructor(
     readonly ports: PodPorts,
@@ -46,11 +48,17 @@ export class PodWorkers {
     return [...this.#workers.values()];
   }
 
-  /** Pods that take up room here: wanted and not finished. */
+  /** Pods that take up room here: wanted and not finished. The scheduler gives away the room of one that is said to be finished. */
   active(): corev1.Pod[] {
+    const { reporter } = this.ports;
     return this.all()
-      .filter((worker) => worker.stage !== "stopped" && !this.#leaving.has(worker.uid))
-      .map((worker) => worker.pod);
+      .filter(({ stage, uid }) => stage !== "stopped" && !this.#leaving.has(uid) && !isTerminalPhase(reporter.get(uid)?.phase))
+      .map((worker) => worker.granted);
+  }
+
+  /** UIDs of pods that the runtime has containers of, and no source has told of yet. */
+  unmet(): string[] {
+    return this.ports.observer.all().flatMap(({ uid, containers }) => (containers.length > 0 && !this.#workers.has(uid) ? uid : []));
   }
 
   /** A static pod of that "namespace/name" left its source and still stops. */
@@ -88,6 +96,12 @@ export class PodWorkers {
     worker.start();
   }
 
+  /** A static pod has come to its source, maybe for the second time. */
+  onStaticPod(pod: corev1.Pod): void {
+    if (this.#leaving.has(podUID(pod))) this.#queued.set(podUID(pod), pod);
+    else this.onPod(pod);
+  }
+
   /** A pod is not wanted any more: its source has dropped it. */
   onGone(uid: string): void {
     this.#queued.delete(uid);
@@ -97,7 +111,7 @@ export class PodWorkers {
       this.ports.reporter.forget(uid);
       return;
     }
-    if (worker.stage === "stopped") {
+    if (worker.stage === "stopped" && !isStaticPod(worker.pod)) {
       this.#remove(worker);
       return;
     }
@@ -110,18 +124,19 @@ export class PodWorkers {
     this.#workers.get(uid)?.wake();
   }
 
-  /** Removes dead containers, and everything of pods that are gone (W2: call only once all sources are known). */
-  async housekeep(signal: AbortSignal): Promise<void> {
-    for (const uid of [...this.#leaving]) {
+  /** Removes dead containers, and everything of pods that are gone. `knowsAll`: W2. */
+  async housekeep(knowsAll: boolean, signal: AbortSignal): Promise<void> {
+    const ended = [...this.#leaving].filter((uid) => (this.#workers.get(uid)?.stage ?? "stopped") === "stopped");
+    for (const uid of ended) {
       const worker = this.#workers.get(uid);
-      if (worker === undefined || worker.stage === "stopped") {
-        this.#leaving.delete(uid);
-        if (worker !== undefined) this.#remove(worker);
-      }
+      this.#leaving.delete(uid);
+      if (worker !== undefined) this.#remove(worker);
     }
-    this.#startQueued();
-    const { observer, volumes, devices, cgroups, logger } = this.ports;
-    for (const runtime of observer.all()) {
+    const { observer, logger } = this.ports;
+    const awaited = new Set([...this.#queued.values()].map(podKey));
+    const isKnown = ({ uid, namespace, name }: PodRuntimeState): boolean =>
+      knowsAll || this.#workers.has(uid) || ended.includes(uid) || awaited.has(`${namespace}/${name}`);
+    for (const runtime of observer.all().filter(isKnown)) {
       try {
         await this.#collect(runtime, signal);
       } catch (error) {
@@ -129,6 +144,12 @@ export class PodWorkers {
         logger.warn("Removing leftovers of a pod failed", { pod: `${runtime.namespace}/${runtime.name}`, error: (error as Error).message });
       }
     }
+    if (knowsAll) await this.#removeOrphans(signal);
+    this.#startQueued();
+  }
+
+  async #removeOrphans(signal: AbortSignal): Promise<void> {
+    const { observer, volumes, devices, cgroups, logger } = this.ports;
     const isOrphan = (uid: string): boolean =>
       !this.#workers.has(uid) && (observer.get(uid)?.containers ?? []).every((container) => container.state !== "running");
     for (const uid of (await volumes.present()).filter(isOrphan)) {
@@ -152,7 +173,7 @@ export class PodWorkers {
 
   /** Ends all workers; containers go on. */
   async close(): Promise<void> {
-    await Promise.allSettled([...this.all().map((worker) => worker.close()), ...this.#closing]);
+    await Promise.allSettled([...this.all().map((worker) => worker.close()), ...this.#closing.values()]);
   }
 
   // W4. One that a killed kubelet left stopping counts, too: the runtime still has it.
@@ -163,6 +184,8 @@ export class PodWorkers {
     const queue = [...this.#queued.values()];
     const place = queue.findIndex((other) => podUID(other) === uid);
     return (
+      this.#leaving.has(uid) ||
+      this.#closing.has(uid) ||
       this.all().some((worker) => isAhead(worker.pod)) ||
       queue.slice(0, place === -1 ? queue.length : place).some(isAhead) ||
       this.ports.observer
@@ -184,7 +207,14 @@ export class PodWorkers {
     if (isTerminalPhase(pod.status?.phase) || pod.metadata?.deletionTimestamp !== undefined) return undefined;
     // W1.
     if ((this.ports.observer.get(podUID(pod))?.containers.length ?? 0) > 0) return undefined;
-    return admitPod({ ...this.admission(), pod, others: this.active() });
+    const input = { ...this.admission(), pod, others: this.active() };
+    const victims = choosePreempted(input);
+    const verdict = admitPod(victims.length === 0 ? input : { ...input, others: input.others.filter((other) => !victims.includes(other)) });
+    for (const victim of verdict === undefined ? victims : []) {
+      this.ports.events.record(victim, "Warning", preempted.reason, preempted.message);
+      this.#workers.get(podUID(victim))?.stop({ verdict: preempted, graceSeconds: graceSeconds(victim, undefined) });
+    }
+    return verdict;
   }
 
   #reject(pod: corev1.Pod, verdict: PodVerdict): void {
@@ -199,13 +229,15 @@ export class PodWorkers {
   #remove(worker: PodWorker): void {
     this.#workers.delete(worker.uid);
     this.ports.reporter.forget(worker.uid);
-    const closing = worker.close().finally(() => this.#closing.delete(closing));
-    this.#closing.add(closing);
+    const closing = worker.close().finally(() => this.#closing.delete(worker.uid));
+    this.#closing.set(worker.uid, closing);
   }
 
   async #collect(runtime: PodRuntimeState, signal: AbortSignal): Promise<void> {
-    const { cri, observer, files, logger } = this.ports;
-    const wanted = this.#workers.has(runtime.uid);
+    const { cri, observer, files, reporter, logger } = this.ports;
+    const worker = this.#workers.get(runtime.uid);
+    // What an evicted pod has written may be why it had to go.
+    const wanted = worker !== undefined && !(worker.stage === "stopped" && reporter.get(runtime.uid)?.reason === "Evicted");
     if (
       !wanted &&
       (runtime.containers.some((container) => container.state === "running") || runtime.sandboxes.some((sandbox) => sandbox.ready))

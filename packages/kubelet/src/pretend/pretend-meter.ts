@@ -18,6 +18,7 @@ export function pretendMeter(runtime: PretendRuntime, facts: Pick<NodeFacts, "me
     supply: () => {
       const used = sum([...pods().values()]);
       return Promise.resolve({
+        memoryCapacityBytes: facts.memoryBytes,
         memoryAvailableBytes: Math.max(facts.memoryBytes - used.memoryBytes, 0),
         nodefsAvailableBytes: Math.max(facts.storageBytes - used.storageBytes - runtime.imageBytes, 0),
         nodefsCapacityBytes: facts.storageBytes,

@@ -27,6 +27,8 @@ interface Running {
   readonly worker: ProbeWorker;
   readonly container: corev1.Container;
   timer: Timer | undefined;
+  /** The container that it was last run on. */
+  probedID?: string;
   busy: boolean;
   closed: boolean;
 }
@@ -39,6 +41,8 @@ const kinds: readonly (readonly [ProbeKind, "livenessProbe" | "readinessProbe" |
 
 export class ProbeSet implements PodProbes {
   readonly #pods = new Map<string, Map<string, Running>>();
+  /** "<uid>/<container>". */
+  readonly #held = new Set<string>();
   readonly counts = new ProbeCounts();
 
   constructor(readonly options: ProbeSetOptions) {}
@@ -87,12 +91,18 @@ export class ProbeSet implements PodProbes {
   poke(uid: string): void {
     for (const entry of this.#pods.get(uid)?.values() ?? []) {
       // Lets the machine meet a new container at once; the probe itself keeps its rhythm unless it never ran.
-      const subject = this.options.subject(uid, entry.container.name, entry.worker.kind);
-      if (subject === undefined || entry.worker.verdict(subject.containerID) !== "unknown") continue;
+      const subject = this.#subject(uid, entry);
+      if (subject === undefined || subject.containerID === entry.probedID || entry.worker.verdict(subject.containerID) !== "unknown")
+        continue;
       // Before the caller reports: a container that passed under the kubelet before this one is ready still.
       entry.worker.tick(subject, this.options.clock.wallMs());
       this.#schedule(uid, entry, 0);
     }
+  }
+
+  hold(uid: string, containerName: string): () => void {
+    this.#held.add(`${uid}/${containerName}`);
+    return () => this.#held.delete(`${uid}/${containerName}`);
   }
 
   close(): void {
@@ -105,15 +115,20 @@ export class ProbeSet implements PodProbes {
     entry.timer = this.options.clock.after(delayMs, () => this.#tick(uid, entry));
   }
 
+  #subject(uid: string, { container, worker }: Running): ProbeSubject | undefined {
+    return this.#held.has(`${uid}/${container.name}`) ? undefined : this.options.subject(uid, container.name, worker.kind);
+  }
+
   #tick(uid: string, entry: Running): void {
-    const { clock, subject: find } = this.options;
-    const subject = find(uid, entry.container.name, entry.worker.kind);
+    const { clock } = this.options;
+    const subject = this.#subject(uid, entry);
     const tick = entry.worker.tick(subject, clock.wallMs());
     if (tick.verb === "wait") {
       this.#schedule(uid, entry, waitMs(entry.worker.probe, subject, clock.wallMs()));
       return;
     }
     entry.busy = true;
+    entry.probedID = tick.containerID;
     const startedMs = clock.monotonicMs();
     // A prober does not reject.
     void this.#probe(uid, entry, tick.containerID).finally(() => {

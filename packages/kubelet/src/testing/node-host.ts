@@ -4,7 +4,15 @@ import { spawn } from "node:child_process";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type LogFields, type Logger, SystemClock, SystemRandom, silentLogger } from "@lenj/base";
-import { type ApiClient, type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
+import {
+  type ApiClient,
+  createApiClient,
+  formatKubeconfig,
+  type GroupVersionResource,
+  type KubeObject,
+  parseKubeconfig,
+  resources,
+} from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
 import { HealthChecks, parseFlags } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -30,6 +38,7 @@ export interface HostRequest {
     | "update"
     | "leave"
     | "restart"
+    | "restartAlone"
     | "run"
     | "command"
     | "port"
@@ -69,7 +78,7 @@ function stderrLogger(base: LogFields): Logger {
   };
 }
 
-async function start(flags: readonly string[]): Promise<void> {
+async function start(flags: readonly string[], api: ApiClient = client): Promise<void> {
   const values = parseFlags(kubeletFlags, [
     "--kubeconfig=none",
     "--hostname-override=n1",
@@ -85,7 +94,7 @@ async function start(flags: readonly string[]): Promise<void> {
     ...flags,
   ]).values;
   metrics = new Registry();
-  machine = await startKubelet(decideConfig(values), { client, clock, random, logger, metrics });
+  machine = await startKubelet(decideConfig(values), { client: api, clock, random, logger, metrics });
   const context = { clock, logger, health: new HealthChecks(), metrics };
   server = await startServer(values, { machine, client, context });
 }
@@ -121,6 +130,12 @@ const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unkn
   async restart(...flags: string[]) {
     await this.leave();
     await start(flags);
+  },
+  /** With an api-server that is not there: nobody listens in the capsule. */
+  async restartAlone(...flags: string[]) {
+    await this.leave();
+    const kubeconfig = formatKubeconfig({ cluster: "none", user: "n1", server: "https://127.0.0.1:6443", ca: "", cert: "", key: "" });
+    await start(flags, await createApiClient(await parseKubeconfig(kubeconfig, { folder, origin: "the test" })));
   },
   create: (gvr: keyof typeof resources, object: KubeObject) => client.create(resources[gvr] as GroupVersionResource, object),
   get: (gvr: keyof typeof resources, namespace: string, name: string) =>

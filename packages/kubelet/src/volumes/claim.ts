@@ -1,5 +1,5 @@
 // Claims: whatever the bound persistent volume is. A path or a disk of this node, or a storage driver's volume.
-import { limitCapacity } from "@lenj/api/volume-matching";
+import { limitCapacity, ownerProblem } from "@lenj/api/volume-matching";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { criErrorCode, isRefusal } from "../core/cri/errors.js";
@@ -8,7 +8,7 @@ import { wholeUnits } from "../core/resources/amount.js";
 import { type CSISource, persistentSource } from "../core/volumes/csi/source.js";
 import type { APIObjects, ReadyVolume } from "../pods/pod-ports.js";
 import type { CSIVolumes } from "./csi/csi-volumes.js";
-import type { FileSystems } from "./file-systems.js";
+import type { FileSystems, FileSystemVolume, VolumeGroup } from "./file-systems.js";
 import type { VolumePlugin, VolumeRequest } from "./plugin.js";
 
 export interface ClaimPorts {
@@ -25,33 +25,52 @@ interface Machine {
   readonly client: ApiClient;
 }
 
+/** On a volume: a group that its users get. */
+const groupAnnotation = "pv.beta.kubernetes.io/gid";
+
 export function claimPlugin(ports: ClaimPorts): VolumePlugin {
   return {
     find: () => Promise.resolve(undefined),
     async setUp(request) {
       const { claim, volume } = await readBound(ports.objects, request);
-      const name = JSON.stringify(volume.metadata?.name);
-      const isReadOnly = request.volume.persistentVolumeClaim?.readOnly === true;
-      const source = persistentSource(volume, isReadOnly);
-      if (source !== undefined)
-        return ports.machine === undefined ? { path: request.folder } : setUpDriven(ports.machine, request, claim, source);
-      const { hostPath, local, volumeMode, mountOptions = [] } = volume.spec ?? {};
-      const place = hostPath ?? local;
-      if (place === undefined) throw new Error(`no volume plugin matched for persistent volume ${name}`);
-      const wantsDevice = volumeMode === "Block";
-      const isDisk = local !== undefined && !wantsDevice && (await ports.preparePath(place.path, undefined));
-      const localType = wantsDevice || isDisk ? "BlockDevice" : "Directory";
-      const isDevice = await ports.preparePath(place.path, hostPath === undefined ? localType : hostPath.type);
-      const isLimited = !isDevice && !wantsDevice && volume.metadata?.annotations?.[limitCapacity] === "true";
-      if (ports.machine !== undefined && (isDisk || isLimited)) {
-        await setUpFileSystem(ports.machine, request, claim, volume, { path: place.path, isDevice });
-        return { path: request.folder, isReadOnly, isAlive: true };
-      }
-      if (mountOptions.length > 0) throw new Error("mount options are not supported for this volume type");
-      if (wantsDevice && !isDevice) throw new Error(`persistent volume ${name} has volumeMode Block, but ${place.path} is no block device`);
-      return { path: place.path, isReadOnly, isDevice: wantsDevice };
+      const source = persistentSource(volume, isReadOnly(request));
+      const { machine } = ports;
+      const ready = await (source === undefined
+        ? setUpOwn(ports, request, claim, volume)
+        : machine && setUpDriven(machine, request, claim, source));
+      const group = volume.metadata?.annotations?.[groupAnnotation] ?? "";
+      return { path: request.folder, ...ready, ...(/^\d{1,10}$/.test(group) && { groupID: Number(group) }) };
     },
   };
+}
+
+const isReadOnly = ({ volume }: VolumeRequest): boolean => volume.persistentVolumeClaim?.readOnly === true;
+
+/** A path or a disk of this node. */
+async function setUpOwn(
+  ports: ClaimPorts,
+  request: VolumeRequest,
+  claim: corev1.PersistentVolumeClaim,
+  volume: corev1.PersistentVolume,
+): Promise<ReadyVolume> {
+  const name = JSON.stringify(volume.metadata?.name);
+  const { hostPath, local, volumeMode, mountOptions = [] } = volume.spec ?? {};
+  const { path } = hostPath ?? local ?? {};
+  if (path === undefined) throw new Error(`no volume plugin matched for persistent volume ${name}`);
+  const wantsDevice = volumeMode === "Block";
+  const isDisk = local !== undefined && !wantsDevice && (await ports.preparePath(path, undefined));
+  const localType = wantsDevice || isDisk ? "BlockDevice" : "Directory";
+  const isDevice = await ports.preparePath(path, hostPath === undefined ? localType : hostPath.type);
+  const isLimited = !isDevice && !wantsDevice && volume.metadata?.annotations?.[limitCapacity] === "true";
+  const isBound = local !== undefined && !wantsDevice && (mountOptions.length > 0 || groupOf(request) !== undefined);
+  const kind = isDisk ? "device" : isLimited ? "limited" : isBound ? "folder" : undefined;
+  if (ports.machine !== undefined && kind !== undefined) {
+    await setUpFileSystem(ports.machine, request, claim, volume, { path, kind });
+    return { path: request.folder, isReadOnly: isReadOnly(request), isAlive: kind !== "folder" };
+  }
+  if (mountOptions.length > 0 && kind === undefined) throw new Error("mount options are not supported for this volume type");
+  if (wantsDevice && !isDevice) throw new Error(`persistent volume ${name} has volumeMode Block, but ${path} is no block device`);
+  return { path, isReadOnly: isReadOnly(request), isDevice: wantsDevice };
 }
 
 async function readBound(
@@ -65,6 +84,8 @@ async function readBound(
     throw new Error(
       `error getting PVC ${JSON.stringify(`${namespace}/${name}`)}: persistentvolumeclaims ${JSON.stringify(name)} not found`,
     );
+  const problem = volume.ephemeral === undefined ? undefined : ownerProblem(claim, pod);
+  if (problem !== undefined) throw new Error(problem);
   if (claim.status?.phase !== "Bound" || claim.spec?.volumeName === undefined) throw new Error(`PVC ${namespace}/${name} is not bound`);
   const bound = await objects.get<corev1.PersistentVolume>(resources.persistentVolumes, undefined, claim.spec.volumeName, signal);
   if (bound === undefined) throw new Error(`error getting PV ${JSON.stringify(claim.spec.volumeName)}: not found`);
@@ -91,27 +112,32 @@ async function setUpDriven(
 
 async function setUpFileSystem(
   { fileSystems, client }: Machine,
-  { facts: { pod }, folder, signal }: VolumeRequest,
+  request: VolumeRequest,
   claim: corev1.PersistentVolumeClaim,
   { spec }: corev1.PersistentVolume,
-  place: { readonly path: string; readonly isDevice: boolean },
+  place: Pick<FileSystemVolume, "path" | "kind">,
 ): Promise<void> {
+  const { folder, signal } = request;
   const capacity = spec?.capacity?.["storage"];
-  const { fsGroup: id, fsGroupChangePolicy } = pod.spec?.securityContext ?? {};
-  const group = id === undefined ? undefined : { id, always: fsGroupChangePolicy !== "OnRootMismatch" };
   const volume = {
     ...place,
     fsType: spec?.local?.fsType || "ext4",
     sizeBytes: wholeUnits(capacity),
     mountOptions: spec?.mountOptions ?? [],
-    group,
+    group: groupOf(request),
   };
-  const isToGrow = volume.sizeBytes > wholeUnits(claim.status?.capacity?.["storage"]);
+  const isToGrow = place.kind !== "folder" && volume.sizeBytes > wholeUnits(claim.status?.capacity?.["storage"]);
   // What cannot grow now is still of use; its claim says why it waits.
   const problem = isToGrow ? await fileSystems.grow(volume).catch((error: Error) => error.message) : undefined;
   await fileSystems.mount(volume, folder);
   if (typeof problem === "string") await tellPending(client, claim, problem, signal);
   else if (isToGrow) await tellGrown(client, claim, capacity, signal);
+}
+
+/** Who only reads a volume changes nothing of it. */
+function groupOf(request: VolumeRequest): VolumeGroup | undefined {
+  const { fsGroup: id, fsGroupChangePolicy } = request.facts.pod.spec?.securityContext ?? {};
+  return id === undefined || isReadOnly(request) ? undefined : { id, always: fsGroupChangePolicy !== "OnRootMismatch" };
 }
 
 async function tellPending(client: ApiClient, claim: corev1.PersistentVolumeClaim, problem: string, signal: AbortSignal): Promise<void> {

@@ -1,14 +1,20 @@
-// Persistent volumes whose file system the kubelet makes and mounts itself.
+// Persistent volumes that the kubelet mounts itself.
 
 export interface FileSystemVolume {
-  /** A block device; or else a folder whose capacity is a limit, and whose data is in a file beside it. */
   readonly path: string;
-  readonly isDevice: boolean;
+  /** "limited": a folder whose capacity is a limit, and whose data is in a file beside it. */
+  readonly kind: "device" | "limited" | "folder";
   readonly fsType: string;
   readonly sizeBytes: number;
   readonly mountOptions: readonly string[];
-  /** Who is to own what is on it. `always` false: only where its root is another's. */
-  readonly group: { readonly id: number; readonly always: boolean } | undefined;
+  readonly group: VolumeGroup | undefined;
+}
+
+/** Who is to own what is on a volume. */
+export interface VolumeGroup {
+  readonly id: number;
+  /** False: only where its root is another's. */
+  readonly always: boolean;
 }
 
 export interface FileSystems {

@@ -3,29 +3,22 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { expand } from "../env/expand.js";
 import { hashContainer } from "../pod/container-hash.js";
 import { annotations, labels, podName, podNamespace, podUID } from "../pod/identity.js";
-import type { UserRange } from "../pod/user-range.js";
 import { containerSettings, oomScoreAdj } from "../resources/cgroup.js";
 import { swapLimitBytes } from "../resources/swap.js";
 import { type Draft, signalNames } from "./draft.js";
 import type { cri } from "./messages.js";
 import { userMappings } from "./sandbox-config.js";
-import { containerSecurity, type ImageUser } from "./security-context.js";
+import { containerSecurity, type SecurityInput } from "./security-context.js";
 
-export interface ContainerConfigInput {
-  readonly pod: corev1.Pod;
-  readonly container: corev1.Container;
+export interface ContainerConfigInput extends SecurityInput {
   /** How often this container was started before. */
   readonly attempt: number;
-  /** The pulled image: its ID, and the user it runs as. */
   readonly imageID: string;
-  readonly imageUser: ImageUser;
   readonly environment: ReadonlyMap<string, string>;
   readonly mounts: readonly Draft<cri.Mount>[];
   readonly devices: readonly Draft<cri.Device>[];
   /** Devices that the runtime knows by name. */
   readonly cdiDeviceIDs?: readonly string[];
-  /** Container whose processes an ephemeral container is to see. */
-  readonly targetID: string | undefined;
   readonly memoryCapacityBytes: number;
   /** The node's, where containers have a part of it; absent: as the runtime has it. */
   readonly swapBytes?: number | undefined;
@@ -35,10 +28,6 @@ export interface ContainerConfigInput {
   readonly cpusetCpus?: string | undefined;
   /** Memory nodes (NUMA); empty: any. */
   readonly cpusetMems?: string | undefined;
-  /** What --seccomp-default says; default: "Unconfined". */
-  readonly seccompDefault?: "RuntimeDefault" | "Unconfined";
-  /** Users of the pod's own; absent: the node's. */
-  readonly users?: UserRange | undefined;
 }
 
 /** Path of the log file under the pod's log folder. */
@@ -80,7 +69,7 @@ export function containerConfig(input: ContainerConfigInput): Draft<cri.Containe
         cpusetMems: input.cpusetMems ?? "",
         unified: { ...swapSettings(input), ...(input.killsWholeOnOOM === true && { "memory.oom.group": "1" }) },
       },
-      securityContext: containerSecurity(pod, container, input.imageUser, input.targetID, input.seccompDefault, input.users),
+      securityContext: containerSecurity(input),
     },
   };
 }

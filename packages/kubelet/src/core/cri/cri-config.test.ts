@@ -5,14 +5,24 @@ import type { UserRange } from "../pod/user-range.js";
 import { containerConfig } from "./container-config.js";
 import { namespaceMode, seccompProfileType, signalNames } from "./draft.js";
 import { portMappings, sandboxConfig } from "./sandbox-config.js";
-import { containerSecurity } from "./security-context.js";
+import { containerSecurity, type ImageUser, type SecurityInput } from "./security-context.js";
 
 const image = { uid: undefined, username: "" };
+const seccomp = { root: "/var/lib/kubelet/seccomp", byDefault: "Unconfined" } as const;
 const security = (
   podContext: corev1.PodSecurityContext,
   own: corev1.SecurityContext,
-  user: Parameters<typeof containerSecurity>[2] = image,
-) => containerSecurity(pod({ securityContext: podContext }), container("app", { securityContext: own }), user, undefined);
+  imageUser: ImageUser = image,
+  more: Partial<SecurityInput> = {},
+) =>
+  containerSecurity({
+    pod: pod({ securityContext: podContext }),
+    container: container("app", { securityContext: own }),
+    imageUser,
+    targetID: undefined,
+    seccomp,
+    ...more,
+  });
 
 describe("containerSecurity", () => {
   it.each([
@@ -51,8 +61,7 @@ describe("containerSecurity", () => {
   });
 
   it("takes the node's default where nobody says", () => {
-    const pod = { spec: { containers: [] } };
-    const profile = containerSecurity(pod, { name: "app" }, image, undefined, "RuntimeDefault").seccomp?.profileType;
+    const profile = security({}, {}, image, { seccomp: { ...seccomp, byDefault: "RuntimeDefault" } }).seccomp?.profileType;
     expect(profile).toBe(seccompProfileType.runtimeDefault);
   });
 
@@ -125,6 +134,7 @@ describe("sandboxConfig", () => {
       devices: [],
       targetID: undefined,
       memoryCapacityBytes: 2 ** 30,
+      seccomp,
       users,
     });
     expect(made.linux?.securityContext?.namespaceOptions).toMatchObject(expected);
@@ -155,6 +165,7 @@ describe("containerConfig", () => {
       devices: [],
       targetID: undefined,
       memoryCapacityBytes: 2 ** 30,
+      seccomp,
     });
   it("expands command and arguments", () => {
     expect(config({ command: ["echo", "$(NAME)"], args: ["$$(NAME)", "$(NONE)"] })).toMatchObject({

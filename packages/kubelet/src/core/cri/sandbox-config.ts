@@ -5,9 +5,8 @@ import type { DNSSettings } from "../network/resolv-conf.js";
 import { labels, podLogDirectory, podName, podNamespace, podUID } from "../pod/identity.js";
 import { type UserRange, usersPerPod } from "../pod/user-range.js";
 import { podSettings } from "../resources/cgroup.js";
-import { type Draft, namespaceMode, protocolNumber } from "./draft.js";
+import { type Draft, namespaceMode, protocolNumber, seccompProfileType } from "./draft.js";
 import type { cri } from "./messages.js";
-import { seccompProfile } from "./security-context.js";
 
 export interface SandboxConfigInput {
   readonly pod: corev1.Pod;
@@ -80,7 +79,8 @@ function sandboxSecurity(pod: corev1.Pod, users: UserRange | undefined): Draft<c
   return {
     namespaceOptions: namespaceOptions(pod, users),
     privileged,
-    seccomp: privileged ? undefined : seccompProfile(context?.seccompProfile ?? { type: "RuntimeDefault" }),
+    // Not the pod's own profile, which need not allow what a pause process does.
+    seccomp: privileged ? undefined : { profileType: seccompProfileType.runtimeDefault },
     ...(context?.runAsUser === undefined ? {} : { runAsUser: { value: BigInt(context.runAsUser) } }),
     ...(context?.runAsGroup === undefined ? {} : { runAsGroup: { value: BigInt(context.runAsGroup) } }),
     supplementalGroups: supplementalGroups(pod),

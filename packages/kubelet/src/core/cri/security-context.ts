@@ -28,15 +28,28 @@ export interface ImageUser {
   readonly username: string;
 }
 
-/** `targetID`: container whose processes an ephemeral container is to see. `byDefault`: seccomp where neither pod nor container says. */
-export function containerSecurity(
-  pod: corev1.Pod,
-  container: corev1.Container,
-  image: ImageUser,
-  targetID: string | undefined,
-  byDefault: "RuntimeDefault" | "Unconfined" = "Unconfined",
-  users?: UserRange,
-): Draft<cri.LinuxContainerSecurityContext> {
+export interface SeccompSettings {
+  /** Folder of the node's profiles. */
+  readonly root: string;
+  /** Where neither pod nor container says. */
+  readonly byDefault: "RuntimeDefault" | "Unconfined";
+}
+
+export interface SecurityInput {
+  readonly pod: corev1.Pod;
+  readonly container: corev1.Container;
+  readonly imageUser: ImageUser;
+  /** Container whose processes an ephemeral container is to see. */
+  readonly targetID: string | undefined;
+  readonly seccomp: SeccompSettings;
+  /** Groups that the pod's volumes ask for. */
+  readonly volumeGroups?: readonly number[];
+  /** Users of the pod's own; absent: the node's. */
+  readonly users?: UserRange | undefined;
+}
+
+export function containerSecurity(input: SecurityInput): Draft<cri.LinuxContainerSecurityContext> {
+  const { pod, container, imageUser: image, targetID, seccomp, volumeGroups = [], users } = input;
   const own = container.securityContext ?? {};
   const shared = pod.spec?.securityContext ?? {};
   const uid = own.runAsUser ?? shared.runAsUser ?? image.uid;
@@ -53,25 +66,25 @@ export function containerSecurity(
     ...(uid === undefined ? {} : { runAsUser: { value: BigInt(uid) } }),
     ...(username === "" ? {} : { runAsUsername: username }),
     ...(gid === undefined ? {} : { runAsGroup: { value: BigInt(gid) } }),
-    supplementalGroups: supplementalGroups(pod),
+    supplementalGroups: [...new Set([...supplementalGroups(pod), ...volumeGroups.map(BigInt)])],
     supplementalGroupsPolicy: shared.supplementalGroupsPolicy === "Strict" ? 1 : 0,
     capabilities: { addCapabilities: own.capabilities?.add ?? [], dropCapabilities: own.capabilities?.drop ?? [] },
     readonlyRootfs: own.readOnlyRootFilesystem === true,
     noNewPrivs: own.allowPrivilegeEscalation === false,
     maskedPaths: unmasked ? [] : maskedPaths,
     readonlyPaths: unmasked ? [] : readonlyPaths,
-    seccomp: privileged ? undefined : seccompProfile(profile ?? { type: byDefault }),
+    seccomp: privileged ? undefined : seccompProfile(profile ?? { type: seccomp.byDefault }, seccomp.root),
     apparmor: apparmorProfile(own.appArmorProfile ?? shared.appArmorProfile),
     selinuxOptions: own.seLinuxOptions ?? shared.seLinuxOptions,
   };
 }
 
-export function seccompProfile(profile: corev1.SeccompProfile): Draft<cri.SecurityProfile> {
+function seccompProfile(profile: corev1.SeccompProfile, root: string): Draft<cri.SecurityProfile> {
   switch (profile.type) {
     case "RuntimeDefault":
       return { profileType: seccompProfileType.runtimeDefault };
     case "Localhost":
-      return { profileType: seccompProfileType.localhost, localhostRef: profile.localhostProfile ?? "" };
+      return { profileType: seccompProfileType.localhost, localhostRef: `${root}/${profile.localhostProfile ?? ""}` };
     default:
       return { profileType: seccompProfileType.unconfined };
   }

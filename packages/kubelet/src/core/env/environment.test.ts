@@ -146,6 +146,12 @@ describe("the downward API", () => {
     expect(resourceFieldText({ resource, divisor }, container("app", { resources }), sources())).toBe(text);
   });
 
+  it("takes the pod's limit, and then the node's, for one that a container lacks or has as 0", () => {
+    const limited = sources({ pod: pod({ resources: { limits: { memory: "64" } } }) });
+    const app = container("app", { resources: { limits: { cpu: "0" } } });
+    expect(["limits.memory", "limits.cpu"].map((resource) => resourceFieldText({ resource }, app, limited))).toEqual(["64", "2"]);
+  });
+
   it.each([
     ["C:\\bin", '"C:\\\\bin"'],
     ["\b\x07\v\f\r\n\t", '"\\b\\a\\v\\f\\r\\n\\t"'],

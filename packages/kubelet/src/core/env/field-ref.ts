@@ -55,8 +55,11 @@ export function resourceFieldText(
   if (match === null) throw new KubeletCoreError("CONFIG", `unsupported container resource : ${ref.resource}`);
   const name = match[2] as string;
   const limits = container.resources?.limits ?? {};
+  const bounds = [limits[name], facts.pod.spec?.resources?.limits?.[name], facts.allocatable[name]];
   const quantity =
-    match[1] === "limits" ? (limits[name] ?? facts.allocatable[name]) : (container.resources?.requests?.[name] ?? limits[name]);
+    match[1] === "limits"
+      ? bounds.find((bound) => (parseAmount(bound ?? 0) ?? 0) > 0)
+      : (container.resources?.requests?.[name] ?? limits[name]);
   const value = quantity === undefined ? 0 : (parseAmount(quantity) ?? 0);
   const divisor = ref.divisor === undefined || ref.divisor === "" || ref.divisor === "0" ? 1 : (parseAmount(ref.divisor) ?? 1);
   // Thousandths keep the division of 250m by 1m exact.

@@ -1,10 +1,13 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { container, pod } from "../../testing/pod-fixtures.js";
 import { defaultImageGCPolicy, type ImageUse, planImageGC } from "../images/image-gc.js";
-import { chooseVictim, defaultThresholds, evictionMessage, type NodeSupply, notePressures, shortages } from "./eviction.js";
+import { chooseVictim, evictionMessage, type NodeSupply, notePressures, shortages } from "./eviction.js";
+import { parseThresholds } from "./thresholds.js";
 
+const defaultThresholds = parseThresholds("memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%");
 const plenty: NodeSupply = {
   memoryAvailableBytes: 2 ** 30,
+  memoryCapacityBytes: 2 ** 32,
   nodefsAvailableBytes: 50,
   nodefsCapacityBytes: 100,
   nodefsInodesFree: 50,
@@ -29,8 +32,18 @@ describe("shortages", () => {
     ["50", 951, ["pids"]],
     ["50", 950, []],
   ])("below %s of processes when %i of 1000 run", (pidAvailable, count, resources) => {
-    const found = shortages({ ...plenty, processes: { count, max: 1000 } }, { ...defaultThresholds, pidAvailable });
+    const found = shortages({ ...plenty, processes: { count, max: 1000 } }, parseThresholds(`pid.available<${pidAvailable}`));
     expect(found.map((shortage) => shortage.resource)).toEqual(resources);
+  });
+
+  it.each([
+    ["memory.available<25%", []],
+    ["memory.available < 25.1%", ["memory"]],
+    ["nodefs.available<50,nodefs.inodesFree<50", []],
+    ["nodefs.available<51,nodefs.inodesFree<51", ["ephemeral-storage", "inodes"]],
+    ["memory.available<100%,nodefs.available<0%,imagefs.available<90%", []],
+  ])("by %s", (text, resources) => {
+    expect(shortages(plenty, parseThresholds(text)).map((shortage) => shortage.resource)).toEqual(resources);
   });
 
   it("is told in upstream's words", () => {

@@ -3,18 +3,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { isCriticalPod } from "../pod/identity.js";
 import { formatBinary, wholeUnits } from "../resources/amount.js";
 import { podRequests } from "../resources/pod-resources.js";
-
-export interface EvictionThresholds {
-  /** Evict when less memory than this is available. */
-  readonly memoryAvailableBytes: number;
-  /** Share of the file system, 0..1. */
-  readonly nodefsAvailable: number;
-  readonly nodefsInodesFree: number;
-  /** Processes that may still start: "1000", or "10%" of all that the kernel allows; absent: not watched. */
-  readonly pidAvailable?: string;
-}
-
-export const defaultThresholds: EvictionThresholds = { memoryAvailableBytes: 100 * 2 ** 20, nodefsAvailable: 0.1, nodefsInodesFree: 0.05 };
+import { amountOf, type EvictionThresholds, type ScarceResource } from "./thresholds.js";
 
 /** Thresholds that pods go for only when the node stays below them, and that leave the pods time to end. */
 export interface SoftEviction {
@@ -28,6 +17,7 @@ export interface SoftEviction {
 /** What is left on the node. */
 export interface NodeSupply {
   readonly memoryAvailableBytes: number;
+  readonly memoryCapacityBytes: number;
   readonly nodefsAvailableBytes: number;
   readonly nodefsCapacityBytes: number;
   readonly nodefsInodesFree: number;
@@ -37,43 +27,31 @@ export interface NodeSupply {
 }
 
 export type Shortage = {
-  readonly resource: "memory" | "ephemeral-storage" | "inodes" | "pids";
+  readonly resource: ScarceResource;
   readonly available: string;
   readonly threshold: string;
 };
 
 export function shortages(supply: NodeSupply, thresholds: EvictionThresholds): Shortage[] {
-  const found: Shortage[] = [];
-  if (supply.memoryAvailableBytes < thresholds.memoryAvailableBytes) {
-    found.push({
-      resource: "memory",
-      available: formatBinary(Math.floor(supply.memoryAvailableBytes)),
-      threshold: formatBinary(thresholds.memoryAvailableBytes),
-    });
-  }
-  const storage = supply.nodefsCapacityBytes * thresholds.nodefsAvailable;
-  if (supply.nodefsAvailableBytes < storage) {
-    found.push({
-      resource: "ephemeral-storage",
-      available: formatBinary(Math.floor(supply.nodefsAvailableBytes)),
-      threshold: String(Math.floor(storage)),
-    });
-  }
-  // File systems without an inode count report zero of both.
-  if (supply.nodefsInodes > 0 && supply.nodefsInodesFree < supply.nodefsInodes * thresholds.nodefsInodesFree) {
-    found.push({
-      resource: "inodes",
-      available: String(supply.nodefsInodesFree),
-      threshold: String(Math.floor(supply.nodefsInodes * thresholds.nodefsInodesFree)),
-    });
-  }
-  if (thresholds.pidAvailable !== undefined && supply.processes !== undefined) {
-    const { count, max } = supply.processes;
-    const { pidAvailable } = thresholds;
-    const threshold = pidAvailable.endsWith("%") ? (max * Number(pidAvailable.slice(0, -1))) / 100 : wholeUnits(pidAvailable);
-    if (max - count < threshold) found.push({ resource: "pids", available: String(max - count), threshold: String(Math.floor(threshold)) });
-  }
-  return found;
+  const { count = 0, max = 0 } = supply.processes ?? {};
+  const stocks: readonly (readonly [ScarceResource, available: number, capacity: number])[] = [
+    ["memory", supply.memoryAvailableBytes, supply.memoryCapacityBytes],
+    ["ephemeral-storage", supply.nodefsAvailableBytes, supply.nodefsCapacityBytes],
+    ["inodes", supply.nodefsInodesFree, supply.nodefsInodes],
+    ["pids", max - count, max],
+  ];
+  return stocks.flatMap(([resource, available, capacity]) => {
+    const threshold = amountOf(thresholds[resource], capacity);
+    // Some file systems count no inodes.
+    if (capacity === 0 || available >= threshold) return [];
+    const isBytes = resource === "memory" || resource === "ephemeral-storage";
+    const isShare = thresholds[resource]?.endsWith("%") === true;
+    return {
+      resource,
+      available: isBytes ? formatBinary(Math.floor(available)) : String(available),
+      threshold: isBytes && !isShare ? formatBinary(threshold) : String(threshold),
+    };
+  });
 }
 
 export interface Used {

@@ -51,3 +51,8 @@ describe("pullCredentials", () => {
     expect(pullCredentials("quay.io/a", ["not json"], decode)).toEqual([]);
   });
 });
+
+it("takes a login from `auth` before its empty neighbours", () => {
+  const config = JSON.stringify({ auths: { "docker.io": { username: "", password: "", auth: "alice:a:b" } } });
+  expect(pullCredentials("nginx", [config], (text) => text)).toMatchObject([{ username: "alice", password: "a:b" }]);
+});

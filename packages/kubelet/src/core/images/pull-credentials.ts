@@ -76,9 +76,9 @@ function credentialOf(
   auth: DockerAuth,
   decodeBase64: (text: string) => string,
 ): Pick<RegistryCredential, "username" | "password"> | undefined {
-  if (auth.username !== undefined && auth.password !== undefined) return { username: auth.username, password: auth.password };
-  if (auth.auth === undefined) return undefined;
-  const text = decodeBase64(auth.auth);
+  const text = decodeBase64(auth.auth ?? "");
   const colon = text.indexOf(":");
-  return colon === -1 ? undefined : { username: text.slice(0, colon), password: text.slice(colon + 1) };
+  if (colon !== -1) return { username: text.slice(0, colon), password: text.slice(colon + 1) };
+  const { username, password } = auth;
+  return username === undefined || password === undefined ? undefined : { username, password };
 }

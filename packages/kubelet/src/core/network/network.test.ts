@@ -42,7 +42,10 @@ describe("podDNS", () => {
   it("reads and writes resolv.conf", () => {
     const text = "search a.example b.example\nnameserver 1.1.1.1\nnameserver ::1\noptions ndots:5\n";
     expect(formatResolvConf(parseResolvConf(text))).toBe(text);
-    expect(parseResolvConf("# none\n;\nsearch a. .\n").searches).toEqual(["a", "."]);
+    expect(parseResolvConf("# none\n;\nsearch a. .\noptions ndots:1 rotate\noptions ndots:2\n")).toMatchObject({
+      searches: ["a"],
+      options: ["ndots:2", "rotate"],
+    });
   });
 });
 

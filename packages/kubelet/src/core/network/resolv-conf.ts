@@ -19,8 +19,8 @@ export function parseResolvConf(text: string): DNSSettings {
     const fields = line.trim().split(/\s+/);
     const [word, ...rest] = fields;
     if (word === "nameserver" && rest[0] !== undefined) settings.servers.push(rest[0]);
-    else if (word === "search") settings.searches = rest.map((domain) => (domain === "." ? domain : domain.replace(/\.$/, "")));
-    else if (word === "options") settings.options = rest;
+    else if (word === "search") settings.searches = rest.filter((domain) => domain !== ".").map((domain) => domain.replace(/\.$/, ""));
+    else if (word === "options") settings.options = mergeOptions([...settings.options, ...rest], []);
   }
   return settings;
 }

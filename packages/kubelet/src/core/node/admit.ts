@@ -47,12 +47,7 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
   if (sysctl !== undefined) return { reason: "SysctlForbidden", message: sysctl };
   if (input.hasAppArmor !== true && wantsAppArmor(pod))
     return { reason: "AppArmor", message: "Cannot enforce AppArmor: AppArmor is not enabled on the host" };
-  if (input.others.length + 1 > input.maxPods)
-    return {
-      reason: "OutOfpods",
-      message: `Node didn't have enough resource: pods, requested: 1, used: ${input.others.length}, capacity: ${input.maxPods}`,
-    };
-  const lacking = lackingResource(input);
+  const lacking = lackingRoom(input);
   if (lacking !== undefined) return lacking;
   const { name = "", labels = {} } = input.node.metadata ?? {};
   if (!matchesRequiredAffinity(pod.spec ?? {}, { name, labels }))
@@ -68,6 +63,16 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
     return { reason: "NodePorts", message: "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports" };
   const problem = input.giveProcessors?.(pod, input.others) ?? input.giveMemory?.(pod, input.others);
   return problem === undefined ? undefined : { reason: "UnexpectedAdmissionError", message: problem };
+}
+
+/** Why the pod does not fit beside the others; undefined: it does. */
+export function lackingRoom(input: AdmitInput): PodVerdict | undefined {
+  const { others, maxPods } = input;
+  if (others.length < maxPods) return lackingResource(input);
+  return {
+    reason: "OutOfpods",
+    message: `Node didn't have enough resource: pods, requested: 1, used: ${others.length}, capacity: ${maxPods}`,
+  };
 }
 
 function wantsAppArmor(pod: corev1.Pod): boolean {

@@ -109,9 +109,10 @@ export function allocatableAmounts(
 }
 
 export function nodeStatus(facts: NodeFacts, health: NodeHealth, current: corev1.NodeStatus, now: string): corev1.NodeStatus {
+  const added = Object.fromEntries(Object.entries(current.capacity ?? {}).filter(([name]) => name.includes("/")));
   return {
-    capacity: capacity(facts),
-    allocatable: allocatable(facts),
+    capacity: { ...added, ...capacity(facts) },
+    allocatable: { ...added, ...allocatable(facts) },
     conditions: nodeConditions(health, current.conditions ?? [], now),
     addresses: [
       ...facts.addresses.map((address) => ({ type: "InternalIP" as const, address })),
@@ -139,6 +140,23 @@ export function nodeStatus(facts: NodeFacts, health: NodeHealth, current: corev1
     ...(health.features?.supplementalGroupsPolicy === undefined ? {} : { features: health.features }),
     // Empty where there were some: a patch leaves out what it does not name.
     ...((health.volumesInUse ?? []).length + (current.volumesInUse ?? []).length > 0 && { volumesInUse: [...(health.volumesInUse ?? [])] }),
+  };
+}
+
+/** Resources of other kinds that somebody has added to the node's capacity, or taken from it, are not allocatable so yet. */
+export function hasNewResources({ capacity: all = {}, allocatable: offered = {} }: corev1.NodeStatus): boolean {
+  return Object.keys({ ...all, ...offered }).some((name) => name.includes("/") && all[name] !== offered[name]);
+}
+
+/** `status` as a strategic patch of `current`. What others have added to the capacity stays theirs. */
+export function statusPatch(facts: NodeFacts, status: corev1.NodeStatus, current: corev1.NodeStatus): object {
+  const gone = Object.keys(current.allocatable ?? {}).map((name) => [name, null]);
+  return {
+    ...status,
+    capacity: capacity(facts),
+    allocatable: { ...Object.fromEntries(gone), ...status.allocatable },
+    // They are merged by their type, and a node of two families has two of one type.
+    addresses: [...(status.addresses ?? []), { $patch: "replace" }],
   };
 }
 

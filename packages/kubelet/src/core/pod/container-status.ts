@@ -11,6 +11,8 @@ import type { AppliedResources } from "./resize.js";
 export interface WaitingReason {
   readonly reason: string;
   readonly message: string;
+  /** It was ended in order to start again, whatever its exit code says. */
+  readonly isCertain?: boolean;
 }
 
 /** Reason of containers that ended, or were ended, and begin anew with their pod. */
@@ -61,7 +63,7 @@ function seen(
 ): corev1.ContainerStatus {
   // Why the last start failed tells why it waits for the next one, if there is one.
   const told = input.waiting.get(container.name);
-  const waiting = told?.reason === restartingAllContainers || shouldStart(input.pod, container, latest) ? told : undefined;
+  const waiting = told?.isCertain === true || shouldStart(input.pod, container, latest) ? told : undefined;
   const status: corev1.ContainerStatus = {
     name: container.name,
     state: {},

@@ -8,25 +8,20 @@ export interface Garbage {
 
 /**
  * Of a pod that is wanted: all dead containers but the newest of each name, which lastState and `logs --previous` are
- * told from, and dead sandboxes without containers but the newest.
- * Of a pod that is gone: everything dead.
+ * told from, those that never started and have a successor, and dead sandboxes without containers but the newest.
+ * Of a pod that is gone: everything that does not run.
  */
 export function planGarbage(runtime: PodRuntimeState, wanted: boolean): Garbage {
   const containerIDs: string[] = [];
-  const kept = new Map<string, number>();
+  const [hasNewer, hasExited] = [new Set<string>(), new Set<string>()];
   const remaining = new Set<string>();
   for (const container of runtime.containers) {
-    if (container.state !== "exited") {
-      remaining.add(container.sandboxID);
-      continue;
-    }
-    const before = kept.get(container.name) ?? 0;
-    if (wanted && before < 1) {
-      kept.set(container.name, before + 1);
-      remaining.add(container.sandboxID);
-      continue;
-    }
-    containerIDs.push(container.id);
+    const { name, state } = container;
+    const stays = state === "running" || (wanted && !(state === "exited" ? hasExited : hasNewer).has(name));
+    hasNewer.add(name);
+    if (state === "exited") hasExited.add(name);
+    if (stays) remaining.add(container.sandboxID);
+    else containerIDs.push(container.id);
   }
   const sandboxIDs = runtime.sandboxes
     .filter((sandbox, position) => !sandbox.ready && !remaining.has(sandbox.id) && !(wanted && position === 0))

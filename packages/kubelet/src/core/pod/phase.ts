@@ -1,5 +1,6 @@
 // Phase of a pod from its container statuses. Upstream: getPhase in kubelet_pods.go.
 import type { corev1 } from "@lenj/proto/k8s";
+import { restartingAllContainers } from "./container-status.js";
 import { isRestartableInit, restartsAfterExit } from "./containers.js";
 
 export type PodPhase = "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";
@@ -43,12 +44,17 @@ function countInit(pod: corev1.Pod, statuses: readonly corev1.ContainerStatus[])
     const ended = status?.state?.terminated ?? (status?.state?.waiting !== undefined ? status.lastState?.terminated : undefined);
     if (ended === undefined) pending += 1;
     else if (ended.exitCode !== 0) {
-      if (status?.state?.terminated !== undefined && !restartsAfterExit(pod, container, ended.exitCode ?? 0)) failed += 1;
+      if ((status?.state?.terminated !== undefined || isLost(status)) && !restartsAfterExit(pod, container, ended.exitCode ?? 0))
+        failed += 1;
       else pending += 1;
     }
   }
   return { pending, failed };
 }
+
+/** The runtime has nothing of a container that ran. */
+const isLost = (status: corev1.ContainerStatus | undefined): boolean =>
+  status?.lastState?.terminated?.reason === "ContainerStatusUnknown" && status.state?.waiting?.reason !== restartingAllContainers;
 
 interface Counts {
   unknown: number;
@@ -73,7 +79,7 @@ function countContainers(pod: corev1.Pod, statuses: readonly corev1.ContainerSta
       // Waiting for a restart counts as stopped: the pod has been running.
       if (status.lastState?.terminated !== undefined) {
         count.stopped += 1;
-        count.restarting += 1;
+        if (!isLost(status) || restartsAfterExit(pod, container, status.lastState.terminated.exitCode)) count.restarting += 1;
       } else count.waiting += 1;
     } else count.unknown += 1;
   }

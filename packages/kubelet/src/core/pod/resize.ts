@@ -94,6 +94,34 @@ export function planResize(pod: corev1.Pod, runtime: PodRuntimeState, applied: A
   return steps.sort((left, right) => growth(left) - growth(right));
 }
 
+/** A memory limit that is new or lower, below what is in use, would have the kernel kill. `inUse`: of a container by its ID, or of the pod. */
+export function memoryProblem(
+  pod: corev1.Pod,
+  steps: readonly ResizeStep[],
+  applied: AppliedResources,
+  inUse: (containerID?: string) => number,
+): ResizeProblem | undefined {
+  const changes = [
+    { what: "pod", id: undefined, wanted: pod.spec?.resources, before: applied.get(wholePod) },
+    ...steps.map(({ containerID: id, container: { name, resources: wanted } }) => ({
+      what: `container ${JSON.stringify(name)}`,
+      id,
+      wanted,
+      before: applied.get(name),
+    })),
+  ];
+  for (const { what, id, wanted, before } of changes) {
+    const [limit, former] = [amount(wanted?.limits, "memory"), amount(before?.limits, "memory")];
+    const used = limit > 0 && (former === 0 || limit < former) ? inUse(id) : 0;
+    if (used > 0 && used >= limit)
+      return {
+        reason: "Error",
+        message: `cannot decrease memory limits: attempting to set ${what} memory limit (${limit}) below current usage (${used})`,
+      };
+  }
+  return undefined;
+}
+
 /** The container's resize policy wants a new container for what changed. */
 export function restartsToResize(container: corev1.Container, applied: AppliedResources, pod: corev1.Pod = {}): boolean {
   return resizedNames.some(

@@ -106,8 +106,15 @@ describe("phase", () => {
     expect(statusOf(pod({}), runtimeState([]), { stage: "stopped" }).phase).toBe("Failed");
   });
 
+  it.each([
+    ["Never", "Failed"],
+    ["OnFailure", "Running"],
+  ] as const)("with the policy %s is %s when the runtime has lost a container", (restartPolicy, phase) => {
+    const wanted = pod({ restartPolicy });
+    expect(statusOf(wanted, up(), { previous: statusOf(wanted, up(record("app"))) }).phase).toBe(phase);
+  });
   it("fails with the kubelet's verdict", () => {
-    const status = statusOf(pod({}), up(record("app")), { verdict: { reason: "DeadlineExceeded", message: "late" } });
+    const status = statusOf(pod({}), up(exited("app", 0)), { stage: "stopped", verdict: { reason: "DeadlineExceeded", message: "late" } });
     expect([status.phase, status.reason]).toEqual(["Failed", "DeadlineExceeded"]);
   });
 });

@@ -115,12 +115,15 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
     ...(podIPs[0] === undefined ? {} : { podIP: podIPs[0], podIPs: podIPs.map((ip) => ({ ip })) }),
     startTime: previous.startTime ?? now,
     ...(inits.length > 0 ? { initContainerStatuses: initStatuses } : {}),
-    containerStatuses: statuses,
-    ...(ephemeral.length > 0 ? { ephemeralContainerStatuses: ephemeral } : {}),
+    containerStatuses: byName(statuses),
+    ...(ephemeral.length > 0 ? { ephemeralContainerStatuses: byName(ephemeral) } : {}),
     qosClass: previous.qosClass ?? qosClass(pod),
     ...podResources(withApplied(pod, base.applied)),
   };
 }
+
+const byName = (statuses: readonly corev1.ContainerStatus[]): corev1.ContainerStatus[] =>
+  [...statuses].sort((left, right) => (left.name < right.name ? -1 : 1));
 
 /** What the node has set aside for the whole pod, and the pod's own bounds where it has any. */
 function podResources(pod: corev1.Pod): Pick<corev1.PodStatus, "resources" | "allocatedResources"> {
@@ -160,10 +163,10 @@ function reachedContainers({ pod, runtime, previous }: PodStatusInput): Set<stri
   return new Set([...reachedInits, ...(initialised ? [...inits, ...containers] : [])].map((container) => container.name));
 }
 
-// A pod told to stop is not done before its containers are, and one that stopped is done whatever it had reached.
+// A pod is not done before all its containers are, sidecars too, and one that stopped is done whatever it had reached.
 function reportedPhase(input: PodStatusInput, phase: PodPhase): PodPhase {
-  if (input.stage === "stopping" && isTerminalPhase(phase) && !isTerminalPhase(input.previous.phase) && isAnyRunning(input.runtime))
-    return "Running";
+  if (input.stage !== "stopped" && isTerminalPhase(phase) && !isTerminalPhase(input.previous.phase) && isAnyRunning(input.runtime))
+    return input.previous.phase === "Pending" ? "Pending" : "Running";
   if (input.stage === "stopped" && !isTerminalPhase(phase)) return "Failed";
   return phase;
 }

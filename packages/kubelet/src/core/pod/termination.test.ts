@@ -60,6 +60,11 @@ describe("planGarbage", () => {
   it("drops everything dead of a pod that is gone, and nothing that lives", () => {
     expect(planGarbage(runtime, false)).toEqual({ containerIDs: ["c2", "c1"], sandboxIDs: ["old"] });
   });
+  it("drops a container that never started once it has a successor, or its pod is gone", () => {
+    const never = (id: string): ContainerRecord => record("app", { id, state: "created" });
+    const state = runtimeState([sandbox()], [never("c2"), never("c1")]);
+    expect([true, false].map((wanted) => planGarbage(state, wanted).containerIDs)).toEqual([["c1"], ["c2", "c1"]]);
+  });
   it("keeps the newest sandbox of a wanted pod although it is dead", () => {
     expect(planGarbage(runtimeState([old]), true).sandboxIDs).toEqual([]);
     expect(planGarbage(runtimeState([old]), false).sandboxIDs).toEqual(["old"]);

@@ -8,10 +8,9 @@ export type ResourceAmounts = Readonly<Record<string, number>>;
 
 /** CPU and memory requests and limits decide the class: the pod's own where it has any, else those of its containers. */
 export function qosClass(pod: corev1.Pod): QOSClass {
-  const containers =
-    pod.spec?.resources === undefined
-      ? [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]
-      : [{ resources: pod.spec.resources }];
+  const own = pod.spec?.resources;
+  const hasOwn = ["cpu", "memory"].some((name) => (own?.requests?.[name] ?? own?.limits?.[name]) !== undefined);
+  const containers = hasOwn ? [{ resources: own }] : containersOf(pod);
   let any = false;
   let guaranteed = true;
   for (const { resources } of containers) {
@@ -41,15 +40,16 @@ export function podRequests(pod: corev1.Pod): ResourceAmounts {
   return effective(pod, (resources) => ({ ...(resources?.limits ?? {}), ...(resources?.requests ?? {}) }));
 }
 
-/** The pod's limit per resource; a resource that some container leaves open is absent. */
+/** The pod's limit per resource; a resource that some container leaves open, be it only an init container, is absent. */
 export function podLimits(pod: corev1.Pod): ResourceAmounts {
   const limits = effective(pod, (resources) => resources?.limits ?? {});
   const own = pod.spec?.resources?.limits ?? {};
   const open = (name: string): boolean =>
-    own[name] === undefined &&
-    (pod.spec?.containers ?? []).some((container) => wholeUnitsOf(name, container.resources?.limits?.[name]) === 0);
+    own[name] === undefined && containersOf(pod).some((container) => wholeUnitsOf(name, container.resources?.limits?.[name]) === 0);
   return Object.fromEntries(Object.entries(limits).filter(([name]) => !open(name)));
 }
+
+const containersOf = ({ spec }: corev1.Pod): corev1.Container[] => [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
 
 /** cpu in milli, everything else in whole units. */
 export function wholeUnitsOf(name: string, quantity: string | number | undefined): number {

@@ -76,6 +76,16 @@ describe("volumePayload", () => {
     expect(files({ projected }, sources({ pod: wanted }))["token"]).toEqual(["jwt", "600"]);
   });
 
+  it("gives the pod's user the token, and nothing beside it", () => {
+    const token = { path: "token", audience: "vault", expirationSeconds: 600 };
+    const projected = { sources: [{ serviceAccountToken: token }, { configMap: { name: "cm", items: [{ key: "a", path: "a" }] } }] };
+    const payload = volumePayload({ name: "v", projected }, sources({ pod: pod({ securityContext: { runAsUser: 7 } }) }));
+    expect([...payload].map(([path, { uid }]) => [path, uid])).toEqual([
+      ["token", 7],
+      ["a", undefined],
+    ]);
+  });
+
   it.each([
     [{ configMap: { name: "no" } }, 'configmap "no" not found'],
     [{ secret: { secretName: "no" } }, 'secret "no" not found'],

@@ -8,6 +8,8 @@ export interface PayloadFile {
   readonly content: Uint8Array;
   /** Permission bits. */
   readonly mode: number;
+  /** Its owner; absent: root. */
+  readonly uid?: number;
 }
 /** Relative path → file. */
 export type Payload = Map<string, PayloadFile>;
@@ -71,8 +73,13 @@ function addProjection(payload: Payload, source: corev1.VolumeProjection, mode: 
     if (token === undefined) throw new KubeletCoreError("CONFIG", "failed to fetch token");
     // A token is for its owner only; a pod with an fsGroup or a user of its own reads it as such.
     const context = sources.pod.spec?.securityContext;
-    const restricted = context?.fsGroup !== undefined || commonRunAsUser(sources.pod) !== undefined;
-    put(payload, source.serviceAccountToken.path, { content: sources.encode(token), mode: restricted ? 0o600 : mode });
+    const uid = commonRunAsUser(sources.pod);
+    const restricted = context?.fsGroup !== undefined || uid !== undefined;
+    put(payload, source.serviceAccountToken.path, {
+      content: sources.encode(token),
+      mode: restricted ? 0o600 : mode,
+      ...(uid !== undefined && { uid }),
+    });
   }
   if (source.clusterTrustBundle !== undefined || source.podCertificate !== undefined) {
     throw new KubeletCoreError("CONFIG", "projected volume sources clusterTrustBundle and podCertificate are not enabled on this node");

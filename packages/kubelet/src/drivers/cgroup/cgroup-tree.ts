@@ -83,6 +83,12 @@ export class CgroupTree implements PodCgroups {
     await this.#apply(path, roomForBoth(podSettings(before, pidsMax), podSettings(pod, pidsMax)));
   }
 
+  memoryInUse(pod: corev1.Pod, containerID?: string): number {
+    const path = containerID === undefined ? this.pathOf(pod) : this.containerPath(pod, containerID);
+    const file = this.version === 2 ? join(mountPoint, path, "memory.current") : join(mountPoint, "memory", path, "memory.usage_in_bytes");
+    return existsSync(file) ? Number(readFileSync(file, "utf8")) : 0;
+  }
+
   /** Burstable pods share the CPU by what they requested together. */
   async updateQOS(pods: readonly corev1.Pod[]): Promise<void> {
     const milliCPU = pods.filter((pod) => qosClass(pod) === "Burstable").reduce((sum, pod) => sum + (podRequests(pod)["cpu"] ?? 0), 0);

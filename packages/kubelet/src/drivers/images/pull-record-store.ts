@@ -1,7 +1,7 @@
 // The files that say with what each image was pulled (core/images/pull-records.ts).
 //
 // Owns:  <root>/image_manager, laid out as upstream's kubelet does.
-// S1. That a pull begins is on disk before it does: an image whose pull was interrupted is never taken for an open one.
+// S1. That a pull with a secret begins is on disk before it does: an image whose pull was interrupted is never taken for an open one.
 import { createHash } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";

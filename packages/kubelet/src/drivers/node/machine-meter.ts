@@ -31,6 +31,7 @@ export function machineMeter(
         readProcesses(),
       ]);
       return {
+        memoryCapacityBytes: node.memoryBytes,
         memoryAvailableBytes: Math.max(node.memoryBytes - workingSetBytes, 0),
         nodefsAvailableBytes: fs?.availableBytes ?? 0,
         nodefsCapacityBytes: fs?.capacityBytes ?? 0,

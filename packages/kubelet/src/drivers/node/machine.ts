@@ -2,7 +2,6 @@
 import { readFile, stat, statfs } from "node:fs/promises";
 import { arch, availableParallelism, release, totalmem } from "node:os";
 import type { Logger } from "@lenj/base";
-import type { NodeSupply } from "../../core/eviction/eviction.js";
 import type { NodeFacts } from "../../core/node/node-status.js";
 
 const cgroupRoot = "/sys/fs/cgroup";
@@ -56,18 +55,6 @@ export async function readSystemInfo(): Promise<NodeFacts["system"]> {
 export async function readStorageBytes(path: string): Promise<number> {
   const fs = await statfs(path);
   return fs.blocks * fs.bsize;
-}
-
-/** What is left of memory and of the file system at `path`. */
-export async function readSupply(path: string, memoryBytes: number): Promise<NodeSupply> {
-  const fs = await statfs(path);
-  return {
-    memoryAvailableBytes: memoryBytes - (await readWorkingSet(memoryBytes)),
-    nodefsAvailableBytes: fs.bavail * fs.bsize,
-    nodefsCapacityBytes: fs.blocks * fs.bsize,
-    nodefsInodesFree: fs.ffree,
-    nodefsInodes: fs.files,
-  };
 }
 
 /** Memory of the node's cgroup that cannot be reclaimed at once; where there is no such cgroup, of the machine. */

@@ -1,18 +1,27 @@
 // What the node tells of its machine and settings, and the resolvers that its pods may use.
 import { readFileSync } from "node:fs";
 import type { KubeletConfig } from "../../config.js";
+import { amountOf } from "../../core/eviction/thresholds.js";
 import { type DNSSettings, parseResolvConf } from "../../core/network/resolv-conf.js";
 import type { NodeFacts } from "../../core/node/node-status.js";
 import { readCapacity, readStorageBytes, readSystemInfo } from "./machine.js";
 
 export async function readNodeFacts(config: KubeletConfig): Promise<Omit<NodeFacts, "containerRuntimeVersion" | "kubeletVersion">> {
+  const capacity = await readCapacity();
+  const storageBytes = await readStorageBytes(config.rootDirectory);
+  const { reserved, eviction } = config;
   return {
     hostname: config.nodeName,
     addresses: config.nodeIPs,
-    ...(await readCapacity()),
-    storageBytes: await readStorageBytes(config.rootDirectory),
+    ...capacity,
+    storageBytes,
     maxPods: config.maxPods,
-    reserved: config.reserved,
+    // What eviction keeps free is not offered to the scheduler either.
+    reserved: {
+      milliCPU: reserved.milliCPU,
+      memoryBytes: reserved.memoryBytes + amountOf(eviction.memory, capacity.memoryBytes),
+      storageBytes: reserved.storageBytes + amountOf(eviction["ephemeral-storage"], storageBytes),
+    },
     system: await readSystemInfo(),
     port: config.port,
   };

@@ -15,11 +15,12 @@ export async function readStaticPod(file: string, nodeName: string): Promise<cor
   if ((written.metadata?.name ?? "") === "") throw new Error("invalid pod: name is needed for the pod");
   // Of the text as it stands, so that new defaults do not make a new pod.
   const hash = createHash("md5").update(`host:${nodeName}file:${file}`).update(JSON.stringify(written)).digest("hex");
-  const { schemas, setPodDefaults, validatePodAsStored } = await apiRules();
+  const { schemas, adoptAppArmorAnnotations, setPodDefaults, validatePodAsStored } = await apiRules();
   const schema = schemas.kind({ group: "", version: "v1", kind: "Pod" });
   invariant(schema !== undefined, () => "the schema table has no Pod");
   const decoded = decode(schema, written).object as corev1.Pod;
   setPodDefaults(decoded);
+  adoptAppArmorAnnotations(decoded);
   const pod = placeStaticPod(decoded, { file, nodeName, hash });
   const errors = validatePodAsStored(pod);
   if (errors.length > 0) throw new Error(`invalid pod: ${errors.map(formatFieldError).join(", ")}`);
@@ -37,9 +38,9 @@ function apiRules(): Promise<Awaited<ReturnType<typeof loadRules>>> {
 }
 
 async function loadRules() {
-  const [{ setPodDefaults, validatePodAsStored }, { loadSchemaTable }] = await Promise.all([
+  const [{ adoptAppArmorAnnotations, setPodDefaults, validatePodAsStored }, { loadSchemaTable }] = await Promise.all([
     import("@lenj/api"),
     import("@lenj/proto/k8s-schema"),
   ]);
-  return { setPodDefaults, validatePodAsStored, schemas: createSchemaRegistry(loadSchemaTable()) };
+  return { adoptAppArmorAnnotations, setPodDefaults, validatePodAsStored, schemas: createSchemaRegistry(loadSchemaTable()) };
 }

@@ -4,6 +4,7 @@ import { connect } from "node:net";
 import { kubernetesRelease } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { criDeadlineExceeded, criErrorCode, describeCRIError } from "../../core/cri/errors.js";
+import { expand } from "../../core/env/expand.js";
 import type { ProbeOutcome, ProbeTarget } from "../../probes/prober.js";
 import type { ContainerRuntime } from "../../runtime/container-runtime.js";
 import { bodyBytesMax, describeConnectError, formatHost, getHTTP, resolvePort } from "./http-get.js";
@@ -12,7 +13,8 @@ type Commands = Pick<ContainerRuntime, "execSync">;
 
 export async function runProbe(cri: Commands, handler: corev1.ProbeHandler, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
   try {
-    if (handler.exec !== undefined) return await probeExec(cri, target.containerID, handler.exec.command ?? [], timeoutMs);
+    if (handler.exec !== undefined)
+      return await probeExec(cri, target.containerID, probeCommand(handler.exec, target.container), timeoutMs);
     if (handler.httpGet !== undefined) return await probeHTTP(handler.httpGet, target, timeoutMs);
     if (handler.tcpSocket !== undefined)
       return await probeTCP(handler.tcpSocket.host ?? "", resolvePort(handler.tcpSocket.port, target.container), target, timeoutMs);
@@ -24,6 +26,12 @@ export async function runProbe(cri: Commands, handler: corev1.ProbeHandler, targ
   } catch (error) {
     return { result: "error", output: (error as Error).message };
   }
+}
+
+/** Of the container's variables only those that its spec spells out are filled in, as upstream. */
+function probeCommand({ command = [] }: corev1.ExecAction, { env = [] }: corev1.Container): string[] {
+  const values = new Map(env.map(({ name, value = "" }) => [name, value]));
+  return command.map((word) => expand(word, (name) => values.get(name)));
 }
 
 async function probeExec(cri: Commands, containerID: string, command: readonly string[], timeoutMs: number): Promise<ProbeOutcome> {

@@ -1,5 +1,6 @@
 // GET /containerLogs/{namespace}/{pod}/{container}. Source: pkg/kubelet/server getContainerLogs.
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import type { ServerResponse } from "node:http";
 import { queryBoolean } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -35,6 +36,8 @@ export async function answerLogs(
   const abort = new AbortController();
   response.once("close", () => abort.abort(new Error("The client is gone")));
   const source = { path, isRunning: () => ["running", "created"].includes(ports.findContainer(id)?.state ?? "exited") };
+  // Clients wait for the head before they do anything else, and the first line may never come.
+  if (options.follow && existsSync(path)) response.writeHead(200, { "content-type": "text/plain" }).flushHeaders();
   try {
     for await (const text of readLog(source, options, abort.signal)) {
       if (!response.headersSent) response.writeHead(200, { "content-type": "text/plain" });

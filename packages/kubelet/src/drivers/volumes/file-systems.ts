@@ -3,12 +3,13 @@
 // F1. Nothing is formatted that has any known content.
 // F2. Nodes of a lab share a kernel. They take turns by a lock on the volume's path, so that `mount` finds the loop device that another one
 //     has for the file: one file system, however many mount it. The device goes with the last mount, after a crash too.
+// F3. What another pod of the node has mounted keeps its owners and modes.
 import { mkdir } from "node:fs/promises";
 import { diskFileOf } from "@lenj/api/volume-matching";
 import type { FileSystems, FileSystemVolume } from "../../volumes/file-systems.js";
 import { runCommand } from "../run-command.js";
 import { giveToGroup } from "./group-ownership.js";
-import { isMountPoint } from "./mounts.js";
+import { isMountPoint, twinsOf, unmount } from "./mounts.js";
 
 const preamble = 'set -e; exec >&2; path=$1 file=$2 type=$3 size=$4 options=$5 target=$6; PATH="$PATH:/usr/sbin:/sbin"';
 
@@ -51,11 +52,26 @@ export const fileSystems: FileSystems = {
   async mount(volume, target) {
     if (await isMountPoint(target)) return;
     await mkdir(target, { recursive: true, mode: 0o750 });
-    await runLocked("mount", volume.isDevice ? mountDevice : mountFile, volume, target);
-    if (volume.group !== undefined) await giveToGroup(target, volume.group.id, volume.group.always);
+    await (volume.kind === "folder"
+      ? bindFolder(volume, target)
+      : runLocked("mount", volume.kind === "device" ? mountDevice : mountFile, volume, target));
+    if (volume.group === undefined || (await isOfAnotherPod(target))) return;
+    await giveToGroup(target, volume.group.id, volume.group.always).catch(async (error: unknown) => {
+      // Else the next try would take it for done.
+      await unmount(target);
+      throw error;
+    });
   },
-  grow: (volume) => runLocked("growing", volume.isDevice ? growDevice : growFile, volume),
+  grow: (volume) => runLocked("growing", volume.kind === "device" ? growDevice : growFile, volume),
 };
+
+function bindFolder({ path, mountOptions }: FileSystemVolume, target: string): Promise<void> {
+  return runCommand("mount", ["-o", ["bind", ...mountOptions].join(), "--", path, target]);
+}
+
+/** F3. */
+const isOfAnotherPod = async (target: string): Promise<boolean> =>
+  (await twinsOf(target)).some((point) => point.includes("/volumes/kubernetes.io~"));
 
 function runLocked(what: string, script: string, { path, fsType, sizeBytes, mountOptions }: FileSystemVolume, target = ""): Promise<void> {
   const values = [path, diskFileOf(path), fsType, String(sizeBytes), ["defaults", ...mountOptions].join(), target];

@@ -19,9 +19,19 @@ export async function giveToGroup(path: string, group: number, always: boolean):
 
 async function giveTree(path: string, group: number): Promise<void> {
   const status = await lstat(path);
-  if (status.isDirectory()) for await (const entry of await opendir(path)) await giveTree(join(path, entry.name), group);
-  await lchown(path, status.uid, group);
+  if (status.isDirectory())
+    for await (const entry of await opendir(path)) await giveTree(join(path, entry.name), group).catch(passOver("ENOENT"));
+  await lchown(path, status.uid, group).catch(unchangeable);
   // A link has no mode, and what it leads to may be anywhere.
   if (status.isSymbolicLink()) return;
-  await chmod(path, (status.mode & 0o7777) | readWrite | (status.isDirectory() ? enter | setGID : 0));
+  await chmod(path, (status.mode & 0o7777) | readWrite | (status.isDirectory() ? enter | setGID : 0)).catch(unchangeable);
 }
+
+const passOver =
+  (...codes: readonly string[]) =>
+  (error: NodeJS.ErrnoException): void => {
+    if (!codes.includes(error.code ?? "")) throw error;
+  };
+
+/** Servers that do not trust root, folders of snapshots, file systems without owners: the pod starts with them as they are. */
+const unchangeable = passOver("EPERM", "EACCES", "EROFS", "EINVAL", "ENOTSUP", "ENOSYS");

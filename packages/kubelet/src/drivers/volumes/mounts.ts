@@ -8,23 +8,40 @@ import { runCommand } from "../run-command.js";
 export const openPath = 0o10000000;
 
 /** A reading that has not begun: all who ask before it does share it. Each pod adds lines, and all of them may go at once. */
-let nextReading: Promise<string[]> | undefined;
+let nextReading: Promise<Mount[]> | undefined;
 
-function readMountPoints(): Promise<string[]> {
+interface Mount {
+  readonly point: string;
+  /** The file system, and the folder in it. */
+  readonly shown: string;
+}
+
+function readMounts(): Promise<Mount[]> {
   nextReading ??= nextTurn().then(() => {
     nextReading = undefined;
     const lines = readFileSync("/proc/self/mountinfo", "utf8").trimEnd().split("\n");
-    return lines.map((line) => unescape(line.split(" ", 5)[4] ?? ""));
+    return lines.map((line) => {
+      const [, , device, root, point = ""] = line.split(" ", 5);
+      return { point: unescape(point), shown: `${device} ${root}` };
+    });
   });
   return nextReading;
 }
 
 /** Mount points at or below `path`, deepest first, and of several on one path the topmost first. */
 export async function mountsBelow(path: string): Promise<string[]> {
-  return (await readMountPoints())
+  return (await readMounts())
+    .map(({ point }) => point)
     .filter((point) => point === path || point.startsWith(`${path}/`))
     .reverse()
     .sort((left, right) => right.length - left.length);
+}
+
+/** The other mount points that show the same as `path`. */
+export async function twinsOf(path: string): Promise<string[]> {
+  const mounts = await readMounts();
+  const own = mounts.findLast(({ point }) => point === path);
+  return mounts.filter(({ point, shown }) => shown === own?.shown && point !== path).map(({ point }) => point);
 }
 
 export async function isMountPoint(path: string): Promise<boolean> {

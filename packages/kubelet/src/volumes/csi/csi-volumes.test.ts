@@ -155,6 +155,14 @@ it("undoes nothing that the driver refused", async () => {
   expect(story).toEqual(["stage"]);
 });
 
+it("lets a pod go whose volume the driver does not know", async () => {
+  const notFound = 5;
+  const { volumes, story } = start({ attachRequired: false }, new Set(["publish", "unpublish"]), notFound);
+  await expect(volumes.setUp(source, named("a"), signal)).rejects.toThrow("NotFound");
+  await volumes.tearDown("a", signal);
+  expect(story.slice(0, 3)).toEqual(["stage", "publish", "unpublish"]);
+});
+
 it("lets go of a volume when the last pod that waited for its attachment is gone", async () => {
   const { volumes } = start({});
   for (const uid of ["a", "b"]) await expect(volumes.setUp(source, named(uid), AbortSignal.abort())).rejects.toThrow();

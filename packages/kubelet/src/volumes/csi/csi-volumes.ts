@@ -227,7 +227,10 @@ export class CSIVolumes {
     const { disk, drivers } = this.options;
     const { driver, volumeHandle: volumeId, target } = volume;
     const client = drivers.get(driver);
-    await client.unpublish({ volumeId, targetPath: target }, signal).catch(rethrow);
+    await client.unpublish({ volumeId, targetPath: target }, signal).catch((error: unknown) => {
+      // A volume that its driver does not know is not published, unless the disk says so next.
+      if (criErrorCode(error) !== criNotFound) rethrow(error);
+    });
     const isLast = !(await disk.published()).some(
       (other) => other.driver === driver && other.volumeHandle === volumeId && other.target !== target,
     );

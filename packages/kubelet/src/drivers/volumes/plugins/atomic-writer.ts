@@ -26,7 +26,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { removeFile, removeTree } from "@lenj/component-base";
-import type { Payload } from "../../../core/volumes/payload.js";
+import type { Payload, PayloadFile } from "../../../core/volumes/payload.js";
 
 /** The link that names the folder whose content is shown. */
 const dataLink = "..data";
@@ -34,8 +34,6 @@ const dataLink = "..data";
 export interface Ownership {
   /** Group of every file, with group read access; undefined: root. */
   readonly gid?: number | undefined;
-  /** Owner of every file. */
-  readonly uid?: number | undefined;
 }
 
 /** The name of the folder whose content is shown; undefined before the first write. */
@@ -54,7 +52,7 @@ export function writeAtomically(folder: string, payload: Payload, owner: Ownersh
     const target = join(fresh, path);
     if (path.includes("/")) mkdirSync(dirname(target), { recursive: true, mode: 0o755 });
     writeFileSync(target, file.content, { mode: file.mode });
-    setAccess(target, file.mode, owner);
+    setAccess(target, file, owner);
   }
   const staged = join(folder, "..data_tmp");
   removeFile(staged);
@@ -65,10 +63,10 @@ export function writeAtomically(folder: string, payload: Payload, owner: Ownersh
   return true;
 }
 
-function setAccess(path: string, mode: number, owner: Ownership): void {
+function setAccess(path: string, { mode, uid }: PayloadFile, owner: Ownership): void {
   // writeFile's mode is subject to the umask.
   chmodSync(path, effectiveMode(mode, owner));
-  if (owner.gid !== undefined || owner.uid !== undefined) chownSync(path, owner.uid ?? 0, owner.gid ?? 0);
+  if (owner.gid !== undefined || uid !== undefined) chownSync(path, uid ?? 0, owner.gid ?? 0);
 }
 
 // With an fsGroup owner and group may read everything. Source: pkg/volume/volume_linux.go, roMask.

@@ -1,14 +1,15 @@
 // Volumes whose files are made from API objects: configMap, secret, downwardAPI, projected.
 //
 // Their content changes as a whole (atomic-writer.ts). Secrets and tokens are kept in memory and never reach the disk.
+import { existsSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
-import type { corev1 } from "@lenj/proto/k8s";
 import { podUID } from "../../../core/pod/identity.js";
-import { commonRunAsUser, volumePayload } from "../../../core/volumes/payload.js";
+import { nestedMountPoints } from "../../../core/volumes/nested-mounts.js";
+import { volumePayload } from "../../../core/volumes/payload.js";
 import { type ContentSources, payloadSources } from "../../../volumes/payload-sources.js";
 import type { VolumePlugin } from "../../../volumes/plugin.js";
 import type { MemoryFolders } from "../memory-folders.js";
-import { type Ownership, shownIn, writeAtomically } from "./atomic-writer.js";
+import { shownIn, writeAtomically } from "./atomic-writer.js";
 
 /** `memory`: where files are that must not reach the disk; undefined: they may. */
 export function contentPlugin(from: ContentSources, memory?: MemoryFolders): VolumePlugin {
@@ -22,16 +23,11 @@ export function contentPlugin(from: ContentSources, memory?: MemoryFolders): Vol
       const payload = volumePayload(volume, await payloadSources(from, request));
       if (memory === undefined) await mkdir(folder, { recursive: true });
       const path = memory === undefined ? folder : await memory.ensure(podUID(facts.pod), folder);
-      writeAtomically(path, payload, ownership(volume, facts.pod));
+      writeAtomically(path, payload, { gid: facts.pod.spec?.securityContext?.fsGroup });
+      // What the content has is a place to mount on already.
+      for (const point of nestedMountPoints(facts.pod, volume.name))
+        if (!existsSync(`${path}/${point}`)) await mkdir(`${path}/${point}`, { recursive: true, mode: 0o755 });
       return { path, isReadOnly: true };
     },
   };
-}
-
-// A token belongs to the one user that all containers run as, if they do; else files get the pod's group.
-function ownership(volume: corev1.Volume, pod: corev1.Pod): Ownership {
-  const gid = pod.spec?.securityContext?.fsGroup;
-  const hasToken = (volume.projected?.sources ?? []).some((source) => source.serviceAccountToken !== undefined);
-  const uid = hasToken ? commonRunAsUser(pod) : undefined;
-  return { uid, gid };
 }

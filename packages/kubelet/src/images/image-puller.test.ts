@@ -1,0 +1,33 @@
+import { SeededRandom } from "@lenj/base";
+import { ManualClock } from "@lenj/base/testing";
+import type { corev1 } from "@lenj/proto/k8s";
+import { container, pod } from "../testing/pod-fixtures.js";
+import { ImagePuller } from "./image-puller.js";
+
+it("keeps an image whose pull with a secret was interrupted from pods without one, however often they fail to pull it", async () => {
+  const clock = new ManualClock();
+  const begun = new Set<string>();
+  const interrupted = new AbortController();
+  let isThere = false;
+  const login = Buffer.from(JSON.stringify({ auths: { "docker.io": { username: "a", password: "b" } } })).toString("base64");
+  const puller = new ImagePuller({
+    ...{ clock, random: new SeededRandom(1), serialize: true },
+    objects: { getAll: async () => new Map([["login", { metadata: { name: "login" }, data: { ".dockerconfigjson": login } }]]) } as never,
+    records: {
+      ...{ read: async () => undefined, keepOnly: async () => undefined, wasBegun: async (image) => begun.has(image) },
+      ...{ begin: async (image) => void begun.add(image), end: async (image) => void begun.delete(image) },
+    },
+    cri: {
+      imageStatus: async () => (isThere ? { id: "sha256:1", username: "" } : undefined),
+      async pullImage() {
+        isThere = true;
+        interrupted.abort();
+        throw new Error("no");
+      },
+    } as never,
+  });
+  const ensure = (wanted: corev1.Pod, signal = new AbortController().signal) =>
+    puller.ensure({ pod: wanted, container: container("app"), sandboxConfig: {}, event: () => undefined, signal });
+  await expect(ensure(pod({ imagePullSecrets: [{ name: "login" }] }), interrupted.signal)).rejects.toThrow();
+  for (const uid of ["u2", "u3"]) expect(await ensure(pod({}, { uid }))).toMatchObject({ reason: "ErrImagePull" });
+});
