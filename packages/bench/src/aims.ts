@@ -44,7 +44,7 @@ const aims: readonly Aim[] = [
   { row: /^\d+ objects: (time|memory after the first step)$/, of: "ratio", atMost: 1 },
   { row: /^\d+ pods Ready, on lenj$/, of: "figure", atMost: 4 },
   { row: /^\d+ pods gone, on lenj$/, of: "figure", atMost: 3 },
-  { row: /^processor time of .* for a pod, on lenj$/, of: "figure", atMost: 20 },
+  { row: /^processor time of .* for (a pod|one more container), on lenj$/, of: "figure", atMost: 20 },
   { row: /^all Services work after a start$/, of: "ratio", atMost: 1 },
   { row: /^a changed endpoint is in the kernel$/, of: "figure", atMost: 20 },
   { row: /^DNS answers a second$/, of: "ratio", atLeast: 2 },

@@ -19,7 +19,7 @@ const flags = {
   sides: listFlag(`Container runtimes, of ${sides.join(", ")}; default: all that are here`),
   programs: stringFlag("Folder with other programs of ours than those of this checkout, such as dist/programs/packages of another one"),
   pods: intFlag("Pods that come and go at once", 100),
-  containers: intFlag("Containers of each pod; what one more costs is the difference between two runs", 1),
+  containers: intFlag("Containers of each pod; our runtime is also run with one more", 1),
   rounds: intFlag("Times that they do", 3),
 } as const;
 
@@ -48,17 +48,35 @@ export async function benchNode(argv: readonly string[]): Promise<void> {
   console.log("Processor time (ms) and memory (KB) are for one pod; beside them the api-server, the store and this benchmark.\n");
   const columns = ["Ready s", "gone s", "runtime ms", "kubelet ms", "other ms", "memory KB"];
   console.log(["".padEnd(12), ...columns.map((column) => column.padStart(12))].join(""));
-  for (const side of values.sides.length > 0 ? values.sides : here) printSide(side, values.pods, await measureSide(side, settings));
+  for (const side of values.sides.length > 0 ? values.sides : here) {
+    const results = await measureSide(side, settings);
+    printSide(side, values.pods, results);
+    if (side === "lenj") printOneMore(results, await measureSide(side, { ...settings, containers: settings.containers + 1 }));
+  }
+}
+
+/** What a container costs without the pod around it. */
+function printOneMore(fewer: readonly NodeResult[], more: readonly NodeResult[]): void {
+  const added = (key: keyof NodeResult): number => median(more.map((result) => result[key])) - median(fewer.map((result) => result[key]));
+  note("processor time of runtime and kubelet for one more container, on lenj", {
+    ours: added("runtimeMs") + added("kubeletMs"),
+    unit: "ms",
+  });
+  printRow("+ container", added);
+}
+
+function printRow(name: string, of: (key: keyof NodeResult) => number): void {
+  const figures = [of("readySeconds"), of("goneSeconds"), of("runtimeMs"), of("kubeletMs"), of("otherMs"), of("podBytes") / 1_024];
+  console.log([name.padEnd(12), ...figures.map((figure) => figure.toPrecision(3).padStart(12))].join(""));
 }
 
 function printSide(side: string, pods: number, results: readonly NodeResult[]): void {
   const of = (key: keyof NodeResult): number => median(results.map((result) => result[key]));
-  const figures = [of("readySeconds"), of("goneSeconds"), of("runtimeMs"), of("kubeletMs"), of("otherMs"), of("podBytes") / 1_024];
   note(`${pods} pods Ready, on ${side}`, { ours: of("readySeconds"), unit: "s" });
   note(`${pods} pods gone, on ${side}`, { ours: of("goneSeconds"), unit: "s" });
   note(`processor time of the runtime for a pod, on ${side}`, { ours: of("runtimeMs"), unit: "ms" });
   note(`processor time of runtime and kubelet for a pod, on ${side}`, { ours: of("runtimeMs") + of("kubeletMs"), unit: "ms" });
-  console.log([side.padEnd(12), ...figures.map((figure) => figure.toPrecision(3).padStart(12))].join(""));
+  printRow(side, of);
 }
 
 /** In a capsule of its own, with which everything ends. */

@@ -203,6 +203,7 @@ export class PodSyncer {
     const { ports } = this;
     let { runtime } = input;
     let retryAtMs: number | undefined;
+    if (plan.createSandbox === undefined && plan.start.length === 0) return undefined;
     const attempt = plan.createSandbox?.attempt ?? runtime.sandboxes[0]?.attempt ?? 0;
     const hasUsers = pod.spec?.hostUsers === false && this.#canMapUsers(pod);
     const users = hasUsers ? await ports.users.rangeOf(podUID(pod)) : undefined;

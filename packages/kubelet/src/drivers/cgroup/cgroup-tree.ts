@@ -4,13 +4,15 @@
 // G1. A pod's cgroup exists, with its limits, before its sandbox does.
 // G2. Where cgroups cannot be written (no root), everything here is a no-op and `isWritable` says so.
 // G3. With the driver systemd each of them is a slice that systemd knows, with its limits.
-// No disk is behind these files, and waking a thread for each costs more than the call: only limits are written aside, which may wait for memory.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs";
+// G4. A pod's group is made in the first hierarchy first, and removed there last: that one knows all of them.
+// No disk is behind these files, and waking a thread for each costs more than the call: only limits of memory are written aside, which may wait for it.
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { access, constants, readdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Logger } from "@lenj/base";
 import { handControllersDown } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
+import { podUID } from "../../core/pod/identity.js";
 import { type CgroupDriver, type CgroupSettings, podSettings, roomForBoth, sharesOf, weightOf } from "../../core/resources/cgroup.js";
 import { podCgroup, podRequests, qosClass } from "../../core/resources/pod-resources.js";
 import { podOfFolder, slicePath, sliceProperties } from "../../core/resources/slices.js";
@@ -21,6 +23,10 @@ const mountPoint = "/sys/fs/cgroup";
 const qosLevels = ["/kubepods", "/kubepods/burstable", "/kubepods/besteffort"] as const;
 
 export class CgroupTree implements PodCgroups {
+  /** By UID: where a pod's group is, and what was written to it last. */
+  readonly #made = new Map<string, { readonly path: string; readonly settings: string }>();
+  #hasListed = false;
+
   private constructor(
     /** v1: one folder a controller; v2: the single root. Empty: not writable (G2). */
     readonly hierarchies: readonly string[],
@@ -79,8 +85,12 @@ export class CgroupTree implements PodCgroups {
   /** G1. `before`: the pod as its containers still run, for which there has to be room, too. */
   async ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before: corev1.Pod = pod): Promise<void> {
     const path = podCgroup(pod);
+    const settings = roomForBoth(podSettings(before, pidsMax), podSettings(pod, pidsMax));
+    const made = { path, settings: JSON.stringify(settings) };
+    if (this.#made.get(podUID(pod))?.settings === made.settings && existsSync(`${this.hierarchies[0]}${this.#place(path)}`)) return;
     await this.#make(path);
-    await this.#apply(path, roomForBoth(podSettings(before, pidsMax), podSettings(pod, pidsMax)));
+    // What the kernel refuses, such as less memory than is in use, is tried again.
+    this.#made.set(podUID(pod), (await this.#apply(path, settings)) ? made : { path, settings: "" });
   }
 
   memoryInUse(pod: corev1.Pod, containerID?: string): number {
@@ -98,20 +108,25 @@ export class CgroupTree implements PodCgroups {
   /** UIDs of the pods that have a cgroup. */
   async pods(): Promise<Set<string>> {
     const uids = new Set<string>();
-    for (const hierarchy of this.hierarchies) {
+    // G4, which other kubelets do not keep to.
+    for (const hierarchy of this.hierarchies.slice(0, this.#hasListed ? 1 : undefined)) {
       for (const level of qosLevels) {
         for (const uid of entriesOf(join(hierarchy, this.#place(level))).map(podOfFolder)) if (uid !== undefined) uids.add(uid);
       }
     }
+    this.#hasListed = true;
     return uids;
   }
 
   /** Removes a pod's cgroups, which must hold no process any more. */
   async removePod(uid: string): Promise<void> {
-    for (const place of qosLevels.map((level) => this.#place(`${level}/pod${uid}`))) {
-      const folders = this.hierarchies.map((hierarchy) => join(hierarchy, place)).filter((folder) => existsSync(folder));
-      if (this.driver === "systemd" && folders.length > 0) await stopSlice(basename(place));
-      for (const folder of folders) removeTree(folder);
+    const known = this.#made.get(uid)?.path;
+    this.#made.delete(uid);
+    for (const path of known === undefined ? qosLevels.map((level) => `${level}/pod${uid}`) : [known]) {
+      const place = this.#place(path);
+      const folders = this.hierarchies.map((hierarchy) => hierarchy + place);
+      if (this.driver === "systemd" && folders.some((folder) => existsSync(folder))) await stopSlice(basename(place));
+      for (const folder of folders.reverse()) removeTree(folder);
     }
   }
 
@@ -144,7 +159,9 @@ export class CgroupTree implements PodCgroups {
     }
   }
 
-  async #apply(name: string, settings: CgroupSettings): Promise<void> {
+  /** False: the kernel has refused something. */
+  async #apply(name: string, settings: CgroupSettings): Promise<boolean> {
+    let isWhole = true;
     const path = this.#place(name);
     if (this.driver === "systemd") await changeSlice(basename(path), sliceProperties(settings, this.version));
     for (const [file, value] of this.version === 2 ? unifiedFiles(settings) : legacyFiles(settings)) {
@@ -155,14 +172,20 @@ export class CgroupTree implements PodCgroups {
           : this.hierarchies.find(
               (folder) => folder.endsWith(`/${controller}`) || folder.split("/").at(-1)?.split(",").includes(controller),
             );
-      if (hierarchy !== undefined) await this.#write(join(hierarchy, path, setting), value);
+      if (hierarchy !== undefined && !(await this.#write(join(hierarchy, path, setting), value))) isWhole = false;
     }
+    return isWhole;
   }
 
-  async #write(path: string, value: string): Promise<void> {
-    await writeFile(path, value).catch((error: unknown) =>
-      this.logger.debug("Writing to a cgroup failed", { path, value, error: (error as Error).message }),
-    );
+  async #write(path: string, value: string): Promise<boolean> {
+    try {
+      if (basename(path).startsWith("memory.")) await writeFile(path, value);
+      else writeFileSync(path, value);
+      return true;
+    } catch (error) {
+      this.logger.debug("Writing to a cgroup failed", { path, value, error: (error as Error).message });
+      return false;
+    }
   }
 }
 
@@ -210,14 +233,15 @@ function inherit(folder: string, file: string): string {
   return parents;
 }
 
-function removeTree(folder: string): void {
+function removeTree(folder: string, isEmptied = false): void {
   try {
-    // A folder has a link for each one in it; its dozens of files need no listing.
-    for (const entry of statSync(folder).nlink === 2 ? [] : readdirSync(folder, { withFileTypes: true }))
-      if (entry.isDirectory()) removeTree(join(folder, entry.name));
     rmdirSync(folder);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT") return;
+    if (code !== "EBUSY" || isEmptied) throw error;
+    for (const entry of readdirSync(folder, { withFileTypes: true })) if (entry.isDirectory()) removeTree(join(folder, entry.name));
+    removeTree(folder, true);
   }
 }
 

@@ -1,4 +1,5 @@
 // Wire messages of the runtime → records of the core; termination messages are read from disk here.
+import { statSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type * as wire from "@lenj/proto/cri";
 import { NamespaceMode, PodSandboxState, ContainerState as WireState } from "@lenj/proto/cri";
@@ -74,6 +75,8 @@ async function terminationMessage(status: wire.ContainerStatus): Promise<string>
 // The end says why the program gave up.
 async function readEnd(path: string, limitBytes: number): Promise<string> {
   try {
+    // Most say nothing.
+    if (statSync(path).size === 0) return "";
     const file = await open(path, "r");
     try {
       const { size } = await file.stat();

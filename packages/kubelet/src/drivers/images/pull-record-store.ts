@@ -3,7 +3,8 @@
 // Owns:  <root>/image_manager, laid out as upstream's kubelet does.
 // S1. That a pull with a secret begins is on disk before it does: an image whose pull was interrupted is never taken for an open one.
 import { createHash } from "node:crypto";
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { PulledRecord } from "../../core/images/pull-records.js";
 import type { PullRecords } from "../../images/image-puller.js";
@@ -24,10 +25,7 @@ export class PullRecordStore implements PullRecords {
   }
 
   async wasBegun(image: string): Promise<boolean> {
-    return stat(join(this.#pulling, fileName(image))).then(
-      () => true,
-      () => false,
-    );
+    return existsSync(join(this.#pulling, fileName(image)));
   }
 
   async end(image: string, record: PulledRecord | undefined): Promise<void> {
@@ -36,12 +34,9 @@ export class PullRecordStore implements PullRecords {
   }
 
   async read(imageRef: string): Promise<PulledRecord | undefined> {
-    try {
-      return JSON.parse(await readFile(join(this.#pulled, fileName(imageRef)), "utf8")) as PulledRecord;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw error;
-    }
+    // For each container, and small: not worth a thread.
+    const path = join(this.#pulled, fileName(imageRef));
+    return statSync(path, { throwIfNoEntry: false }) && (JSON.parse(readFileSync(path, "utf8")) as PulledRecord);
   }
 
   async keepOnly(imageRefs: readonly string[]): Promise<void> {

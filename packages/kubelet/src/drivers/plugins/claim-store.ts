@@ -1,4 +1,5 @@
 // Prepared claims on the disk: a file each.
+import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClaimStore, PreparedClaim } from "../../devices/pod-devices.js";
@@ -6,7 +7,9 @@ import type { ClaimStore, PreparedClaim } from "../../devices/pod-devices.js";
 export function openClaimStore(folder: string): ClaimStore {
   return {
     async all() {
-      const names = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith(".json"));
+      // Asked for each pod that ends, mostly on nodes that never had a claim.
+      if (!existsSync(folder)) return [];
+      const names = (await readdir(folder)).filter((name) => name.endsWith(".json"));
       return Promise.all(names.map(async (name) => JSON.parse(await readFile(join(folder, name), "utf8")) as PreparedClaim));
     },
     async write(claim) {

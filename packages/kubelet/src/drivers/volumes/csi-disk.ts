@@ -6,6 +6,7 @@
 //         <root>/pods/<uid>/volumeDevices/kubernetes.io~csi/<name> → the published device
 // Source: pkg/volume/csi/{csi_mounter,csi_attacher,csi_block}.go.
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, rmdir, stat, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { CSIDisk, PublishedVolume, StagedVolume } from "../../volumes/csi/csi-disk.js";
@@ -135,8 +136,9 @@ async function removeUnmounted(path: string): Promise<void> {
   });
 }
 
-function names(folder: string): Promise<string[]> {
-  return readdir(folder).catch(() => []);
+async function names(folder: string): Promise<string[]> {
+  // Most pods have none.
+  return existsSync(folder) ? readdir(folder).catch(() => []) : [];
 }
 
 async function readRecord(folder: string): Promise<VolumeRecord | undefined> {

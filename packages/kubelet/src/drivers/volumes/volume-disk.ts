@@ -2,10 +2,11 @@
 //
 // Owns:  <root>/pods/<uid> and every mount below it.
 // V4. A pod's folder is removed only when nothing is mounted below it any more.
-import { existsSync } from "node:fs";
-import { mkdir, readdir, rm } from "node:fs/promises";
+import { existsSync, mkdirSync } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { ApiClient } from "@lenj/client";
+import { removeTree } from "@lenj/component-base";
 import { claimPlugin } from "../../volumes/claim.js";
 import type { CSIVolumes } from "../../volumes/csi/csi-volumes.js";
 import { inlinePlugin } from "../../volumes/csi/inline-plugin.js";
@@ -39,7 +40,7 @@ export function openVolumeDisk(
       claim: claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, machine: { csi, fileSystems, client } }),
     },
     folderOf: (uid) => join(pods, uid, "volumes"),
-    makeParent: async (path) => void (await mkdir(dirname(path), { recursive: true })),
+    makeParent: async (path) => void mkdirSync(dirname(path), { recursive: true }),
     remove: async (uid) => {
       const folder = join(pods, uid);
       // A container's view of a part of a volume keeps the volume busy.
@@ -48,7 +49,10 @@ export function openVolumeDisk(
       await csi.tearDown(uid, new AbortController().signal);
       await unmountBelow(folder);
       memory.remove(uid);
-      await rm(folder, { recursive: true, force: true });
+      // Only here can a pod have written much.
+      const written = join(folder, "volumes", "kubernetes.io~empty-dir");
+      if (existsSync(written)) await rm(written, { recursive: true, force: true });
+      removeTree(folder);
     },
     present: () => readdir(pods).catch(() => []),
     mountSubPath: async ({ uid, path, subPath, volumeName, containerName, position }) => {
