@@ -20,7 +20,7 @@ export function setPodDefaults(pod: corev1.Pod): void {
 }
 
 /** A pod with limits asks for what its containers ask for, and else for the limit. Source: pkg/apis/core/v1/defaults.go. */
-function setPodLevelDefaults(spec: corev1.PodSpec): void {
+export function setPodLevelDefaults(spec: corev1.PodSpec): void {
   const { resources } = spec;
   if (resources === undefined || Object.keys({ ...resources.limits, ...resources.requests }).length === 0) return;
   for (const [name, amount] of containersNeed(spec, "limits"))

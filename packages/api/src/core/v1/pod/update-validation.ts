@@ -3,6 +3,7 @@ import { cloneJSON, type FieldError, FieldPath, forbidden, invalid, required, se
 import type { corev1 } from "@lenj/proto/k8s";
 import { describeDifference } from "../../../validation/difference.js";
 import { validateTolerations } from "../pod-spec/scheduling-validation.js";
+import { setPodLevelDefaults } from "./defaults.js";
 import { podQOSClass } from "./qos.js";
 import { mirrorAnnotation, validatePodAsStored } from "./validation.js";
 
@@ -19,7 +20,7 @@ const updatableFields = [
 
 export function validatePodUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   const spec = pod.spec ?? emptySpec;
-  const oldSpec = old.spec ?? emptySpec;
+  const oldSpec = asDefaultedNow(old.spec ?? emptySpec);
   const errors = validatePodAsStored(pod);
   for (const field of ["containers", "initContainers"] as const) {
     const at = specPath.child(field);
@@ -38,6 +39,14 @@ export function validatePodUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[
       forbidden(specPath, `pod updates may not change fields other than ${updatableFields}\n${describeDifference(oldSpec, rest)}`),
     );
   return errors;
+}
+
+/** Earlier versions stored fewer of a pod's own requests; that they come now is nobody's change. */
+function asDefaultedNow(stored: corev1.PodSpec): corev1.PodSpec {
+  if (stored.resources === undefined) return stored;
+  const spec = { ...stored, resources: cloneJSON(stored.resources) };
+  setPodLevelDefaults(spec);
+  return spec;
 }
 
 function validateDeadline(spec: corev1.PodSpec, old: corev1.PodSpec): FieldError[] {

@@ -53,3 +53,11 @@ it("lets a pod that was stored in spite of a newer rule lose its finalizer, and 
   expect(update({ finalizers: [] })).not.toThrow();
   expect(update({ annotations: { "container.apparmor.security.beta.kubernetes.io/app": "x" } })).toThrow("invalid AppArmor profile name");
 });
+
+it("lets a pod be changed that was stored with fewer defaults", () => {
+  const object = admitted({ containers: [sized("a", { requests: { cpu: "1" } })], resources: { limits: { memory: "1Gi" } } });
+  object.metadata = { ...object.metadata, resourceVersion: "1" };
+  const old = cloneJSON(object);
+  delete old.spec?.resources?.requests?.["cpu"];
+  expect(() => beforeUpdate(declaration, declaration.strategy, { object, old, context })).not.toThrow();
+});
