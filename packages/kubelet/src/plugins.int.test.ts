@@ -194,8 +194,8 @@ describe("drivers beside the kubelet", () => {
     const csi = { driver, volumeAttributes: { size: "1" }, nodePublishSecretRef: { name: "publish" } };
     await node.create("pods", pod("own", "touch /data/mine && echo made > /dev/termination-log", { csi }));
     expect(await ended("own")).toBe("made");
-    expect((await calls()).at(-1)).toMatchObject({
-      name: "nodePublishVolume",
+    // The pod has ended, so its volume may be unpublished already.
+    expect((await calls()).findLast(({ name }) => name === "nodePublishVolume")).toMatchObject({
       request: {
         ...{ volumeId: expect.stringMatching(/^csi-[0-9a-f]{64}$/), stagingTargetPath: "", secrets: { key: "publish" } },
         volumeContext: { size: "1", "csi.storage.k8s.io/ephemeral": "true" },

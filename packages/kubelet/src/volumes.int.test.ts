@@ -119,6 +119,24 @@ describe.each([
     expect((await node.run("cat", `${path}/old`)).text).toBe("old\n");
   });
 
+  if (runtime === "lenj")
+    it("leaves a volume's files alone when its pod goes, also where the kubelet's folder lies behind a link", async () => {
+      await node.run("ln", "-s", "kubelet", `${node.folder}/linked`);
+      await node.call("restart", "--sync-frequency=1s", `--root-dir=${node.folder}/linked`);
+      const volumes = ["disk", "again"].map((name) => ({ name, persistentVolumeClaim: { claimName: "stranger-disk" } }));
+      const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+      await node.run("ln", "-s", `${node.folder}/runtime.log`, `${node.folder}/disk/out`);
+      expect(
+        await told("linked", "busybox stat -c %g /again/old", { volumes, securityContext: { fsGroup: 88 } }, { volumeMounts }),
+      ).toEqual(["88"]);
+      await node.until(
+        () => node.run("test", "-e", `${node.folder}/kubelet/pods/uid-linked`),
+        ({ code }) => code === 1,
+      );
+      expect((await node.run("sh", "-c", `cd ${node.folder}/disk; cat old; stat -L -c %g out`)).text).toBe("old\n0\n");
+      await node.call("restart", "--sync-frequency=1s");
+    });
+
   it("shows single files of objects, writable sub-paths of the pod's own folders, and memory as large as allowed", async () => {
     const script = `
 cat /etc/resolv.conf /etc/secret /etc/projected /etc/downward

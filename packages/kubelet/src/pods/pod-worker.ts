@@ -13,7 +13,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { Backoff } from "../core/pod/backoff.js";
 import type { WaitingReason } from "../core/pod/container-status.js";
 import { podKey, podUID } from "../core/pod/identity.js";
-import { isTerminalPhase } from "../core/pod/phase.js";
+import { isTerminalPhase, podPhase } from "../core/pod/phase.js";
 import { appliedBefore, isResized, isResizing, type ResizeProblem, type ResizeState, withApplied } from "../core/pod/resize.js";
 import { type PodVerdict, podStatus } from "../core/pod/status.js";
 import { activeDeadlineMs, graceSeconds } from "../core/pod/termination.js";
@@ -201,7 +201,7 @@ export class PodWorker {
     probes.poke(this.uid);
     const target = this.#target();
     const status = this.#report(runtime);
-    if (isTerminalPhase(status.phase)) {
+    if (this.#isOver(status)) {
       this.stop({ graceSeconds: graceSeconds(this.#pod, undefined) });
       return 0;
     }
@@ -232,13 +232,18 @@ export class PodWorker {
     if (target === this.#pod) this.#resize = outcome.resize;
     const after = this.#report(observer.get(this.uid) ?? emptyRuntimeState(this.uid, "", ""));
     probes.poke(this.uid);
-    if (isTerminalPhase(after.phase)) return 0;
+    if (this.#isOver(after)) return 0;
     const nowMs = clock.wallMs();
     const resizeRetryMs = this.#resize?.reason === "Deferred" ? nowMs + deferredRetryMs : undefined;
     const dueMs = [outcome.retryAtMs, deadlineMs, resizeRetryMs]
       .filter((time): time is number => time !== undefined)
       .map((time) => Math.max(time - nowMs, 0));
     return Math.min(this.#syncInterval(), ...dueMs);
+  }
+
+  /** Its phase says so only when its sidecars have ended, too. */
+  #isOver({ phase, initContainerStatuses = [], containerStatuses = [] }: corev1.PodStatus): boolean {
+    return isTerminalPhase(phase) || isTerminalPhase(podPhase(this.#pod, initContainerStatuses, containerStatuses, false));
   }
 
   /** The pod as it is to run now: with the resources it has, while there is no room for those it asks for. */

@@ -144,8 +144,8 @@ export class PodWorkers {
         logger.warn("Removing leftovers of a pod failed", { pod: `${runtime.namespace}/${runtime.name}`, error: (error as Error).message });
       }
     }
-    if (knowsAll) await this.#removeOrphans(signal);
     this.#startQueued();
+    if (knowsAll) await this.#removeOrphans(signal);
   }
 
   async #removeOrphans(signal: AbortSignal): Promise<void> {

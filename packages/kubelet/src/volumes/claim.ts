@@ -62,7 +62,9 @@ async function setUpOwn(
   const localType = wantsDevice || isDisk ? "BlockDevice" : "Directory";
   const isDevice = await ports.preparePath(path, hostPath === undefined ? localType : hostPath.type);
   const isLimited = !isDevice && !wantsDevice && volume.metadata?.annotations?.[limitCapacity] === "true";
-  const isBound = local !== undefined && !wantsDevice && (mountOptions.length > 0 || groupOf(request) !== undefined);
+  // Nothing changes under a pod that has begun.
+  const hasBegun = request.facts.pod.status?.containerStatuses?.some(({ containerID }) => containerID) === true;
+  const isBound = local !== undefined && !wantsDevice && (mountOptions.length > 0 || (groupOf(request) !== undefined && !hasBegun));
   const kind = isDisk ? "device" : isLimited ? "limited" : isBound ? "folder" : undefined;
   if (ports.machine !== undefined && kind !== undefined) {
     await setUpFileSystem(ports.machine, request, claim, volume, { path, kind });

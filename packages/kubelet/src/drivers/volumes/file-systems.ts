@@ -6,6 +6,7 @@
 // F3. What another pod of the node has mounted keeps its owners and modes.
 import { mkdir } from "node:fs/promises";
 import { diskFileOf } from "@lenj/api/volume-matching";
+import { KeyedLock } from "@lenj/base";
 import type { FileSystems, FileSystemVolume } from "../../volumes/file-systems.js";
 import { runCommand } from "../run-command.js";
 import { giveToGroup } from "./group-ownership.js";
@@ -48,22 +49,27 @@ xfs) xfs_growfs "$path" ;;
 *) e2fsck -fp "$path" || true; resize2fs "$path" ;;
 esac`;
 
+const turns = new KeyedLock();
+
 export const fileSystems: FileSystems = {
-  async mount(volume, target) {
-    if (await isMountPoint(target)) return;
-    await mkdir(target, { recursive: true, mode: 0o750 });
-    await (volume.kind === "folder"
-      ? bindFolder(volume, target)
-      : runLocked("mount", volume.kind === "device" ? mountDevice : mountFile, volume, target));
-    if (volume.group === undefined || (await isOfAnotherPod(target))) return;
-    await giveToGroup(target, volume.group.id, volume.group.always).catch(async (error: unknown) => {
-      // Else the next try would take it for done.
-      await unmount(target);
-      throw error;
-    });
-  },
+  // In turn, or each of two pods would leave it to the other (F3).
+  mount: (volume, target) => turns.run(volume.path, () => mount(volume, target)),
   grow: (volume) => runLocked("growing", volume.kind === "device" ? growDevice : growFile, volume),
 };
+
+async function mount(volume: FileSystemVolume, target: string): Promise<void> {
+  if (await isMountPoint(target)) return;
+  await mkdir(target, { recursive: true, mode: 0o750 });
+  await (volume.kind === "folder"
+    ? bindFolder(volume, target)
+    : runLocked("mount", volume.kind === "device" ? mountDevice : mountFile, volume, target));
+  if (volume.group === undefined || (await isOfAnotherPod(target))) return;
+  await giveToGroup(target, volume.group.id, volume.group.always).catch(async (error: unknown) => {
+    // Else the next try would take it for done.
+    await unmount(target);
+    throw error;
+  });
+}
 
 function bindFolder({ path, mountOptions }: FileSystemVolume, target: string): Promise<void> {
   return runCommand("mount", ["-o", ["bind", ...mountOptions].join(), "--", path, target]);

@@ -1,6 +1,6 @@
 // Gives all that is in a volume to a pod's group. Upstream: pkg/volume/volume_linux.go.
-import { chmod, lchown, lstat, opendir } from "node:fs/promises";
-import { join } from "node:path";
+import { chmod, chown, constants, lchown, lstat, open, opendir } from "node:fs/promises";
+import { openPath } from "./mounts.js";
 
 const readWrite = 0o660;
 const enter = 0o110;
@@ -17,14 +17,21 @@ export async function giveToGroup(path: string, group: number, always: boolean):
   await giveTree(path, group);
 }
 
+/** Whatever is changed or entered is held open: a container that runs meanwhile may put a link in its place, which leads anywhere. */
 async function giveTree(path: string, group: number): Promise<void> {
-  const status = await lstat(path);
-  if (status.isDirectory())
-    for await (const entry of await opendir(path)) await giveTree(join(path, entry.name), group).catch(passOver("ENOENT"));
-  await lchown(path, status.uid, group).catch(unchangeable);
-  // A link has no mode, and what it leads to may be anywhere.
-  if (status.isSymbolicLink()) return;
-  await chmod(path, (status.mode & 0o7777) | readWrite | (status.isDirectory() ? enter | setGID : 0)).catch(unchangeable);
+  const handle = await open(path, openPath | constants.O_NOFOLLOW);
+  try {
+    const status = await handle.stat();
+    // A link has no mode.
+    if (status.isSymbolicLink()) return await lchown(path, -1, group).catch(unchangeable);
+    const held = `/proc/self/fd/${handle.fd}`;
+    if (status.isDirectory())
+      for await (const entry of await opendir(held)) await giveTree(`${held}/${entry.name}`, group).catch(passOver("ENOENT"));
+    await chown(held, -1, group).catch(unchangeable);
+    await chmod(held, (status.mode & 0o7777) | readWrite | (status.isDirectory() ? enter | setGID : 0)).catch(unchangeable);
+  } finally {
+    await handle.close();
+  }
 }
 
 const passOver =

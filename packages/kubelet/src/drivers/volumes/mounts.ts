@@ -1,6 +1,7 @@
 // Mounts of this mount namespace, through the machine's mount and umount programs.
-import { constants, readFileSync } from "node:fs";
+import { constants, existsSync, readFileSync, realpathSync } from "node:fs";
 import { open } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { runCommand } from "../run-command.js";
 
@@ -28,8 +29,15 @@ function readMounts(): Promise<Mount[]> {
   return nextReading;
 }
 
+/** As the kernel names it: the kubelet's folder may be relative, or lie behind a link. What is mounted at `path` itself is not touched. */
+function canonical(path: string): string {
+  const parent = dirname(path);
+  return existsSync(parent) ? join(realpathSync.native(parent), basename(path)) : path;
+}
+
 /** Mount points at or below `path`, deepest first, and of several on one path the topmost first. */
-export async function mountsBelow(path: string): Promise<string[]> {
+export async function mountsBelow(given: string): Promise<string[]> {
+  const path = canonical(given);
   return (await readMounts())
     .map(({ point }) => point)
     .filter((point) => point === path || point.startsWith(`${path}/`))
@@ -38,14 +46,15 @@ export async function mountsBelow(path: string): Promise<string[]> {
 }
 
 /** The other mount points that show the same as `path`. */
-export async function twinsOf(path: string): Promise<string[]> {
+export async function twinsOf(given: string): Promise<string[]> {
+  const path = canonical(given);
   const mounts = await readMounts();
   const own = mounts.findLast(({ point }) => point === path);
   return mounts.filter(({ point, shown }) => shown === own?.shown && point !== path).map(({ point }) => point);
 }
 
 export async function isMountPoint(path: string): Promise<boolean> {
-  return (await mountsBelow(path)).includes(path);
+  return (await mountsBelow(path)).includes(canonical(path));
 }
 
 /** `sizeBytes` 0 or absent: the kernel's own bound, half of the machine's memory. */
