@@ -71,8 +71,8 @@ export const resizeStrategy: UpdateStrategy<corev1.Pod> = {
     const wanted = cloneJSON(pod.spec);
     restore(pod, old);
     if (wanted === undefined || pod.spec === undefined) return;
-    takeResources(pod.spec.containers, wanted.containers);
-    takeResources(pod.spec.initContainers, wanted.initContainers);
+    for (const field of ["containers", "initContainers"] as const)
+      if ((pod.spec[field] ?? wanted[field]) !== undefined) pod.spec[field] = withResources(pod.spec[field], wanted[field]);
     if (wanted.resources !== undefined) pod.spec.resources = wanted.resources;
   },
   validateUpdate: validateResize,
@@ -88,11 +88,11 @@ function restore(pod: corev1.Pod, old: corev1.Pod): void {
   if (old.status !== undefined) pod.status = cloneJSON(old.status);
 }
 
-function takeResources(target: corev1.Container[] | undefined, source: readonly corev1.Container[] | undefined): void {
-  for (const container of target ?? []) {
-    const wanted = source?.find((candidate) => candidate.name === container.name);
-    if (wanted === undefined) continue;
-    if (wanted.resources !== undefined) container.resources = wanted.resources;
-    if (wanted.resizePolicy !== undefined) container.resizePolicy = wanted.resizePolicy;
-  }
+/** Containers that came, went or moved stay so, for validation to refuse. */
+function withResources(stored: readonly corev1.Container[] = [], wanted: readonly corev1.Container[] = []): corev1.Container[] {
+  return wanted.map((container) => {
+    const { name, resources, resizePolicy } = container;
+    const before = stored.find((candidate) => candidate.name === name) ?? container;
+    return { ...before, ...(resources !== undefined && { resources }), ...(resizePolicy !== undefined && { resizePolicy }) };
+  });
 }

@@ -131,6 +131,8 @@ export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   if (old.metadata?.annotations?.[mirrorAnnotation] !== undefined) return [forbidden("", "static pods cannot be resized")];
   const spec = pod.spec ?? emptySpec;
   const oldSpec = old.spec ?? emptySpec;
+  const moved = validateSameContainers(spec, oldSpec);
+  if (moved.length > 0) return moved;
   if (podQOSClass(spec) !== (old.status?.qosClass ?? podQOSClass(oldSpec)))
     errors.push(invalid(specPath, podQOSClass(spec), "Pod QOS Class may not change as a result of resizing"));
   errors.push(...validateNewAmounts(spec, oldSpec, specPath.child("resources"), true));
@@ -140,6 +142,18 @@ export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
     }
   }
   return errors;
+}
+
+function validateSameContainers(spec: corev1.PodSpec, old: corev1.PodSpec): FieldError[] {
+  return (["containers", "initContainers"] as const).flatMap((field) => {
+    const [now, before, at] = [spec[field] ?? [], old[field] ?? [], specPath.child(field)];
+    if (now.length !== before.length) return [forbidden(at, `${field} may not be added or removed on resize`)];
+    return now.flatMap(({ name }, position) =>
+      name === before[position]?.name
+        ? []
+        : forbidden(at.index(position).child("name"), `${field} may not be renamed or reordered on resize`),
+    );
+  });
 }
 
 type Sized = Pick<corev1.Container, "resources">;

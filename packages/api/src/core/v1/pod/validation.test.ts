@@ -2,6 +2,7 @@ import { beforeUpdate, cloneJSON } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { admit, context } from "../../../testing/writes.js";
 import { pod as declaration } from "./index.js";
+import { resizeStrategy } from "./strategy.js";
 
 const sized = (name: string, resources: corev1.ResourceRequirements): corev1.Container => ({ name, image: "web:1", resources });
 const admitted = (spec: Partial<corev1.PodSpec>): corev1.Pod =>
@@ -60,4 +61,13 @@ it("lets a pod be changed that was stored with fewer defaults", () => {
   const old = cloneJSON(object);
   delete old.spec?.resources?.requests?.["cpu"];
   expect(() => beforeUpdate(declaration, declaration.strategy, { object, old, context })).not.toThrow();
+});
+
+it.each([
+  [["b", "a"], "spec.containers[0].name: Forbidden: containers may not be renamed or reordered on resize"],
+  [["a", "b", "c"], "spec.containers: Forbidden: containers may not be added or removed on resize"],
+])("refuses to resize the containers a and b as %j", (names, message) => {
+  const old = admitted({ containers: [sized("a", {}), sized("b", {})] });
+  const object = { ...cloneJSON(old), spec: { ...old.spec, containers: names.map((name) => sized(name, {})) } };
+  expect(() => beforeUpdate(declaration, resizeStrategy, { object, old, context })).toThrow(message);
 });
