@@ -202,7 +202,21 @@ describe("the end of pods", () => {
     expect(evicted?.status).toMatchObject({ reason: "Evicted", message: 'Usage of EmptyDir volume "cache" exceeds the limit "1Mi". ' });
   });
 
-  // The last one: the node is short of memory from here on.
+  it("evicts what runs on a node that is short of processes", async () => {
+    await node.create("pods", pod("forks", [{ name: "c", image, command: ["sleep", "1000"] }]));
+    await node.until(
+      () => read("forks"),
+      (value) => value?.status?.phase === "Running",
+    );
+    await node.call("restart", "--eviction-hard=pid.available<1G");
+    const evicted = await node.until(
+      () => read("forks"),
+      (value) => value?.status?.phase === "Failed",
+    );
+    expect(evicted?.status).toMatchObject({ reason: "Evicted", message: expect.stringMatching(/^The node was low on resource: pids\./) });
+    await node.call("restart");
+  });
+
   it("evicts what runs on a node that is short of memory", async () => {
     await node.create("pods", pod("hungry", [{ name: "c", image, command: ["sleep", "1000"] }]));
     await node.until(
