@@ -104,7 +104,8 @@ function runMachine() {
   spawnSync(
     "qemu-system-x86_64",
     [
-      ...(existsSync("/dev/kvm") ? ["-accel", "kvm"] : []),
+      // Some virtual machines have the device without the processor's part, and a common kernel does not start there.
+      ...(existsSync("/dev/kvm") && /\b(vmx|svm)\b/.test(readFileSync("/proc/cpuinfo", "utf8")) ? ["-accel", "kvm"] : []),
       ...["-accel", "tcg", "-smp", "2", "-m", "4G", "-nodefaults", "-display", "none", "-no-reboot", "-nic", "none"],
       ...["-serial", "stdio", "-serial", `file:${folder}/code`],
       ...["-kernel", `${unpacked}/boot/vmlinuz-${release}`, "-initrd", `${folder}/first.cpio`],
