@@ -72,8 +72,9 @@ export interface MachineKubelet {
 /** Resolves before the node is ready: readiness is reported as it comes. */
 export async function startKubelet(config: KubeletConfig, dependencies: KubeletDependencies): Promise<MachineKubelet> {
   const { client, clock, random, logger } = dependencies;
-  for (const folder of [config.rootDirectory, `${config.rootDirectory}/pods`, config.podLogRoot, config.containerLogRoot])
-    await mkdir(folder, { recursive: true, mode: 0o750 });
+  // Drivers' pods mount `plugins` as a host path that must be there.
+  const ownFolders = ["", "/pods", "/plugins"].map((name) => `${config.rootDirectory}${name}`);
+  for (const folder of [...ownFolders, config.podLogRoot, config.containerLogRoot]) await mkdir(folder, { recursive: true, mode: 0o750 });
   const facts = await readNodeFacts(config);
   const hasAppArmor = await enforcesAppArmor();
   const metrics = new KubeletMetrics(dependencies.metrics ?? new Registry());
