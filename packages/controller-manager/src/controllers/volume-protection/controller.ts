@@ -1,6 +1,6 @@
 // Keeps claims that pods use, volumes that claims use, and classes of either from vanishing under them.
 // Source: pkg/controller/volume/pvcprotection, pvprotection, vacprotection.
-import { claimNamesOf } from "@lenj/api/volume-matching";
+import { claimNamesOf, ownerProblem } from "@lenj/api/volume-matching";
 import { type GroupVersionResource, type KubeObject, objectName, resources } from "@lenj/client";
 import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -23,31 +23,44 @@ export function planProtection({ object, resource, finalizer, isUsed }: Protecte
   return { actions: [{ verb: "update", resource, object: changed(object, { metadata: { finalizers: next } }), because }] };
 }
 
+/** Its containers have ended; only finalizers keep the object. */
+const isShutDown = ({ metadata }: corev1.Pod): boolean =>
+  metadata?.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds === 0;
+
+/** Whether a pod of the claim's namespace keeps the claim from going. */
+export function holdsClaim(pod: corev1.Pod, claim: corev1.PersistentVolumeClaim): boolean {
+  // A pod without a node will not be started with a claim that is on its way out.
+  if (!pod.spec?.nodeName) return false;
+  return claimNamesOf(pod).some(
+    ({ claim: name, isEphemeral }) =>
+      name === claim.metadata?.name &&
+      // A pod that is deleted in the foreground waits for the claims it owns, so they must not wait for it.
+      (!isEphemeral || (!isShutDown(pod) && ownerProblem(claim, pod) === undefined)),
+  );
+}
+
 export function createClaimProtectionController(context: ControllerContext): Controller {
   const { client, informers } = context;
   const claims = informers.informer<corev1.PersistentVolumeClaim>(resources.persistentVolumeClaims);
   const pods = informers.informer<corev1.Pod>(resources.pods);
   const usedBy = (pod: corev1.Pod): string[] =>
     claimNamesOf(pod).map(({ claim }) => objectName({ metadata: { namespace: pod.metadata?.namespace, name: claim } }));
-  // A pod without a node will not be started with a claim that is on its way out.
-  const isUsedIn = (name: string, candidates: readonly corev1.Pod[]): boolean =>
-    candidates.some((pod) => pod.spec?.nodeName && usedBy(pod).includes(name));
   return defineController(context, {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
     name: "pvcprotection",
     component: "pvc-protection-controller",
     resource: resources.persistentVolumeClaims,
-    watches: [watch(claims, itself), watch(pods, usedBy, { matters: (_, after) => after === undefined })],
+    watches: [watch(claims, itself), watch(pods, usedBy, { matters: (_, after) => after === undefined || isShutDown(after) })],
     observe: async (name, signal) => {
       const object = claims.lister.getByKey(name);
       if (object === undefined) return undefined;
       const { namespace = "", deletionTimestamp } = object.metadata ?? {};
       const isUsed =
         deletionTimestamp !== undefined &&
-        (isUsedIn(name, pods.lister.list(namespace)) ||
+        (pods.lister.list(namespace).some((pod) => holdsClaim(pod, object)) ||
           // The cache may lack a young pod.
-          isUsedIn(name, (await client.list<corev1.Pod>(resources.pods, { namespace, signal })).items));
+          (await client.list<corev1.Pod>(resources.pods, { namespace, signal })).items.some((pod) => holdsClaim(pod, object)));
       return { object, resource: resources.persistentVolumeClaims, finalizer: "kubernetes.io/pvc-protection", isUsed };
     },
     plan: planProtection,
