@@ -2,7 +2,7 @@
 // Tells what it measured on standard output, as JSON.
 //
 // Arguments: a folder for everything; "lenj" or "containerd"; JSON of NodeSettings.
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock, SystemRandom, silentLogger } from "@lenj/base";
 import { InformerFactory, resources } from "@lenj/client";
@@ -127,6 +127,8 @@ async function measure(count: number): Promise<NodeResult> {
   await each(names, (name) => client.delete(resources.pods, { namespace, name }));
   await reached(() => shown.lister.list().length === 0);
   const goneSeconds = (performance.now() - deletedMs) / 1_000;
+  // The node tidies up when it has time, the pods' logs last. That is their cost, too.
+  await reached(() => readdirSync(`${folder}/log/pods`).length === 0);
   const after = processorSeconds();
   const perPod = (part: keyof typeof after): number => ((after[part] - before[part]) * 1_000) / count;
   return { readySeconds, goneSeconds, runtimeMs: perPod("runtime"), kubeletMs: perPod("kubelet"), otherMs: perPod("other"), podBytes };
