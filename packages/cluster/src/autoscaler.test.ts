@@ -56,7 +56,7 @@ describe("node groups", () => {
 
     await cluster.apply(`${deployment("big", 0, "6", tolerant)}---${deployment("huge", 0, "9")}---${deployment("web", 2, "800m")}`);
     await cluster.until("the nodes to go", async () => (await nodesOf(cluster)).length === 1, "20m");
-    expect(await areRunning(cluster, 2)).toBe(true);
+    await cluster.until("the pods that were moved", () => areRunning(cluster, 2), "10s");
     await cluster.close();
   }, 120_000);
 

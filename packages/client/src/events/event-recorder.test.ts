@@ -29,6 +29,23 @@ describe("EventSink", () => {
     await sink.close();
   });
 
+  it("writes what waits about different objects at once, and about one object in turn", async () => {
+    const { sink, recorder, client, clock, events } = setUp();
+    client.onCall = () => ({ delayMs: 1_000 });
+    for (const reason of ["Pulled", "Started"])
+      for (const name of ["a", "b", "c"]) recorder.event({ ...pod, name }, "Normal", reason, "text");
+    const counts: number[] = [];
+    for (let second = 0; second < 3; second += 1) {
+      await settle(10);
+      clock.advance(1_000);
+      await settle(10);
+      counts.push(events().length);
+    }
+    expect(counts).toEqual([1, 4, 6]);
+    expect(events().map(({ reason }) => reason)).toEqual(["Pulled", "Started", "Pulled", "Started", "Pulled", "Started"]);
+    await sink.close();
+  });
+
   it("counts equal events on one object", async () => {
     const { clock, sink, recorder, events } = setUp();
     for (let turn = 0; turn < 3; turn += 1) {

@@ -1,8 +1,9 @@
 // Records what a component did or saw as Event objects, in the background and never in the way.
 //
 // E1. `event()` never blocks and never throws; with QUEUE_MAX events waiting, further ones are dropped and counted.
-// E2. Writes of one recorder happen in order, one at a time.
+// E2. Writes about one object happen in order, one at a time. Those that wait and are about others go with them.
 // Upstream: client-go tools/record.
+import { defaultMaxListeners, setMaxListeners } from "node:events";
 import { BoundedQueue, type Clock, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ApiClient, KubeObject } from "../api-client.js";
@@ -11,6 +12,7 @@ import { resources } from "../resources.js";
 import { EventCorrelator, type ObservedEvent } from "./event-correlator.js";
 
 const QUEUE_MAX = 1000;
+const BATCH_MAX = 64;
 const ATTEMPTS_MAX = 12;
 const RETRY_AFTER_MS = 10_000;
 
@@ -75,10 +77,18 @@ export class EventSink {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
+    setMaxListeners(defaultMaxListeners * BATCH_MAX, signal);
     for (;;) {
-      const next = await this.#queue.next().catch(() => undefined);
-      if (next === undefined || next.done === true || signal.aborted) return;
-      await this.#write(next.value, signal);
+      const writes = new Map<string, Promise<void>>();
+      const count = Math.min(Math.max(this.#queue.size, 1), BATCH_MAX);
+      for (let taken = 0; taken < count; taken += 1) {
+        const event = (await this.#queue.next().catch(() => undefined))?.value;
+        if (event === undefined) break;
+        const key = `${event.object.kind}/${event.object.namespace}/${event.object.name}`;
+        writes.set(key, writes.get(key)?.then(() => this.#write(event, signal)) ?? this.#write(event, signal));
+      }
+      await Promise.all(writes.values());
+      if (writes.size === 0 || signal.aborted) return;
     }
   }
 
