@@ -18,6 +18,7 @@ export {
   type HealthServerOptions,
   serveHealth,
 } from "./drivers/health.js";
+export { optimiseLate } from "./drivers/late-optimising.js";
 export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
 export { removeFile, removeTree } from "./drivers/remove-files.js";

@@ -1,5 +1,6 @@
 // Runs a bundle as `require` would, with what V8 compiled of it in earlier runs. That is kept beside the bundle, where only those can
 // write who can change the bundle itself; whoever cannot write there compiles anew.
+import type { EventEmitter } from "node:events";
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
@@ -58,6 +59,10 @@ function keepLater(script: Script, cache: string): void {
   let isMine = false;
   const keep = (): void => {
     process.off("exit", onExit);
+    // A program that has changed V8's flags takes that back for a moment (@lenj/component-base, late-optimising.ts).
+    if (!(process as EventEmitter).emit("lenj:usual-v8-flags", write)) write();
+  };
+  const write = (): void => {
     // Of several that began together, the first goes on with it.
     isMine ||= !existsSync(cache);
     if (!isMine) return;

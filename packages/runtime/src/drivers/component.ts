@@ -1,5 +1,5 @@
 // The runtime on a machine: from its flags to its parts at work.
-import { type ComponentContext, type ComponentDefinition, type RunningComponent, serveHealth } from "@lenj/component-base";
+import { type ComponentContext, type ComponentDefinition, optimiseLate, type RunningComponent, serveHealth } from "@lenj/component-base";
 import { type RuntimeProcessOptions, runtimeFlags, socketPath, validateRuntimeOptions } from "../options.js";
 import { serveCRI } from "./cri-server.js";
 import { Runtime } from "./runtime.js";
@@ -22,6 +22,7 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
   const closeCRI = await serveCRI(socketPath(options.listen) as string, runtime, streaming);
   const healthServer =
     options.healthPort === 0 ? undefined : await serveHealth({ address: options.healthAddress, port: options.healthPort, health, metrics });
+  optimiseLate();
   logger.info("Serving the CRI", { socket: options.listen });
   return {
     // Containers go on; the next runtime finds them.
