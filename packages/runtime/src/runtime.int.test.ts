@@ -133,6 +133,16 @@ describeNode("runtime on a node of namespaces", () => {
     );
   }, 30_000);
 
+  it("leaves nothing in the writable layer of a container that has written nothing", async () => {
+    const mounts = [{ hostPath: join(node.directory, "shared"), containerPath: "/var/lib/data" }];
+    const id = await start(await run(), ["sh", "-c", "cat /etc/hostname; stat -c %d /bin/busybox /etc /var/lib | uniq | wc -l"], {
+      mounts,
+    });
+    await exited(id);
+    expect(textOf(await logOf(id))).toMatch(/^pod-\d+\n1$/);
+    expect(readdirSync(join(node.directory, "root", "containers", id, "upper"))).toEqual([]);
+  }, 30_000);
+
   it("execs with exit codes, timeouts and missing programs", async () => {
     const id = await start(await run(), ["sleep", "1000"]);
     const answer = await exec(id, ["sh", "-c", "echo hi; echo no >&2; exit 3"]);

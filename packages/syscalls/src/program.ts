@@ -91,20 +91,21 @@ export class Program {
   call(name: string, args: readonly Argument[], options: CallOptions = {}): void {
     const number = syscallNumber(this.architecture, name);
     if (number === undefined || args.length > 6) refuseCall(name, args, this.architecture);
-    let target = this.#records;
-    for (let position = 0; position < args.length; position++) if (isVariable(args[position])) target++;
-    // P3.
-    for (let position = 0; position < args.length; position++) {
-      const argument = args[position];
-      if (isVariable(argument)) this.#push("argument", pseudo.copy, addressOf(target) + (1 + position) * wordBytes, argument.cell);
-    }
-    this.#words.push(number);
-    for (let position = 0; position < 6; position++) {
-      const argument = args[position] ?? 0;
-      this.#words.push(isVariable(argument) ? 0 : argument);
-    }
-    this.#words.push(options.onError === "ignore" ? 0 : (options.onError ?? this.failure ?? 0), options.into?.cell ?? 0);
+    const words = args.some(isVariable) ? this.#copyVariables(args) : (args as readonly Word[]);
+    const onError = options.onError === "ignore" ? 0 : (options.onError ?? this.failure ?? 0);
+    this.#words.push(number, words[0] ?? 0, words[1] ?? 0, words[2] ?? 0, words[3] ?? 0, words[4] ?? 0, words[5] ?? 0);
+    this.#words.push(onError, options.into?.cell ?? 0);
     this.#notes.push(name, options.note);
+  }
+
+  /** P3. Returns the words of the call that follows. */
+  #copyVariables(args: readonly Argument[]): Word[] {
+    const target = this.#records + args.filter(isVariable).length;
+    return args.map((argument, position) => {
+      if (!isVariable(argument)) return argument;
+      this.#push("argument", pseudo.copy, addressOf(target) + (1 + position) * wordBytes, argument.cell);
+      return 0;
+    });
   }
 
   label(): Label {
@@ -265,6 +266,6 @@ export function offsetPointer(pointer: Pointer, bytes: number): Pointer {
   return { kind: pointer.kind, offset: pointer.offset + bytes };
 }
 
-function isVariable(argument: Argument | undefined): argument is Variable {
+function isVariable(argument: Argument): argument is Variable {
   return typeof argument === "object" && argument.kind === "variable";
 }

@@ -40,6 +40,8 @@ export interface ContainerRecord {
   readonly createdAt: Nanoseconds;
   readonly logPath: string;
   readonly cgroupPath: string;
+  /** Name of the layer below its image, from its start on (drivers/mount-point-layers.ts). Undefined: there is none. */
+  readonly mountPoints?: string | undefined;
   readonly stopSignal: number;
   readonly user: { readonly uid: number; readonly gid: number; readonly groups: readonly number[] };
   readonly state: ContainerState;

@@ -9,11 +9,12 @@ import type { Propagation } from "../core/launch/mount-steps.js";
 import type { ProcessSpec } from "../core/launch/process-steps.js";
 import { hostIDOf } from "../core/launch/user-namespace.js";
 import { type DeviceNode, decodeDevice, planMounts, type RequestedMount } from "../core/mount-plan.js";
+import { type MountPoint, planMountPoints } from "../core/mount-points.js";
 import { planProcess } from "../core/process-plan.js";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
 import { parseSeccompProfile, type SeccompProfile } from "../core/seccomp/bpf.js";
 import type { Environment } from "./environment.js";
-import { accountsOf, linkedFolder } from "./images/image-facts.js";
+import { accountsOf, linkedFolder, realPathOf } from "./images/image-facts.js";
 import type { StoredImage } from "./images/image-store.js";
 import { exitDraft, networkPin, pidFile, pipe, runDirectory, sharedMemory, shimName } from "./layout.js";
 import { ownUsersOf } from "./own-users.js";
@@ -63,13 +64,20 @@ export function observeDevices(config: ContainerConfig): (DeviceNode & { permiss
   ];
 }
 
-/** Everything that the launcher needs. `targetPID`: first process of the container whose pid namespace is to be shared. */
+export interface LaunchSurroundings {
+  /** First process of the container whose pid namespace is to be shared. */
+  readonly targetPID: number | undefined;
+  /** The folder of a layer that has these mount points; undefined: the container makes them itself. */
+  readonly layerWith: (points: readonly MountPoint[]) => string | undefined;
+}
+
+/** Everything that the launcher needs. */
 export function describeLaunch(
   environment: Environment,
   record: ContainerRecord,
   sandbox: SandboxRecord,
   image: StoredImage,
-  targetPID: number | undefined,
+  { targetPID, layerWith }: LaunchSurroundings,
 ): ContainerLaunch {
   const { layout, rights, cgroups, exits } = environment;
   const { id, config } = record;
@@ -92,6 +100,22 @@ export function describeLaunch(
   const sandboxFiles = provideSandboxFiles(environment.sandboxRecords.directoryOf(sandbox.id), config.mounts);
   const writablePaths = context?.readonlyRootfs === true ? Object.keys(image.config.Volumes ?? {}) : [];
   const targets = [...requested, ...sandboxFiles, ...writablePaths.map((containerPath) => ({ containerPath, isDirectory: true }))];
+  const mounts = planMounts({
+    ...{ requested, sandboxFiles, writablePaths },
+    linkedFolders: targets.flatMap((target) => linkedFolder(image, target) ?? []),
+    sharedMemory: ownsIPC ? sharedMemory(layout, sandbox.id) : "/dev/shm",
+    devices: observeDevices(config),
+    cgroups: cgroups.views,
+    privileged,
+    makesDevices: rights.makesDevices,
+    ownsNetwork: namespaces.joinNamespaces.some((namespace) => namespace.type === CLONE_NEWNET) || rights.makesDevices,
+    terminal: config.tty,
+    maskedPaths: context?.maskedPaths ?? [],
+    readonlyPaths: context?.readonlyPaths ?? [],
+  });
+  const points = planMountPoints(mounts).map((point) => ({ ...point, containerPath: realPathOf(image, point.containerPath) }));
+  // A shared layer's files would belong to none of the pod's own users.
+  const below = users === undefined ? layerWith(points) : undefined;
   return {
     architecture: rights.architecture,
     shimName,
@@ -111,20 +135,8 @@ export function describeLaunch(
     oomScoreAdj: Number(config.linux?.resources?.oomScoreAdj ?? 0n),
     rootfs,
     users: users && { ...users, image: image.rootfs, lower },
-    overlayOptions: `lowerdir=${lower},upperdir=${directory}/upper,workdir=${directory}/work`,
-    mounts: planMounts({
-      ...{ requested, sandboxFiles, writablePaths },
-      linkedFolders: targets.flatMap((target) => linkedFolder(image, target) ?? []),
-      sharedMemory: ownsIPC ? sharedMemory(layout, sandbox.id) : "/dev/shm",
-      devices: observeDevices(config),
-      cgroups: cgroups.views,
-      privileged,
-      makesDevices: rights.makesDevices,
-      ownsNetwork: namespaces.joinNamespaces.some((namespace) => namespace.type === CLONE_NEWNET) || rights.makesDevices,
-      terminal: config.tty,
-      maskedPaths: context?.maskedPaths ?? [],
-      readonlyPaths: context?.readonlyPaths ?? [],
-    }),
+    overlayOptions: `lowerdir=${below === undefined ? lower : `${lower}:${below}`},upperdir=${directory}/upper,workdir=${directory}/work`,
+    mounts,
     readonlyRootfs: context?.readonlyRootfs ?? false,
     process: describeProcess(environment, config, sandbox, image),
   };

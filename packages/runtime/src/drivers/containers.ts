@@ -18,6 +18,7 @@ import { RuntimeError } from "../core/errors.js";
 import { assembleContainer } from "../core/launch/container-program.js";
 import type { DeviceFilter } from "../core/launch/device-filter.js";
 import type { ProcessSpec } from "../core/launch/process-steps.js";
+import type { MountPoint } from "../core/mount-points.js";
 import {
   type ContainerRecord,
   cgroupParentOf,
@@ -37,6 +38,7 @@ import { type ContainerEventKind, type Environment, nowNanoseconds } from "./env
 import type { ObservedExit, WatchedShim } from "./exit-watch.js";
 import { LaunchError } from "./launcher.js";
 import { outputJournal, pidFile, pipe, runDirectory } from "./layout.js";
+import { settlesWithin } from "./settles-within.js";
 import { endShim, findShimmed, signalShimmed } from "./shim-processes.js";
 
 interface Running {
@@ -49,12 +51,11 @@ interface Running {
 const drainTimeoutMs = 10_000;
 /** A process that SIGKILL does not end within this is stuck in the kernel. */
 const killTimeoutMs = 30_000;
-/** A longer timer of Node.js fires at once. */
-const timerMsMax = 2 ** 31 - 1;
 
 export class Containers {
   readonly records = new Map<string, ContainerRecord>();
   readonly #names = new Map<string, string>();
+  readonly #idsBySandbox = new Map<string, readonly string[]>();
   readonly #running = new Map<string, Running>();
   /** Of which nothing but the record and its files is left. */
   readonly #cleaned = new Set<string>();
@@ -70,7 +71,7 @@ export class Containers {
   }
 
   inSandbox(sandboxID: string): ContainerRecord[] {
-    return [...this.records.values()].filter((record) => record.sandboxID === sandboxID);
+    return (this.#idsBySandbox.get(sandboxID) ?? []).flatMap((id) => this.records.get(id) ?? []);
   }
 
   /** Output of a running container; undefined once it has ended. */
@@ -86,7 +87,7 @@ export class Containers {
         containerRecords.remove(record.id);
         continue;
       }
-      this.#names.set(containerName(record.config, sandbox.config), record.id);
+      this.#enter(containerName(record.config, sandbox.config), record.id, sandbox.id);
       this.#recoverOne(record);
     }
   }
@@ -128,7 +129,7 @@ export class Containers {
     // Fails here, not at start, for what can be known now.
     const process_ = describeProcess(this.environment, config, sandbox, image);
     const stopSignal = signalFromCRI(Signal[config.stopSignal] ?? "") ?? parseSignal(image.config.StopSignal ?? "") ?? sigterm;
-    this.#names.set(name, id);
+    this.#enter(name, id, sandbox.id);
     this.#save({
       id,
       sandboxID: sandbox.id,
@@ -169,13 +170,14 @@ export class Containers {
       mkdirSync(runDirectory(environment.layout, record.id), { recursive: true, mode: 0o711 });
       environment.cgroups.create(record.cgroupPath);
       environment.cgroups.applyLimits(record.cgroupPath, record.config.linux?.resources);
-      const launch = {
-        ...describeLaunch(environment, record, sandbox, image, this.#targetPID(record)),
-        deviceFilter: this.#limitDevices(record),
-      };
+      const launch = describeLaunch(environment, record, sandbox, image, {
+        targetPID: this.#targetPID(record),
+        layerWith: (points) => this.#layerWith(record, points),
+      });
+      const program = assembleContainer({ ...launch, deviceFilter: this.#limitDevices(record) });
       const startedAt = nowNanoseconds(environment);
-      const shim = await environment.launcher.startShim(assembleContainer(launch));
-      const started = containerStarted(record, { startedAt, pid: shim.pid, shimPID: shim.shimPID });
+      const shim = await environment.launcher.startShim(program);
+      const started = containerStarted(this.get(record.id), { startedAt, pid: shim.pid, shimPID: shim.shimPID });
       this.#save(started);
       this.#follow(started, shim);
       this.#emit("started", record.id, record.sandboxID);
@@ -186,6 +188,14 @@ export class Containers {
       this.#emit("stopped", record.id, record.sandboxID);
       throw new RuntimeError("UNKNOWN", message, { cause: error });
     }
+  }
+
+  #layerWith(record: ContainerRecord, points: readonly MountPoint[]): string | undefined {
+    const layers = this.environment.mountPoints;
+    const name = layers.provide(points, () => new Set([...this.records.values()].map(({ mountPoints }) => mountPoints)));
+    if (name === undefined) return undefined;
+    this.#save({ ...record, mountPoints: name });
+    return layers.pathOf(name);
   }
 
   #limitDevices({ config, cgroupPath }: ContainerRecord): DeviceFilter | undefined {
@@ -235,7 +245,7 @@ export class Containers {
     if (record === undefined || running === undefined || record.state.name !== "running") return;
     const oomKilled = this.environment.cgroups.oomKills(record.cgroupPath) > 0n;
     // What shares the sandbox's pid namespace outlives the first process, and would hold the output open.
-    await this.environment.cgroups.killAll(record.cgroupPath);
+    if (exit === undefined || !hasOwnProcesses(record)) await this.environment.cgroups.killAll(record.cgroupPath);
     // A shim whose container's output is still held by something waits for the end of that.
     if (!(await isDrained(running.output))) endShim(record.state.shimPID);
     running.output.close();
@@ -266,8 +276,7 @@ export class Containers {
       if (await settlesWithin(running.exited, timeoutMs)) return;
     }
     this.#signal(record, sigkill);
-    if (record.config.linux?.securityContext?.namespaceOptions?.pid !== NamespaceMode.CONTAINER)
-      await this.environment.cgroups.killAll(record.cgroupPath);
+    if (!hasOwnProcesses(record)) await this.environment.cgroups.killAll(record.cgroupPath);
     if (await settlesWithin(running.exited, killTimeoutMs)) return;
     throw new RuntimeError("DEADLINE_EXCEEDED", `failed to kill container "${record.id}": context deadline exceeded`);
   }
@@ -282,7 +291,7 @@ export class Containers {
       this.environment.containerRecords.remove(record.id);
       this.records.delete(record.id);
       this.#cleaned.delete(record.id);
-      for (const [name, holder] of this.#names) if (holder === record.id) this.#names.delete(name);
+      this.#leave(record);
       this.#emit("deleted", record.id, record.sandboxID);
     });
   }
@@ -321,6 +330,18 @@ export class Containers {
     for (const { output } of this.#running.values()) output.close();
   }
 
+  #enter(name: string, id: string, sandboxID: string): void {
+    this.#names.set(name, id);
+    this.#idsBySandbox.set(sandboxID, [...(this.#idsBySandbox.get(sandboxID) ?? []), id]);
+  }
+
+  #leave({ id, sandboxID }: ContainerRecord): void {
+    for (const [name, holder] of this.#names) if (holder === id) this.#names.delete(name);
+    const others = (this.#idsBySandbox.get(sandboxID) ?? []).filter((other) => other !== id);
+    if (others.length > 0) this.#idsBySandbox.set(sandboxID, others);
+    else this.#idsBySandbox.delete(sandboxID);
+  }
+
   #signal(record: ContainerRecord, signal: number): void {
     if (record.state.name === "running") signalShimmed(record.state, signal);
   }
@@ -335,6 +356,10 @@ export class Containers {
   }
 }
 
+/** In a pid namespace of its own, which the kernel empties when the first of them ends. */
+const hasOwnProcesses = ({ config }: ContainerRecord): boolean =>
+  config.linux?.securityContext?.namespaceOptions?.pid === NamespaceMode.CONTAINER;
+
 /** Waits until all output was taken, however long that takes while some comes. False: it is held open, and silent. */
 async function isDrained(output: ContainerOutput): Promise<boolean> {
   for (;;) {
@@ -342,13 +367,6 @@ async function isDrained(output: ContainerOutput): Promise<boolean> {
     const hasEnded = await settlesWithin(output.drained, drainTimeoutMs);
     if (hasEnded || output.takenBytes === before) return hasEnded;
   }
-}
-
-function settlesWithin(promise: Promise<void>, timeoutMs: number): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(resolve, Math.min(timeoutMs, timerMsMax), false).unref();
-    promise.then(() => resolve(true), reject).finally(() => clearTimeout(timer));
-  });
 }
 
 /** In the words that kubectl users know from containerd and runc. */

@@ -1,7 +1,6 @@
 // The CRI RuntimeService on top of the runtime.
 import {
   CgroupDriver,
-  type ContainerEventResponse,
   ContainerEventType,
   type ContainerFilter,
   type ExecSyncRequest,
@@ -18,6 +17,7 @@ import { exitCodeOf } from "../core/launch/reports.js";
 import { describeLimits } from "../core/node-limits.js";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
 import { describeExecError } from "./containers.js";
+import type { PodEvent } from "./cri-encoding.js";
 import { type UnaryHandlers, unary } from "./cri-handlers.js";
 import { containerState, describeContainerStatus, describeSandboxStatus, sandboxState } from "./cri-messages.js";
 import type { ContainerEvent } from "./environment.js";
@@ -37,13 +37,6 @@ const eventTypes = {
   stopped: ContainerEventType.CONTAINER_STOPPED_EVENT,
   deleted: ContainerEventType.CONTAINER_DELETED_EVENT,
 } as const;
-
-/** What happened, and the pod as it is then. */
-export interface PodEvent {
-  readonly event: Pick<ContainerEventResponse, "containerId" | "containerEventType" | "createdAt">;
-  readonly sandbox: SandboxRecord | undefined;
-  readonly containers: readonly ContainerRecord[];
-}
 
 /** Methods that answer once, and the stream of events. Lists and events are of records, which the server encodes. */
 type RuntimeHandlers = UnaryHandlers<RuntimeServiceServer, "getContainerEvents" | "listPodSandbox" | "listContainers"> & {

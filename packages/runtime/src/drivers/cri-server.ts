@@ -5,22 +5,12 @@ import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  Container,
-  ContainerEventResponse,
-  ContainerStatus,
-  createListEncoder,
-  ImageServiceService,
-  PodSandbox,
-  PodSandboxStatus,
-  RuntimeServiceService,
-} from "@lenj/proto/cri";
+import { ImageServiceService, RuntimeServiceService } from "@lenj/proto/cri";
 import { createLeanDriver, type RpcService } from "@lenj/rpc-server";
-import type { ContainerRecord, SandboxRecord } from "../core/records.js";
+import { encodeContainerList, encodeEvent, encodeSandboxList } from "./cri-encoding.js";
 import { statusOf } from "./cri-handlers.js";
 import { createImageService } from "./cri-image-service.js";
-import { describeContainer, describeContainerStatus, describeSandbox, describeSandboxStatus } from "./cri-messages.js";
-import { createRuntimeService, type PodEvent } from "./cri-runtime-service.js";
+import { createRuntimeService } from "./cri-runtime-service.js";
 import type { Runtime } from "./runtime.js";
 import type { StreamingServer } from "./streaming/streaming-server.js";
 
@@ -28,30 +18,11 @@ import type { StreamingServer } from "./streaming/streaming-server.js";
 const messageBytesMax = 64 * 1024 * 1024;
 const drainMsMax = 2_000;
 
-const encodeSandboxes = createListEncoder((record: SandboxRecord) => PodSandboxStatus.encode(describeSandboxStatus(record)).finish(), 4);
-const encodeContainers = createListEncoder(
-  (record: ContainerRecord) => ContainerStatus.encode(describeContainerStatus(record)).finish(),
-  5,
-);
-
-/** Every event repeats all of its pod. */
-function encodeEvent({ event, sandbox, containers }: PodEvent): Buffer {
-  const head = ContainerEventResponse.encode({ ...event, containersStatuses: [] }).finish();
-  return Buffer.concat([head, encodeSandboxes(sandbox === undefined ? [] : [sandbox]), encodeContainers(containers)]);
-}
-
-/** Kubelets list all the time, and a record is replaced when it changes. */
 const runtimeService = {
   ...RuntimeServiceService,
   getContainerEvents: { ...RuntimeServiceService.getContainerEvents, responseSerialize: encodeEvent },
-  listPodSandbox: {
-    ...RuntimeServiceService.listPodSandbox,
-    responseSerialize: createListEncoder((record: SandboxRecord) => PodSandbox.encode(describeSandbox(record)).finish()),
-  },
-  listContainers: {
-    ...RuntimeServiceService.listContainers,
-    responseSerialize: createListEncoder((record: ContainerRecord) => Container.encode(describeContainer(record)).finish()),
-  },
+  listPodSandbox: { ...RuntimeServiceService.listPodSandbox, responseSerialize: encodeSandboxList },
+  listContainers: { ...RuntimeServiceService.listContainers, responseSerialize: encodeContainerList },
 };
 
 /** Serves on `path`; resolves with the function that stops. Rejects when another runtime answers there. */

@@ -8,6 +8,7 @@ import type { ExitWatch } from "./exit-watch.js";
 import type { ImageStore } from "./images/image-store.js";
 import type { Launcher } from "./launcher.js";
 import type { Layout } from "./layout.js";
+import type { MountPointLayers } from "./mount-point-layers.js";
 import type { RecordStore } from "./record-store.js";
 
 export type ContainerEventKind = "created" | "started" | "stopped" | "deleted";
@@ -27,6 +28,7 @@ export interface Environment {
   readonly cgroups: Cgroups;
   readonly exits: ExitWatch;
   readonly images: ImageStore;
+  readonly mountPoints: MountPointLayers;
   readonly sandboxRecords: RecordStore<SandboxRecord>;
   readonly containerRecords: RecordStore<ContainerRecord>;
   readonly clock: Clock;

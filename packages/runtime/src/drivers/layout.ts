@@ -7,6 +7,7 @@ export interface Layout {
 
 export const sandboxRecords = (layout: Layout): string => `${layout.root}/sandboxes`;
 export const containerRecords = (layout: Layout): string => `${layout.root}/containers`;
+export const mountPointLayers = (layout: Layout): string => `${layout.root}/mount-points`;
 export const launcherDirectory = (layout: Layout): string => `${layout.state}/bin`;
 export const exitsDirectory = (layout: Layout): string => `${layout.state}/exits`;
 export const networkPinsDirectory = (layout: Layout): string => `${layout.state}/netns`;

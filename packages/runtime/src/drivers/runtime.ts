@@ -18,7 +18,17 @@ import type { ContainerEvent, Environment } from "./environment.js";
 import { ExitWatch } from "./exit-watch.js";
 import { ImageStore } from "./images/image-store.js";
 import { type ForegroundProgram, Launcher } from "./launcher.js";
-import { containerRecords, exitsDirectory, type Layout, launcherDirectory, networkPin, sandboxRecords, shimName } from "./layout.js";
+import {
+  containerRecords,
+  exitsDirectory,
+  type Layout,
+  launcherDirectory,
+  mountPointLayers,
+  networkPin,
+  sandboxRecords,
+  shimName,
+} from "./layout.js";
+import { MountPointLayers } from "./mount-point-layers.js";
 import { observeNodeRights } from "./node-facts.js";
 import { ownUsersOf } from "./own-users.js";
 import { containerCodec, RecordStore, sandboxCodec } from "./record-store.js";
@@ -75,6 +85,7 @@ export class Runtime {
       cgroups: this.cgroups,
       exits: new ExitWatch(exitsDirectory(layout)),
       images: this.images,
+      mountPoints: new MountPointLayers(mountPointLayers(layout)),
       sandboxRecords: new RecordStore(sandboxRecords(layout), "sandbox.json", sandboxCodec),
       containerRecords: new RecordStore(containerRecords(layout), "container.json", containerCodec),
       clock: options.clock,

@@ -16,7 +16,7 @@ import { AddressPool, type AddressRange, formatIP, parseIP } from "../core/addre
 import type { Attachment } from "../core/cni/network-list.js";
 import { RuntimeError } from "../core/errors.js";
 import { addressAt } from "../core/ipv6-range.js";
-import { assembleSandbox, assembleTeardown, type PodNetwork } from "../core/launch/sandbox-program.js";
+import { assembleSandbox, assembleTeardown, type PodNetwork, type Teardown } from "../core/launch/sandbox-program.js";
 import { type CNIRecord, cgroupParentOf, type SandboxRecord, sandboxName } from "../core/records.js";
 import { planSysctls } from "../core/sysctls.js";
 import { type Environment, nowNanoseconds } from "./environment.js";
@@ -26,6 +26,7 @@ import type { StartedShim } from "./launcher.js";
 import { exitDraft, networkPin, networkPinsDirectory, pidFile, runDirectory, sharedMemory, shimName, usersPin } from "./layout.js";
 import { checkOwnUsers, holdNamespaces, ownUsersOf } from "./own-users.js";
 import { writeSandboxFiles } from "./sandbox-files.js";
+import { settlesWithin } from "./settles-within.js";
 import { findShimmed, signalShimmed } from "./shim-processes.js";
 
 const sharedMemoryBytes = 64 * 1024 * 1024;
@@ -34,12 +35,16 @@ const linkIndexBase = 0x100000;
 const podMTUBytes = 1500;
 /** As sandboxes of upstream's kubelet: the pause process goes last. */
 const pauseOomScore = -998;
+/** A shim that takes longer to tear down is stuck, or stopped. */
+const shimTeardownMsMax = 5_000;
 
 export class Sandboxes {
   readonly records = new Map<string, SandboxRecord>();
   readonly #names = new Map<string, string>();
   /** Of which nothing but the record is left. Kubelets stop a sandbox several times. */
   readonly #released = new Set<string>();
+  /** Shims that this process started, and that tear their sandbox down by themselves. */
+  readonly #tidyShims = new Map<string, StartedShim>();
   readonly #lock = new KeyedLock();
   readonly #hostPorts: HostPortRules;
   #addresses: AddressPool | undefined;
@@ -146,6 +151,7 @@ export class Sandboxes {
       cgroups.applyLimits(record.cgroupPath, config.linux?.overhead);
     }
     const shim = await this.#start(record, hostname, network);
+    if (cni === undefined) this.#tidyShims.set(id, shim);
     const connected = cni === undefined ? record : await this.#connect(record, cni);
     this.#save({ ...connected, state: { name: "ready", pid: shim.pid, shimPID: shim.shimPID } });
     this.#watch(id, shim);
@@ -236,7 +242,14 @@ export class Sandboxes {
       sysctls: planSysctls(config.linux?.sysctls ?? {}, network !== undefined),
       cgroupProcs: record.cgroupPath === "" ? [] : cgroups.procsFiles(record.cgroupPath),
       oomScoreAdj: pauseOomScore,
+      // Plugins want to see the namespace when they take their links away.
+      teardown: record.cni === undefined ? this.#teardownOf(id) : undefined,
     };
+  }
+
+  #teardownOf(id: string): Teardown {
+    const { layout } = this.environment;
+    return { links: [linkName(id)], mountPoints: [networkPin(layout, id), usersPin(layout, id), sharedMemory(layout, id)] };
   }
 
   #attach(id: string): PodNetwork {
@@ -272,18 +285,15 @@ export class Sandboxes {
   async #release(id: string): Promise<void> {
     const { layout, cgroups, launcher, exits, rights } = this.environment;
     exits.forget(id);
-    const shimmed = findShimmed(pidFile(layout, id));
+    const tidy = this.#tidyShims.get(id);
+    this.#tidyShims.delete(id);
+    const shimmed = tidy ?? findShimmed(pidFile(layout, id));
     if (shimmed !== undefined) signalShimmed(shimmed, 9);
     const record = this.records.get(id);
     if (record !== undefined) await cgroups.remove(record.cgroupPath);
     if (record?.cni !== undefined) await this.#disconnect(record, record.cni);
-    await launcher.runToEnd(
-      assembleTeardown({
-        architecture: rights.architecture,
-        links: [linkName(id)],
-        mountPoints: [networkPin(layout, id), usersPin(layout, id), sharedMemory(layout, id)],
-      }),
-    );
+    const isTornDown = tidy !== undefined && (await settlesWithin(tidy.ended, shimTeardownMsMax)) && existsSync(exits.fileOf(id));
+    if (!isTornDown) await launcher.runToEnd(assembleTeardown(rights.architecture, this.#teardownOf(id)));
     for (const pin of [networkPin(layout, id), usersPin(layout, id)]) removeFile(pin);
     removeTree(runDirectory(layout, id));
     removeFile(exits.fileOf(id));

@@ -147,14 +147,18 @@ export function emitPivotRoot(program: Program, rootfs: string): void {
 }
 
 export function emitMountSteps(program: Program, steps: readonly MountStep[], sources: ReadonlyMap<MountStep, Variable>): void {
-  for (const step of steps) emitStep(program, step, sources);
+  const folders = new Folders(program);
+  for (const step of steps) {
+    emitStep(program, step, sources, folders);
+    folders.onMounted(step);
+  }
 }
 
-function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountStep, Variable>): void {
+function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountStep, Variable>, folders: Folders): void {
   const target = program.text(step.target);
   switch (step.type) {
     case "filesystem":
-      emitMakeDirectories(program, step.target);
+      folders.emitMake(step.target);
       if (sources.has(step)) {
         program.call(
           "move_mount",
@@ -174,19 +178,19 @@ function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountS
       );
       break;
     case "bind":
-      emitBind(program, step, sources.get(step) as Variable);
+      emitBind(program, step, sources.get(step) as Variable, folders);
       break;
     case "node":
-      emitMakeDirectories(program, parentOf(step.target));
+      folders.emitMake(parentOf(step.target));
       program.call("mknodat", [AT_FDCWD, target, step.mode, step.device], { note: step.target });
       program.call("fchownat", [AT_FDCWD, target, step.uid, step.gid, 0], { onError: "ignore" });
       program.call("fchmodat", [AT_FDCWD, target, step.mode & 0o7777], { note: step.target });
       break;
     case "directory":
-      emitMakeDirectories(program, step.target);
+      folders.emitMake(step.target);
       break;
     case "writable":
-      emitMakeDirectories(program, step.target);
+      folders.emitMake(step.target);
       program.call("mount", [target, target, 0, MS_BIND, 0], { note: `${step.target} writable` });
       break;
     case "symlink":
@@ -204,11 +208,11 @@ function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountS
   }
 }
 
-function emitBind(program: Program, step: MountStep & { type: "bind" }, source: Variable): void {
+function emitBind(program: Program, step: MountStep & { type: "bind" }, source: Variable, folders: Folders): void {
   const target = program.text(step.target);
   const empty = program.text("");
-  if (step.isDirectory) emitMakeDirectories(program, step.target);
-  else emitMakeFile(program, step.target);
+  if (step.isDirectory) folders.emitMake(step.target);
+  else emitMakeFile(program, step.target, folders);
   program.call("move_mount", [source, empty, AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS], {
     note: `${step.source} on ${step.target}`,
   });
@@ -258,16 +262,30 @@ function emitSkipIfMissing(program: Program, label: ReturnType<Program["label"]>
   program.jumpIfEqual(program.lastError, -2n, label);
 }
 
-function emitMakeDirectories(program: Program, path: string): void {
-  const parts = path.split("/").filter((part) => part !== "");
-  for (const position of parts.keys()) {
+/** Makes each folder once. */
+class Folders {
+  readonly #made = new Set<string>();
+
+  constructor(private readonly program: Program) {}
+
+  /** With those above it. */
+  emitMake(path: string): void {
+    if (path === "/" || this.#made.has(path)) return;
+    this.emitMake(parentOf(path));
     // Existing ones, and links to directories, answer EEXIST; a real problem shows at the mount.
-    program.call("mkdirat", [AT_FDCWD, program.text(`/${parts.slice(0, position + 1).join("/")}`), 0o755], { onError: "ignore" });
+    this.program.call("mkdirat", [AT_FDCWD, this.program.text(path), 0o755], { onError: "ignore" });
+    this.#made.add(path);
+  }
+
+  /** A mount hides what is below it. One of the pod's may do so under other names, too: by links. */
+  onMounted(step: MountStep): void {
+    if (step.type === "bind" && step.isDirectory) this.#made.clear();
+    else if (step.type === "filesystem") for (const path of this.#made) if (path.startsWith(`${step.target}/`)) this.#made.delete(path);
   }
 }
 
-function emitMakeFile(program: Program, path: string): void {
-  emitMakeDirectories(program, parentOf(path));
+function emitMakeFile(program: Program, path: string, folders: Folders): void {
+  folders.emitMake(parentOf(path));
   const descriptor = program.variable();
   program.call("openat", [AT_FDCWD, program.text(path), O_RDONLY | O_CREAT | O_CLOEXEC, 0o644], { into: descriptor, onError: "ignore" });
   program.call("close", [descriptor], { onError: "ignore" });

@@ -27,6 +27,8 @@ const IFLA_IFNAME = 3;
 const IFLA_MTU = 4;
 const IFLA_LINKINFO = 18;
 const IFLA_NET_NS_FD = 28;
+const IFLA_NUM_TX_QUEUES = 31;
+const IFLA_NUM_RX_QUEUES = 32;
 const IFLA_INFO_KIND = 1;
 const IFLA_INFO_DATA = 2;
 const VETH_INFO_PEER = 1;
@@ -62,13 +64,18 @@ export interface VethLink {
 }
 
 export function encodeNewVeth(link: VethLink): Uint8Array {
-  const mtu = attribute(IFLA_MTU, uint32(link.mtuBytes));
+  // Unless told, the kernel makes queues for each processor, and takes all but one pair away again.
+  const sizes = concat([
+    attribute(IFLA_MTU, uint32(link.mtuBytes)),
+    attribute(IFLA_NUM_TX_QUEUES, uint32(1)),
+    attribute(IFLA_NUM_RX_QUEUES, uint32(1)),
+  ]);
   const peer = concat([
     interfaceHeader(link.podIndex, 0),
     attribute(IFLA_IFNAME, textZ(link.podName)),
     attribute(IFLA_ADDRESS, Uint8Array.from(link.podHardwareAddress)),
     attribute(IFLA_NET_NS_FD, uint32(link.namespaceDescriptor)),
-    mtu,
+    sizes,
   ]);
   const info = attribute(
     IFLA_LINKINFO,
@@ -77,7 +84,7 @@ export function encodeNewVeth(link: VethLink): Uint8Array {
   return message(
     RTM_NEWLINK,
     NLM_F_CREATE | NLM_F_EXCL,
-    concat([interfaceHeader(link.hostIndex, 0), attribute(IFLA_IFNAME, textZ(link.hostName)), mtu, info]),
+    concat([interfaceHeader(link.hostIndex, 0), attribute(IFLA_IFNAME, textZ(link.hostName)), sizes, info]),
   );
 }
 

@@ -5,6 +5,7 @@
 // B1. The pause process runs in all namespaces of the sandbox; its end is the sandbox's end.
 // B2. As first process of a shared pid namespace it reaps what it inherits.
 // B3. The network namespace is pinned by a bind mount, so that it can be entered and torn down without any process.
+// B4. What the shim is to tear down is gone before its exit file appears.
 
 import {
   type Architecture,
@@ -93,6 +94,8 @@ export interface SandboxLaunch {
   readonly sysctls: readonly Sysctl[];
   readonly cgroupProcs: readonly string[];
   readonly oomScoreAdj: number;
+  /** Done by the shim when the pause process has ended, which spares a program of its own. Absent: nothing. */
+  readonly teardown?: Teardown | undefined;
 }
 
 const namespaceDescriptor = 120;
@@ -124,7 +127,8 @@ export function assembleSandbox(launch: SandboxLaunch): AssembledProgram {
       { note: directory },
     );
   }
-  emitNamespaces(program, launch);
+  const nodeSocket = launch.network === undefined ? undefined : emitNetlinkSocket(program);
+  emitNamespaces(program, launch, nodeSocket);
   const users = launch.users && emitOpenUsers(program, `/proc/${launch.users.holder}/ns/user`);
   if (launch.users !== undefined) emitPin(program, `/proc/${launch.users.holder}/ns/user`, launch.users.pin);
   program.call("clone", [SIGCHLD | (launch.newPidNamespace ? CLONE_NEWPID : 0), 0, 0, 0, 0], { into: pid, note: "pause process" });
@@ -132,7 +136,7 @@ export function assembleSandbox(launch: SandboxLaunch): AssembledProgram {
   emitWriteFile(program, launch.pidFile, pid.cell, 8);
   emitStartedReport(program, pid);
   program.call("close", [statusDescriptor]);
-  emitAwaitExit(program, launch, pid);
+  emitAwaitExit(program, launch, pid, nodeSocket);
   program.place(failed);
   emitFailureReport(program, 125);
 
@@ -142,8 +146,7 @@ export function assembleSandbox(launch: SandboxLaunch): AssembledProgram {
   return program.assemble();
 }
 
-function emitNamespaces(program: Program, launch: SandboxLaunch): void {
-  const nodeSocket = launch.network === undefined ? undefined : emitNetlinkSocket(program);
+function emitNamespaces(program: Program, launch: SandboxLaunch, nodeSocket: Variable | undefined): void {
   const flags =
     (launch.network === undefined ? 0 : CLONE_NEWNET) |
     (launch.newUtsNamespace ? CLONE_NEWUTS : 0) |
@@ -240,10 +243,11 @@ function emitAddresses(program: Program, { hostIndex, hostName, nodeSocket, podS
   emitNetlink(program, podSocket, encodeNewRoute(toAll), "add default route");
 }
 
-function emitAwaitExit(program: Program, launch: SandboxLaunch, pid: Variable): void {
+function emitAwaitExit(program: Program, launch: SandboxLaunch, pid: Variable, nodeSocket: Variable | undefined): void {
   const exit = program.buffer(exitFileBytes);
   program.call("wait4", [pid, exit, WAIT_ALL_CHILDREN, 0], { note: "pause process" });
   emitWallClock(program, offsetPointer(exit, 8));
+  if (launch.teardown !== undefined) emitTeardown(program, launch.teardown, nodeSocket);
   emitWriteFile(program, launch.exitDraft, exit, exitFileBytes);
   program.call("renameat2", [AT_FDCWD, program.text(launch.exitDraft), AT_FDCWD, program.text(launch.exitFile), 0], {
     note: launch.exitFile,
@@ -273,8 +277,7 @@ function emitPause(program: Program, launch: SandboxLaunch, users: Variable | un
   program.call("exit_group", [125]);
 }
 
-export interface TeardownLaunch {
-  readonly architecture: Architecture;
+export interface Teardown {
   /** Mount points to let go of; what is not mounted is passed over. */
   readonly mountPoints: readonly string[];
   /** Links of the node to delete. */
@@ -282,20 +285,24 @@ export interface TeardownLaunch {
 }
 
 /** Compiles the end of a sandbox. Every step may find its work done already. */
-export function assembleTeardown(launch: TeardownLaunch): AssembledProgram {
-  const program = new Program(launch.architecture);
-  program.failure = undefined;
-  if (launch.links.length > 0) {
-    const socket = emitNetlinkSocket(program);
-    for (const link of launch.links) {
-      const next = program.label();
-      program.failure = next;
-      emitNetlink(program, socket, encodeDeleteLink(link), `delete link ${link}`);
-      program.place(next);
-    }
-    program.failure = undefined;
-  }
-  for (const path of launch.mountPoints) program.call("umount2", [program.text(path), MNT_DETACH], { onError: "ignore" });
+export function assembleTeardown(architecture: Architecture, teardown: Teardown): AssembledProgram {
+  const program = new Program(architecture);
+  emitTeardown(program, teardown, emitNetlinkSocket(program));
   program.call("exit_group", [0]);
   return program.assemble();
+}
+
+/** `nodeSocket` undefined: no link was made. */
+function emitTeardown(program: Program, { links, mountPoints }: Teardown, nodeSocket: Variable | undefined): void {
+  const { failure } = program;
+  if (nodeSocket !== undefined) {
+    for (const link of links) {
+      const next = program.label();
+      program.failure = next;
+      emitNetlink(program, nodeSocket, encodeDeleteLink(link), `delete link ${link}`);
+      program.place(next);
+    }
+  }
+  program.failure = failure;
+  for (const path of mountPoints) program.call("umount2", [program.text(path), MNT_DETACH], { onError: "ignore" });
 }

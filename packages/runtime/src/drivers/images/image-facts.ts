@@ -19,14 +19,20 @@ export function accountsOf({ config, rootfs }: StoredImage): AccountFiles {
 
 /** The folder that has to be there for a mount whose path leads through a link of the image; undefined: there is no link. */
 export function linkedFolder(
-  { config, rootfs }: StoredImage,
+  image: StoredImage,
   mount: { readonly containerPath: string; readonly isDirectory?: boolean },
 ): string | undefined {
+  const path = cleanPath(mount.containerPath);
+  const real = realPathOf(image, path);
+  return real === path ? undefined : mount.isDirectory === true ? real : dirname(real);
+}
+
+/** Where the image's links lead a clean `path`. */
+export function realPathOf({ config, rootfs }: StoredImage, path: string): string {
   const paths = resolved.get(config) ?? new Map<string, string>();
   resolved.set(config, paths);
   if (paths.size >= pathsMax) paths.clear();
-  const path = cleanPath(mount.containerPath);
   const real = paths.get(path) ?? cleanPath(resolveInRoot(rootfs, path).slice(rootfs.length));
   paths.set(path, real);
-  return real === path ? undefined : mount.isDirectory === true ? real : dirname(real);
+  return real;
 }
