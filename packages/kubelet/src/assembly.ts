@@ -213,7 +213,7 @@ export class Kubelet {
     const { observer, logger } = this.ports;
     await this.health.check();
     await observer.start(this.#tasks, (uid) => {
-      this.workers.wake(uid);
+      this.workers.onRuntimeChanged(uid);
       this.#news.ring();
     });
     this.health.start(this.#tasks);

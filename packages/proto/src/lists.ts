@@ -15,6 +15,18 @@ export function createListEncoder<Item extends object>(
   return (items) => Buffer.concat(items.map((item) => known.get(item) ?? fieldOf(item)));
 }
 
+/** What is left of a message without its lists. */
+export function withoutFields(message: Buffer, fields: readonly number[]): Buffer {
+  const kept: Buffer[] = [];
+  for (const reader = new BinaryReader(message); reader.pos < reader.len; ) {
+    const start = reader.pos;
+    const [field, type] = reader.tag();
+    reader.skip(type, field);
+    if (!fields.includes(field)) kept.push(message.subarray(start, reader.pos));
+  }
+  return Buffer.concat(kept);
+}
+
 /** Beside twice the longest list: past that all are forgotten. */
 const spareItemsMax = 64;
 
@@ -31,11 +43,14 @@ export function createListDecoder<Item>(decode: (bytes: Uint8Array) => Item, lis
         reader.skip(type, field);
         continue;
       }
-      const bytes = reader.bytes();
-      const text = message.toString("latin1", reader.pos - bytes.length, reader.pos);
+      const length = reader.uint32();
+      const start = reader.pos;
+      reader.pos += length;
+      if (reader.pos > reader.len) throw new RangeError("premature EOF");
+      const text = message.toString("latin1", start, reader.pos);
       let item = known.get(text);
       if (item === undefined) {
-        item = decode(bytes);
+        item = decode(message.subarray(start, reader.pos));
         known.set(text, item);
       }
       items.push(item);

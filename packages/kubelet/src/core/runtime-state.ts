@@ -70,3 +70,16 @@ export function latestExit(runtime: PodRuntimeState, name: string): ContainerRec
 export function emptyRuntimeState(uid: string, namespace: string, name: string): PodRuntimeState {
   return { uid, namespace, name, sandboxes: [], containers: [] };
 }
+
+/** Whether a container or sandbox has ended since `before`, or vanished while it ran. */
+export function hasEndedBetween(before: PodRuntimeState, after: PodRuntimeState): boolean {
+  const [was, is] = [hasEndedByID(before), hasEndedByID(after)];
+  return [...is].some(([id, hasEnded]) => hasEnded && was.get(id) !== true) || [...was].some(([id, hasEnded]) => !hasEnded && !is.has(id));
+}
+
+function hasEndedByID({ containers, sandboxes }: PodRuntimeState): Map<string, boolean> {
+  return new Map([
+    ...containers.map(({ id, state }) => [id, state === "exited" || state === "unknown"] as const),
+    ...sandboxes.map(({ id, ready }) => [id, !ready] as const),
+  ]);
+}

@@ -262,11 +262,8 @@ export class PodSyncer {
       }
       input.onProgress(waiting);
     }
-    // What was observed here wakes nobody: a sidecar that runs, or a container that has ended already, calls for the next step at once.
-    const hasNews = plan.start.some(
-      ({ name, role }) => !waiting.has(name) && (role === "sidecar" || latestContainer(runtime, name)?.state === "exited"),
-    );
-    return hasNews ? ports.clock.wallMs() : retryAtMs;
+    // A sidecar that runs calls for the next step at once.
+    return plan.start.some(({ name, role }) => role === "sidecar" && !waiting.has(name)) ? ports.clock.wallMs() : retryAtMs;
   }
 
   /** Once nothing is left the next sync finds a pod that has yet to begin. Interrupted, it is planned again. */

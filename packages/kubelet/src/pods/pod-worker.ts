@@ -7,8 +7,9 @@
 // K3. After `stopped` no container of the pod runs, its volumes are unmounted and its cgroup is gone.
 // K4. A worker interrupted at any point leaves nothing that a new worker does not find in the runtime again.
 // K5. After a failure the next try waits for its time; news of the runtime does not bring it forward, news of the pod does.
+// K6. A sync is not told of what it has caused. Whatever ends while it runs leads to the next one at once.
 // Source: pkg/kubelet/pod_workers.go.
-import { delay } from "@lenj/base";
+import { Doorbell, delay } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Backoff } from "../core/pod/backoff.js";
 import type { WaitingReason } from "../core/pod/container-status.js";
@@ -18,7 +19,7 @@ import { appliedBefore, isResized, isResizing, type ResizeProblem, type ResizeSt
 import { type PodVerdict, podStatus } from "../core/pod/status.js";
 import { activeDeadlineMs, graceSeconds } from "../core/pod/termination.js";
 import { asksForMore } from "../core/pod/wish.js";
-import { emptyRuntimeState, type PodRuntimeState } from "../core/runtime-state.js";
+import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../core/runtime-state.js";
 import { parseTime } from "../core/time-text.js";
 import type { PodPorts } from "./pod-ports.js";
 import { stopPod } from "./pod-stopper.js";
@@ -30,11 +31,14 @@ type Stage =
   | { readonly name: "stopped"; readonly verdict: PodVerdict | undefined };
 
 /** Made once: an error costs its stack trace. */
-const news = new Error("There is news");
+const toStop = new Error("The pod is to stop");
+const closed = new Error("Pod worker closed");
 const firstRetryMs = 500;
 const maxRetryMs = 10_000;
 /** How often a resize that waits for room is tried again. */
 const deferredRetryMs = 5_000;
+/** That the node has seen a deletion is worth a write of its own only where stopping takes longer. */
+const quickStopMs = 1_000;
 
 export class PodWorker {
   readonly uid: string;
@@ -47,12 +51,13 @@ export class PodWorker {
   #stage: Stage = { name: "running" };
   #waiting: ReadonlyMap<string, WaitingReason> = new Map();
   #interrupt = new AbortController();
-  #wake = new AbortController();
-  #retry = new AbortController();
+  #wake = new Doorbell();
+  #retry = new Doorbell();
   /** Text of the last failure: the same one is said once. */
   #failure = "";
   #retryMs = firstRetryMs;
   #isCleaned = false;
+  #isSyncing = false;
   #resize: ResizeProblem | undefined;
   /** Status of a pod that was over, or refused, before this kubelet started: there is nothing to add to it. */
   #lastWord: corev1.PodStatus | undefined;
@@ -107,8 +112,12 @@ export class PodWorker {
   }
 
   /** The runtime has news. */
-  wake(): void {
-    this.#wake.abort(news);
+  onRuntimeChanged(): void {
+    if (!this.#isSyncing) this.#onNews();
+  }
+
+  #onNews(): void {
+    this.#wake.ring();
     // The loop waits for containers to end then, for minutes maybe; whether they still serve is told meanwhile.
     const runtime = this.#stage.name === "stopping" ? this.ports.observer.get(this.uid) : undefined;
     if (runtime?.containers.some(({ state }) => state === "running") === true && !this.#close.signal.aborted) this.#report(runtime);
@@ -117,12 +126,13 @@ export class PodWorker {
   /** A probe has changed its mind. That is told at once: the loop may wait for a hook, a pull or the end of a container. */
   onVerdict(): void {
     if (this.#stage.name === "running" && this.#shown !== undefined && !this.#close.signal.aborted) this.#report(this.#shown);
-    this.wake();
+    this.#onNews();
   }
 
   /** What made the last step fail may be gone (K5). */
   retry(): void {
-    for (const waiting of [this.#retry, this.#wake]) waiting.abort(news);
+    this.#retry.ring();
+    this.#wake.ring();
   }
 
   /** Ends the pod (K1, K2). While it stops already, only a shorter period changes anything. */
@@ -134,14 +144,14 @@ export class PodWorker {
       verdict: stage.name === "stopping" ? stage.verdict : options.verdict,
       graceSeconds: options.graceSeconds,
     };
-    this.#interrupt.abort(new Error("The pod is to stop"));
+    this.#interrupt.abort(toStop);
     this.retry();
   }
 
   /** Ends the worker and leaves the pod's containers as they are (K4). */
   async close(): Promise<void> {
-    this.#close.abort(new Error("Pod worker closed"));
-    this.#interrupt.abort(new Error("Pod worker closed"));
+    this.#close.abort(closed);
+    this.#interrupt.abort(closed);
     this.retry();
     await this.#loop;
   }
@@ -149,20 +159,20 @@ export class PodWorker {
   async #run(): Promise<void> {
     const { clock } = this.ports;
     while (!this.#close.signal.aborted) {
-      this.#wake = new AbortController();
-      this.#retry = new AbortController();
-      this.#interrupt = new AbortController();
-      const [woken, retry] = [this.#wake.signal, this.#retry.signal];
+      // Only news from now on count.
+      this.#wake = new Doorbell();
+      this.#retry = new Doorbell();
+      if (this.#interrupt.signal.aborted) this.#interrupt = new AbortController();
       try {
         const waitMs = await this.#step(this.#interrupt.signal);
         this.#retryMs = firstRetryMs;
         this.#failure = "";
-        await delay(clock, waitMs, woken).catch(() => undefined);
+        await this.#wake.sleep(clock, waitMs, this.#close.signal);
       } catch (error) {
         if (this.#close.signal.aborted) return;
         if (this.#interrupt.signal.aborted) continue;
         this.#logFailure((error as Error).message);
-        await delay(clock, this.#retryMs, retry).catch(() => undefined);
+        await this.#retry.sleep(clock, this.#retryMs, this.#close.signal);
         this.#retryMs = Math.min(this.#retryMs * 2, maxRetryMs);
       }
     }
@@ -214,25 +224,30 @@ export class PodWorker {
       });
       return 0;
     }
-    const outcome = await this.#syncer.sync({
-      pod: target,
-      runtime,
-      findings: this.findings,
-      backoff: this.#backoff,
-      previous: status,
-      hooked: this.#hooked,
-      applied: this.#applied,
-      signal,
-      onProgress: (waiting, seen) => {
-        this.#waiting = new Map([...this.#waiting, ...waiting]);
-        this.#report(seen ?? observer.get(this.uid) ?? runtime);
-      },
-    });
+    this.#isSyncing = true;
+    const outcome = await this.#syncer
+      .sync({
+        pod: target,
+        runtime,
+        findings: this.findings,
+        backoff: this.#backoff,
+        previous: status,
+        hooked: this.#hooked,
+        applied: this.#applied,
+        signal,
+        onProgress: (waiting, seen) => {
+          this.#waiting = new Map([...this.#waiting, ...waiting]);
+          this.#report(seen ?? observer.get(this.uid) ?? runtime);
+        },
+      })
+      .finally(() => (this.#isSyncing = false));
     this.#waiting = outcome.waiting;
     if (target === this.#pod) this.#resize = outcome.resize;
-    const after = this.#report(observer.get(this.uid) ?? emptyRuntimeState(this.uid, "", ""));
+    const latest = observer.get(this.uid) ?? emptyRuntimeState(this.uid, "", "");
+    const after = this.#report(latest);
     probes.poke(this.uid);
-    if (this.#isOver(after)) return 0;
+    // K6.
+    if (this.#isOver(after) || hasEndedBetween(runtime, latest)) return 0;
     const nowMs = clock.wallMs();
     const resizeRetryMs = this.#resize?.reason === "Deferred" ? nowMs + deferredRetryMs : undefined;
     const dueMs = [outcome.retryAtMs, deadlineMs, resizeRetryMs]
@@ -264,8 +279,13 @@ export class PodWorker {
     const { observer, probes, volumes, devices, cgroups, tokens, images } = this.ports;
     this.#waiting = new Map();
     const before = await observer.observe(this.uid, signal);
-    this.#report(before);
-    await stopPod(this.ports, { pod: this.#pod, runtime: before, graceSeconds: stage.graceSeconds, hooked: this.#hooked, signal });
+    const isNews = stage.verdict !== undefined || this.#shown === undefined || hasEndedBetween(this.#shown, before);
+    if (isNews) this.#report(before);
+    const late = isNews ? undefined : this.ports.clock.after(quickStopMs, () => this.#report(observer.get(this.uid) ?? before));
+    const { graceSeconds } = stage;
+    await stopPod(this.ports, { pod: this.#pod, runtime: before, graceSeconds, hooked: this.#hooked, signal }).finally(() =>
+      late?.cancel(),
+    );
     const after = await observer.observe(this.uid, signal);
     if (after.containers.some((container) => container.state === "running"))
       throw new Error("Detected running containers after a successful stop");

@@ -16,13 +16,14 @@ import { isTerminalPhase } from "../core/pod/phase.js";
 import { isOtherGeneration } from "../core/pod/static-pod.js";
 import { type PodVerdict, rejectedStatus } from "../core/pod/status.js";
 import { graceSeconds } from "../core/pod/termination.js";
-import type { PodRuntimeState } from "../core/runtime-state.js";
+import { hasEndedBetween, type PodRuntimeState } from "../core/runtime-state.js";
 import type { PodPorts } from "./pod-ports.js";
 import { stopPod } from "./pod-stopper.js";
 import { PodWorker } from "./pod-worker.js";
 
 /** Leftovers of pods nobody describes any more get one second. */
 const orphanGraceSeconds = 1;
+const collectedAtOnceMax = 32;
 
 export class PodWorkers {
   readonly #workers = new Map<string, PodWorker>();
@@ -120,8 +121,8 @@ export class PodWorkers {
     worker.stop({ graceSeconds: graceSeconds(worker.pod, undefined) });
   }
 
-  wake(uid: string): void {
-    this.#workers.get(uid)?.wake();
+  onRuntimeChanged(uid: string): void {
+    this.#workers.get(uid)?.onRuntimeChanged();
   }
 
   /** Removes dead containers, and everything of pods that are gone. `knowsAll`: W2. */
@@ -136,14 +137,17 @@ export class PodWorkers {
     const awaited = new Set([...this.#queued.values()].map(podKey));
     const isKnown = ({ uid, namespace, name }: PodRuntimeState): boolean =>
       knowsAll || this.#workers.has(uid) || ended.includes(uid) || awaited.has(`${namespace}/${name}`);
-    for (const runtime of observer.all().filter(isKnown)) {
-      try {
-        await this.#collect(runtime, signal);
-      } catch (error) {
-        if (signal.aborted) return;
-        logger.warn("Removing leftovers of a pod failed", { pod: `${runtime.namespace}/${runtime.name}`, error: (error as Error).message });
-      }
-    }
+    const warn = ({ namespace, name }: PodRuntimeState, error: unknown): void => {
+      if (!signal.aborted)
+        logger.warn("Removing leftovers of a pod failed", { pod: `${namespace}/${name}`, error: (error as Error).message });
+    };
+    // Several at a time share their writes and listings.
+    const states = observer.all().filter(isKnown);
+    while (states.length > 0 && !signal.aborted)
+      await Promise.all(
+        states.splice(0, collectedAtOnceMax).map((state) => this.#collect(state, signal).catch((error: unknown) => warn(state, error))),
+      );
+    if (signal.aborted) return;
     this.#startQueued();
     if (knowsAll) await this.#removeOrphans(signal);
   }
@@ -255,7 +259,9 @@ export class PodWorkers {
     }
     for (const id of garbage.sandboxIDs) await ignoreGone(cri.removePodSandbox(id, { signal }));
     if (!wanted) await files.removeLogs(runtime);
-    if (garbage.containerIDs.length + garbage.sandboxIDs.length > 0) await observer.observe(runtime.uid, signal);
+    if (garbage.containerIDs.length + garbage.sandboxIDs.length === 0) return;
+    // What is observed here, its worker is told by nobody else.
+    if (hasEndedBetween(state, await observer.observe(runtime.uid, signal))) worker?.onRuntimeChanged();
   }
 }
 

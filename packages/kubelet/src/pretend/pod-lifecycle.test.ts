@@ -122,3 +122,29 @@ it("offers resources that somebody adds to the node's capacity, for as long as t
   expect([await offered("4"), await offered("2"), await offered(null)]).toEqual(["4", "2", undefined]);
   await node.close();
 });
+
+it("starts a container again that ended while the worker was busy with another, as soon as that is done", async () => {
+  const { node, pass, run, status } = await startNode(() => ({
+    startsAfterMs: 0,
+    containers: { app: { exit: { afterMs: 3_000, code: 1 } } },
+  }));
+  await run({ containers: [app, { name: "slow", image: "web:1", lifecycle: { postStart: { sleep: { seconds: 5 } } } }] });
+  await pass(6_000);
+  expect(await status()).toMatchObject({ restartCount: 1, state: { running: {} } });
+  await node.close();
+});
+
+it.each([
+  [0, ["Succeeded"]],
+  [5_000, ["Running", "Succeeded"]],
+])("tells that it has seen a deletion by itself only when stopping takes long (%i ms)", async (stopsAfterMs, phases) => {
+  const { client, node, pass, run } = await startNode(() => ({ startsAfterMs: 0, stopsAfterMs }));
+  await run({});
+  await pass(1_000);
+  const before = client.calls.length;
+  await client.delete(resources.pods, key, { gracePeriodSeconds: 30 });
+  await pass(6_000);
+  const writes = client.calls.slice(before).filter(({ resource, subresource }) => resource === "pods" && subresource === "status");
+  expect(writes.map(({ object }) => (object as corev1.Pod).status?.phase ?? "Running")).toEqual(phases);
+  await node.close();
+});

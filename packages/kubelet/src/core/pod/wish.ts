@@ -3,7 +3,16 @@ import type { corev1 } from "@lenj/proto/k8s";
 
 /** Whether `after` asks for anything else than `before`. What the kubelet itself wrote into the status does not count. */
 export function asksForMore(before: corev1.Pod, after: corev1.Pod): boolean {
-  return JSON.stringify(wishOf(before)) !== JSON.stringify(wishOf(after));
+  return textOf(before) !== textOf(after);
+}
+
+/** Each version of a pod is compared with the one before it and the one after it. */
+const texts = new WeakMap<corev1.Pod, string>();
+
+function textOf(pod: corev1.Pod): string {
+  const text = texts.get(pod) ?? JSON.stringify(wishOf(pod));
+  texts.set(pod, text);
+  return text;
 }
 
 function wishOf(pod: corev1.Pod): unknown {

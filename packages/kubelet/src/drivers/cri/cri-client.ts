@@ -1,13 +1,13 @@
 // The Container Runtime Interface as promises over one gRPC channel to a unix socket.
 //
-// Owns:  the channel. Every call has a deadline and takes a signal; errors are grpc-js ServiceErrors.
-import { credentials } from "@grpc/grpc-js";
+// Owns:  the channel. Every call has a deadline and takes a signal; errors are CallErrors.
 import { SystemClock } from "@lenj/base";
 import * as wire from "@lenj/proto/cri";
-import { CallError, UnaryClient } from "@lenj/rpc-server";
+import { CallError, ClientStream, UnaryClient, type UnaryClientOptions } from "@lenj/rpc-server";
 import type { Draft } from "../../core/cri/draft.js";
 import { criErrorCode, criUnimplemented } from "../../core/cri/errors.js";
 import type { CallLimits, ContainerRuntime, ImageService, RuntimeControl } from "../../runtime/container-runtime.js";
+import { createEventDecoder, type RuntimeEvent } from "./events.js";
 
 /** Two minutes, as upstream's --runtime-request-timeout. */
 const defaultTimeoutMs = 120_000;
@@ -34,10 +34,8 @@ const longestMs = 24 * 3_600_000;
 
 export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl {
   readonly #calls: UnaryClient;
-  /** For the stream of events. */
-  readonly #runtime: wire.RuntimeServiceClient;
-  /** Of an event only its pod is read, which most events repeat. */
-  readonly #decodePodOfEvent = wire.createListDecoder((bytes) => wire.PodSandboxStatus.decode(bytes), 4);
+  readonly #connection: UnaryClientOptions;
+  readonly #decodeEvent = createEventDecoder();
   readonly #listSandboxes = {
     ...runtimeMethods.listPodSandbox,
     responseDeserialize: wire.createListDecoder((bytes) => wire.PodSandbox.decode(bytes)),
@@ -53,17 +51,12 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     readonly onCall?: CallObserver,
   ) {
     const target = `unix:${endpoint.replace(/^unix:(\/\/)?/, "")}`;
-    this.#calls = new UnaryClient({ target, connectTimeoutMs, keepAlive, clock: new SystemClock() });
-    this.#runtime = new wire.RuntimeServiceClient(target, credentials.createInsecure(), {
-      "grpc.max_receive_message_length": maxMessageBytes,
-      "grpc.max_reconnect_backoff_ms": 3_000,
-      "grpc.default_authority": "localhost",
-    });
+    this.#connection = { target, connectTimeoutMs, keepAlive, clock: new SystemClock() };
+    this.#calls = new UnaryClient(this.#connection);
   }
 
   close(): void {
     this.#calls.close();
-    this.#runtime.close();
   }
 
   version(limits?: CallLimits): Promise<wire.VersionResponse> {
@@ -197,20 +190,26 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     );
   }
 
-  /** The pod of each container that changes from now on (undefined: it is gone), until the stream breaks (then it throws) or `signal` is aborted (then it ends). */
-  async *containerEvents(signal: AbortSignal): AsyncGenerator<wire.PodSandboxStatus | undefined, void> {
+  /** Tells of each change from now on, until the stream breaks (then it rejects) or `signal` is aborted (then it resolves). */
+  followEvents(onEvent: (event: RuntimeEvent) => void, signal: AbortSignal): Promise<void> {
     const { path, requestSerialize } = runtimeMethods.getContainerEvents;
-    const stream = this.#runtime.makeServerStreamRequest(path, requestSerialize, this.#decodePodOfEvent, {});
-    const onAbort = (): void => stream.cancel();
-    signal.addEventListener("abort", onAbort, { once: true });
-    try {
-      for await (const pods of stream) yield (pods as wire.PodSandboxStatus[])[0];
-    } catch (error) {
-      if (!signal.aborted) throw error;
-    } finally {
-      signal.removeEventListener("abort", onAbort);
-      stream.cancel();
-    }
+    return new Promise((resolve, reject) => {
+      if (signal.aborted) return resolve();
+      const onAbort = (): void => stream.close();
+      const stream = new ClientStream({
+        ...this.#connection,
+        path,
+        request: requestSerialize({}),
+        receiveBytesMax: maxMessageBytes,
+        onMessage: (message) => onEvent(this.#decodeEvent(message)),
+        onClose: ({ code, details }) => {
+          signal.removeEventListener("abort", onAbort);
+          if (code === 0 || signal.aborted) resolve();
+          else reject(new CallError(code, details, false));
+        },
+      });
+      signal.addEventListener("abort", onAbort, { once: true });
+    });
   }
 
   async listImages(limits?: CallLimits): Promise<wire.Image[]> {

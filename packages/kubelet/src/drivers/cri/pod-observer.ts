@@ -4,10 +4,12 @@
 // Not:   acting on changes; `onChange` names the pods that changed and their workers decide.
 // L1. An observation that began before another never replaces it.
 // L2. With an event stream listing is only a safety net (every 10 s); without one it happens every second.
-// L3. What is kept of a container changes only with its state, as do addresses of sandboxes: both are asked for once.
+// L3. What is kept of a container changes only with its state, as do addresses of sandboxes: both are asked for once,
+//     or not at all when an event has told them.
 // L4. Whoever asks while a listing is under way shares the next one with all who do: many pods at once cost few listings.
 // Source: pkg/kubelet/pleg (generic and evented).
-import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { setImmediate as turn } from "node:timers/promises";
+import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/base";
 import type * as wire from "@lenj/proto/cri";
 import { PodSandboxState } from "@lenj/proto/cri";
 import type { ObservedRuntime } from "../../assembly.js";
@@ -15,6 +17,7 @@ import { criErrorCode, criNotFound, criUnimplemented } from "../../core/cri/erro
 import { labels } from "../../core/pod/identity.js";
 import { type ContainerRecord, emptyRuntimeState, type PodRuntimeState, type SandboxRecord } from "../../core/runtime-state.js";
 import type { CRIClient } from "./cri-client.js";
+import type { RuntimeEvent } from "./events.js";
 import { containerStateOf, readContainerRecord, readSandboxRecord } from "./records.js";
 
 const listIntervalMs = 1_000;
@@ -35,8 +38,10 @@ interface Listing {
 /** A listing that has not begun. */
 interface Round {
   readonly uids: Set<string>;
-  /** Those of them that events have named: nobody else may look at what has become of them. */
+  /** Those of them that events have named. */
   readonly named: Set<string>;
+  /** Those that somebody wants to know of, and need not be told. */
+  readonly asked: Set<string>;
   readonly done: Promise<{ readonly sequence: number; readonly listings: ReadonlyMap<string, Listing> }>;
 }
 
@@ -46,11 +51,14 @@ export class PodObserver implements ObservedRuntime {
   readonly #cache = new Map<string, Cached>();
   readonly #containers = new Map<string, ContainerRecord>();
   readonly #sandboxes = new Map<string, SandboxRecord>();
+  /** By ID: what events have told and nobody has read yet (L3). */
+  readonly #toldSandboxes = new Map<string, wire.PodSandboxStatus>();
+  readonly #toldContainers = new Map<string, wire.ContainerStatus>();
   #round: Round | undefined;
   #lastRound: Promise<unknown> = Promise.resolve();
   #sequence = 0;
   #hasEvents = false;
-  #wake: AbortController = new AbortController();
+  readonly #changed = new Doorbell();
   #lastListMs: number | undefined;
   #onChange: (uid: string) => void = () => {};
 
@@ -88,32 +96,35 @@ export class PodObserver implements ObservedRuntime {
 
   /** The state of one pod asked for now. Does not call `onChange`: the caller is the one who wanted to know. */
   async observe(uid: string, signal?: AbortSignal): Promise<PodRuntimeState> {
-    const { sequence, listing } = await unlessAborted(this.#list(uid), signal);
+    const round = this.#join(uid);
+    round.asked.add(uid);
+    const { sequence, listings } = await unlessAborted(round.done, signal);
+    const listing = listings.get(uid) ?? nothing;
     const state = await this.#read(uid, listing, signal);
     this.#store(uid, sequence, fingerprintOf(listing), state);
     return this.#cache.get(uid)?.state ?? state;
   }
 
   /** L4. The listing begins after this call. */
-  async #list(uid: string): Promise<{ sequence: number; listing: Listing }> {
+  #join(uid: string): Round {
     if (this.#round === undefined) {
       const uids = new Set<string>();
       const done = this.#lastRound.then(async () => {
+        // A call's answer and the event about it come together.
+        await turn();
         this.#round = undefined;
         const sequence = ++this.#sequence;
         const [only] = uids;
         const selector: Record<string, string> = uids.size === 1 && only !== undefined ? { [labels.podUID]: only } : {};
         const { cri } = this.options;
         const [sandboxes, containers] = await Promise.all([cri.listPodSandboxes(selector), cri.listContainers(selector)]);
-        return { sequence, listings: groupByPod(sandboxes, containers) };
+        return { sequence, listings: groupByPod(sandboxes, containers, uids) };
       });
       this.#lastRound = done.catch(() => undefined);
-      this.#round = { uids, named: new Set(), done };
+      this.#round = { uids, named: new Set(), asked: new Set(), done };
     }
-    const { uids, done } = this.#round;
-    uids.add(uid);
-    const { sequence, listings } = await done;
-    return { sequence, listing: listings.get(uid) ?? nothing };
+    this.#round.uids.add(uid);
+    return this.#round;
   }
 
   /** Lists everything and re-reads the pods that changed. */
@@ -144,16 +155,14 @@ export class PodObserver implements ObservedRuntime {
 
   async #listLoop(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      // Renewed before the listing, so that an event during it leads to another one.
-      this.#wake = new AbortController();
       try {
         await this.relist(signal);
       } catch (error) {
         if (signal.aborted) return;
         this.options.logger.debug("Listing the runtime failed", { error: (error as Error).message });
       }
-      const wait = AbortSignal.any([signal, this.#wake.signal]);
-      await delay(this.options.clock, this.#hasEvents ? listIntervalWithEventsMs : listIntervalMs, wait).catch(() => undefined);
+      await delay(this.options.clock, listIntervalMs, signal).catch(() => undefined);
+      if (this.#hasEvents) await this.#changed.sleep(this.options.clock, listIntervalWithEventsMs - listIntervalMs, signal);
     }
   }
 
@@ -166,13 +175,7 @@ export class PodObserver implements ObservedRuntime {
           this.#hasEvents = true;
         });
         try {
-          for await (const pod of cri.containerEvents(signal)) {
-            this.#hasEvents = true;
-            const uid = pod?.labels[labels.podUID] ?? pod?.metadata?.uid;
-            // Of a pod that is gone nothing is said.
-            if (uid === undefined) this.#wake.abort(new Error("A container changed"));
-            else void this.#look(uid, signal);
-          }
+          await cri.followEvents((event) => this.#onEvent(event, signal), signal);
         } finally {
           proof.cancel();
         }
@@ -183,20 +186,33 @@ export class PodObserver implements ObservedRuntime {
         }
       }
       this.#hasEvents = false;
+      this.#changed.ring();
       await delay(clock, eventRetryMs, signal).catch(() => undefined);
     }
   }
 
+  #onEvent(event: RuntimeEvent, signal: AbortSignal): void {
+    this.#hasEvents = true;
+    if (event.kind === "created") return;
+    const uid = event.kind === "changed" ? (event.sandbox?.labels[labels.podUID] ?? event.sandbox?.metadata?.uid) : undefined;
+    // What is removed is so by this kubelet, as a rule, which knows.
+    if (event.kind !== "changed" || event.sandbox === undefined || uid === undefined) return this.#changed.ring();
+    this.#toldSandboxes.set(event.sandbox.id, event.sandbox);
+    for (const container of event.containers) this.#toldContainers.set(container.id, container);
+    if (this.#round?.named.has(uid) !== true) void this.#look(uid, signal);
+  }
+
   /** An event has named the pod. */
   async #look(uid: string, signal: AbortSignal): Promise<void> {
-    if (this.#round?.named.has(uid)) return;
     try {
-      const listed = this.#list(uid);
-      this.#round?.named.add(uid);
-      const { sequence, listing } = await listed;
+      const round = this.#join(uid);
+      round.named.add(uid);
+      const { sequence, listings } = await round.done;
+      if (round.asked.has(uid)) return;
+      const listing = listings.get(uid) ?? nothing;
       if (this.#store(uid, sequence, fingerprintOf(listing), await this.#read(uid, listing, signal))) this.#onChange(uid);
     } catch {
-      this.#wake.abort(new Error("A container changed"));
+      this.#changed.ring();
     }
   }
 
@@ -225,9 +241,8 @@ export class PodObserver implements ObservedRuntime {
     const ready = item.state === PodSandboxState.SANDBOX_READY;
     const known = this.#sandboxes.get(item.id);
     if (known !== undefined && known.ready === ready && (known.ips.length > 0 || known.hostNetwork || !ready)) return known;
-    const record = await ignoreGone(this.options.cri.podSandboxStatus(item.id, { signal })).then((status) =>
-      status === undefined ? undefined : readSandboxRecord(status),
-    );
+    const status = take(this.#toldSandboxes, item) ?? (await ignoreGone(this.options.cri.podSandboxStatus(item.id, { signal })));
+    const record = status === undefined ? undefined : readSandboxRecord(status);
     if (record !== undefined) this.#sandboxes.set(item.id, record);
     return record;
   }
@@ -235,7 +250,7 @@ export class PodObserver implements ObservedRuntime {
   async #readContainer(item: wire.Container, signal: AbortSignal | undefined): Promise<ContainerRecord | undefined> {
     const known = this.#containers.get(item.id);
     if (known !== undefined && known.state === containerStateOf(item.state)) return known;
-    const status = await ignoreGone(this.options.cri.containerStatus(item.id, { signal }));
+    const status = take(this.#toldContainers, item) ?? (await ignoreGone(this.options.cri.containerStatus(item.id, { signal })));
     if (status === undefined) return undefined;
     const record = await readContainerRecord(item, status);
     this.#containers.set(item.id, record);
@@ -244,13 +259,28 @@ export class PodObserver implements ObservedRuntime {
 
   #forget(sandboxes: readonly wire.PodSandbox[], containers: readonly wire.Container[]): void {
     const alive = new Set([...sandboxes, ...containers].map((item) => item.id));
-    for (const map of [this.#containers, this.#sandboxes]) {
+    for (const map of [this.#containers, this.#sandboxes, this.#toldContainers, this.#toldSandboxes]) {
       for (const id of map.keys()) if (!alive.has(id)) map.delete(id);
     }
   }
 }
 
-function groupByPod(sandboxes: readonly wire.PodSandbox[], containers: readonly wire.Container[]): Map<string, Listing> {
+/** What an event has told of a listed item, if that is of the same state. */
+function take<Status extends { readonly state: number }>(
+  told: Map<string, Status>,
+  item: { readonly id: string; readonly state: number },
+): Status | undefined {
+  const status = told.get(item.id);
+  told.delete(item.id);
+  return status?.state === item.state ? status : undefined;
+}
+
+/** `only` absent: all pods. */
+function groupByPod(
+  sandboxes: readonly wire.PodSandbox[],
+  containers: readonly wire.Container[],
+  only?: ReadonlySet<string>,
+): Map<string, Listing> {
   const listings = new Map<string, Listing>();
   const of = (uid: string): Listing => {
     const listing = listings.get(uid) ?? { sandboxes: [], containers: [] };
@@ -260,11 +290,11 @@ function groupByPod(sandboxes: readonly wire.PodSandbox[], containers: readonly 
   // Containers without our labels belong to someone else (crictl users).
   for (const sandbox of sandboxes) {
     const uid = sandbox.labels[labels.podUID] ?? sandbox.metadata?.uid;
-    if (uid !== undefined && sandbox.labels[labels.podName] !== undefined) of(uid).sandboxes.push(sandbox);
+    if (uid !== undefined && only?.has(uid) !== false && sandbox.labels[labels.podName] !== undefined) of(uid).sandboxes.push(sandbox);
   }
   for (const container of containers) {
     const uid = container.labels[labels.podUID];
-    if (uid !== undefined) of(uid).containers.push(container);
+    if (uid !== undefined && only?.has(uid) !== false) of(uid).containers.push(container);
   }
   return listings;
 }

@@ -14,6 +14,8 @@ import { ResponseHead } from "./response-head.js";
 export interface ClientStreamOptions extends ClientConnectionOptions {
   /** "/package.Service/Method". */
   readonly path: string;
+  /** The one message of a client that has no more to say. Absent: it writes as long as it likes. */
+  readonly request?: Buffer;
   /** Largest message taken, in bytes. */
   readonly receiveBytesMax: number;
   /** A view of what was read from the socket. */
@@ -35,6 +37,7 @@ export class ClientStream extends SendSide implements ClientSide {
     super(connection.takeID(), connection.sender.initialStreamWindow);
     this.#connection = connection;
     connection.open(this, requestBlock(options.path, options.target, options.tls !== undefined));
+    if (options.request !== undefined) connection.sender.message(this, options.request, true);
     connection.flush();
   }
 
