@@ -63,6 +63,19 @@ describe.each([
     expect(message(ended)).toMatch(/x deep blue on db\.example\.com\n$/);
   });
 
+  it("tells a pod names of hosts and Services as it wishes", async () => {
+    await node.create<corev1.Service>("services", {
+      metadata: { name: "shop", namespace: "default" },
+      spec: { clusterIP: "10.96.0.9", ports: [{ port: 80 }] },
+    });
+    const containers = [shell("app", 'echo "$(busybox tail -1 /etc/hosts) [$SHOP_SERVICE_HOST]" > /dev/termination-log')];
+    const hostAliases = [{ ip: "10.1.2.3", hostnames: ["till"] }];
+    await create("linked", { containers, hostAliases });
+    await create("unlinked", { containers, hostAliases, enableServiceLinks: false });
+    const said = async (name: string) => message(await until(name, (pod) => pod.status?.phase === "Succeeded"));
+    expect([await said("linked"), await said("unlinked")]).toEqual(["10.1.2.3\ttill [10.96.0.9]\n", "10.1.2.3\ttill []\n"]);
+  });
+
   it("refuses a pod that sets more of the kernel than it may, and stands by it after a restart", async () => {
     await create("sets", {
       securityContext: { sysctls: [{ name: "net.core.somaxconn", value: "1111" }] },

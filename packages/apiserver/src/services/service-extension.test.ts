@@ -49,6 +49,13 @@ it("keeps both addresses of a service that an old client writes back with one or
   expect(await write("PATCH", { clusterIP: null })).toMatchObject(kept);
 });
 
+it.each([
+  ["SingleStack", ["IPv4"]],
+  ["PreferDualStack", ["IPv4", "IPv6"]],
+])("gives a service that wants %s addresses of %j", async (ipFamilyPolicy, ipFamilies) => {
+  expect(await write("POST", { ipFamilyPolicy })).toMatchObject({ ipFamilies, clusterIPs: ipFamilies.map(() => expect.any(String)) });
+});
+
 it("gives load balancers node ports, unless they do without", async () => {
   const portsOf = (spec: Spec | string): unknown[] =>
     (spec as unknown as { ports: { nodePort?: number }[] }).ports.map((port) => port.nodePort);

@@ -31,3 +31,30 @@ it("keeps an image whose pull with a secret was interrupted from pods without on
   await expect(ensure(pod({ imagePullSecrets: [{ name: "login" }] }), interrupted.signal)).rejects.toThrow();
   for (const uid of ["u2", "u3"]) expect(await ensure(pod({}, { uid }))).toMatchObject({ reason: "ErrImagePull" });
 });
+
+it.each([
+  ["Always", true, ["web:1"], { id: "sha256:1" }],
+  ["IfNotPresent", true, [], { id: "sha256:1" }],
+  ["IfNotPresent", false, ["web:1"], { id: "sha256:1" }],
+  ["Never", false, [], { reason: "ErrImageNeverPull" }],
+] as const)("with the policy %s and the image there (%s) pulls %j", async (imagePullPolicy, isThere, expected, outcome) => {
+  const pulls: string[] = [];
+  const puller = new ImagePuller({
+    ...{ clock: new ManualClock(), random: new SeededRandom(1), serialize: true },
+    objects: { getAll: async () => new Map() } as never,
+    records: {
+      read: async () => undefined,
+      wasBegun: async () => false,
+      begin: async () => {},
+      end: async () => {},
+      keepOnly: async () => {},
+    },
+    cri: {
+      imageStatus: async () => (isThere || pulls.length > 0 ? { id: "sha256:1", username: "" } : undefined),
+      pullImage: async (image: string) => pulls.push(image) && "sha256:1",
+    } as never,
+  });
+  const wanted = { pod: pod({}), container: container("app", { image: "web:1", imagePullPolicy }), sandboxConfig: {} };
+  expect(await puller.ensure({ ...wanted, event: () => undefined, signal: new AbortController().signal })).toMatchObject(outcome);
+  expect(pulls).toEqual(expected);
+});

@@ -1,6 +1,7 @@
+import { MountPropagation } from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
-import { container } from "../testing/pod-fixtures.js";
-import { containerDevices } from "./container-mounts.js";
+import { container, pod } from "../testing/pod-fixtures.js";
+import { containerDevices, containerMounts } from "./container-mounts.js";
 
 const volumes = new Map([
   ["disk", { path: "/published/disk", isDevice: true }],
@@ -9,6 +10,20 @@ const volumes = new Map([
 ]);
 const devices = (...names: string[]): Partial<corev1.Container> => ({
   volumeDevices: names.map((name) => ({ name, devicePath: `/dev/${name}` })),
+});
+
+it("mounts each volume where and as the container says, and the pod's hosts file beside them", async () => {
+  const volumeMounts: corev1.VolumeMount[] = [
+    { name: "folder", mountPath: "/plain" },
+    { name: "folder", mountPath: "follows", readOnly: true, mountPropagation: "HostToContainer" },
+  ];
+  const app = container("app", { volumeMounts, terminationMessagePath: "" });
+  const input = { pod: pod({}), container: app, volumes, imageVolumes: new Map(), environment: new Map(), hostsFile: "/pod/hosts" };
+  expect(await containerMounts({ runtimeHandler: () => "", runtimeFeatures: () => ({}) } as never, input)).toMatchObject([
+    { containerPath: "/plain", hostPath: "/srv", readonly: false, propagation: MountPropagation.PROPAGATION_PRIVATE },
+    { containerPath: "/follows", hostPath: "/srv", readonly: true, propagation: MountPropagation.PROPAGATION_HOST_TO_CONTAINER },
+    { containerPath: "/etc/hosts", hostPath: "/pod/hosts" },
+  ]);
 });
 
 it("shows block volumes as devices, to write where they may be written", () => {

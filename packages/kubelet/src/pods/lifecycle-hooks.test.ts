@@ -23,6 +23,13 @@ describe("runHook()", () => {
     expect(asked).toEqual(["GET /drain", "GET /missing"]);
   });
 
+  it("runs a command, and says how it failed", async () => {
+    const cri = { execSync: async () => ({ exitCode: 3, stdout: Buffer.from("too "), stderr: Buffer.from("early") }) };
+    await expect(runHook({ ...ports, cri } as never, { exec: { command: ["drain", "all"] } }, input)).rejects.toThrow(
+      `Exec lifecycle hook (drain all) for Container "app" failed - error: command 'drain all' exited with 3: too early`,
+    );
+  });
+
   it("sleeps as long as it is told, and no longer than there is time", async () => {
     let isOver = false;
     const slept = runHook(ports, { sleep: { seconds: 60 } }, input).then(() => (isOver = true));

@@ -148,3 +148,15 @@ it.each([
   expect(writes.map(({ object }) => (object as corev1.Pod).status?.phase ?? "Running")).toEqual(phases);
   await node.close();
 });
+
+it("signals a container when its preStop hook has ended", async () => {
+  const { client, node, pass, run } = await startNode(() => ({ startsAfterMs: 0, stopsAfterMs: 0 }));
+  await run({ containers: [{ ...app, lifecycle: { preStop: { sleep: { seconds: 10 } } } }] });
+  await pass(1_000);
+  await client.delete(resources.pods, key, { gracePeriodSeconds: 30 });
+  await pass(9_000);
+  expect(client.objects<corev1.Pod>(resources.pods)).toMatchObject([{ status: { containerStatuses: [{ state: { running: {} } }] } }]);
+  await pass(2_000);
+  expect(client.objects(resources.pods)).toEqual([]);
+  await node.close();
+});

@@ -7,12 +7,12 @@ import { claimPlugin } from "./claim.js";
 const claim: corev1.PersistentVolumeClaim = { metadata: { name: "data" }, spec: { volumeName: "pv" }, status: { phase: "Bound" } };
 
 /** `isBlock`: what the node has at the volume's path. */
-function setUp(spec: corev1.PersistentVolumeSpec, { readOnly = false, isBlock = false } = {}): Promise<ReadyVolume> {
+function setUp(spec: corev1.PersistentVolumeSpec, { readOnly = false, isBlock = false, machine = {} } = {}): Promise<ReadyVolume> {
   const volume = { metadata: { name: "pv" }, spec };
   const objects = {
-    get: async (gvr: unknown) => (gvr === resources.persistentVolumes ? volume : claim),
+    get: async (gvr: unknown, _: string, name: string) => (gvr === resources.persistentVolumes ? volume : { data: claim }[name]),
   } as unknown as APIObjects;
-  return claimPlugin({ objects, preparePath: async () => isBlock }).setUp({
+  return claimPlugin({ objects, preparePath: async () => isBlock, machine: machine as never }).setUp({
     volume: { name: "v", persistentVolumeClaim: { claimName: "data", readOnly } },
     facts: { pod: pod({}), podIPs: [], hostIPs: [], allocatable: {} },
     folder: "/volumes/v",
@@ -24,6 +24,12 @@ it("is the path that the persistent volume names, as the pod wants it", async ()
   expect(await setUp({ hostPath: { path: "/srv" } })).toEqual({ path: "/srv", isReadOnly: false, isDevice: false });
   expect(await setUp({ local: { path: "/disk" } }, { readOnly: true })).toEqual({ path: "/disk", isReadOnly: true, isDevice: false });
   expect(await setUp({ local: { path: "/dev/sdb" }, volumeMode: "Block" }, { isBlock: true })).toMatchObject({ isDevice: true });
+});
+
+it("mounts a local disk with the file system that its volume names", async () => {
+  const mount = jest.fn();
+  await setUp({ local: { path: "/dev/sdb", fsType: "xfs" } }, { isBlock: true, machine: { fileSystems: { mount } } });
+  expect(mount.mock.calls).toMatchObject([[{ path: "/dev/sdb", kind: "device", fsType: "xfs" }, "/volumes/v"]]);
 });
 
 it.each<[string, corev1.PersistentVolumeSpec, string]>([

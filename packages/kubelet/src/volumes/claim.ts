@@ -55,7 +55,7 @@ async function setUpOwn(
 ): Promise<ReadyVolume> {
   const name = JSON.stringify(volume.metadata?.name);
   const { hostPath, local, volumeMode, mountOptions = [] } = volume.spec ?? {};
-  const { path } = hostPath ?? local ?? {};
+  const path = hostPath?.path ?? local?.path;
   if (path === undefined) throw new Error(`no volume plugin matched for persistent volume ${name}`);
   const wantsDevice = volumeMode === "Block";
   const isDisk = local !== undefined && !wantsDevice && (await ports.preparePath(path, undefined));

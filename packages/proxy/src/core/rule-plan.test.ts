@@ -39,6 +39,15 @@ describe("observeServicePorts()", () => {
     expect(draining[0]?.clusterEndpoints.map((endpoint) => endpoint.ip)).toEqual(["10.244.1.3"]);
   });
 
+  it("finds the endpoints of a port by its protocol", () => {
+    const udp = service({ ports: [{ name: "http", port: 80, protocol: "UDP" }] });
+    const slices = [
+      slice([{ ip: "10.244.1.2" }]),
+      { ...slice([{ ip: "10.244.1.3" }]), ports: [{ name: "http", port: 53, protocol: "UDP" as const }] },
+    ];
+    expect(observeServicePorts([udp], slices, "node-1")).toMatchObject([{ protocol: "udp", clusterEndpoints: [{ ip: "10.244.1.3" }] }]);
+  });
+
   it("leaves out slices that are labelled as headless", () => {
     const headless = slice([{ ip: "10.244.1.2" }]);
     Object.assign(headless.metadata?.labels ?? {}, { "service.kubernetes.io/headless": "" });

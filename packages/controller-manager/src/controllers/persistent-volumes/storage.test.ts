@@ -135,6 +135,26 @@ describe("claims and volumes", () => {
     expect([claimNamed("data"), volumes(), folders.size]).toEqual([undefined, [], 0]);
   });
 
+  it("keeps the folder of a class that retains its volumes", async () => {
+    await start({ ...standard, reclaimPolicy: "Retain" }, claim("data", "1Gi"));
+    await cluster.client.delete(resources.persistentVolumeClaims, key("data"));
+    await cluster.pass(500);
+    expect([volumes(), folders.size]).toEqual([[expect.stringMatching(/ Released data$/)], 1]);
+  });
+
+  it("fails a volume that is to be deleted with its claim, and that nobody here can delete", async () => {
+    await start(volume("foreign", "5Gi", { persistentVolumeReclaimPolicy: "Delete" }), claim("a", "1Gi", { storageClassName: "" }));
+    await cluster.client.delete(resources.persistentVolumeClaims, key("a"));
+    await cluster.pass(500);
+    expect(volumes()).toEqual(["foreign Failed a"]);
+  });
+
+  it("binds nothing of a class that waits for the first pod", async () => {
+    const waiting = { ...standard, volumeBindingMode: "WaitForFirstConsumer" as const };
+    await start(waiting, volume("idle", "5Gi", { storageClassName: "standard" }), claim("data", "1Gi"));
+    expect([claimNamed("data")?.status?.phase, volumes()]).toEqual(["Pending", ["idle Available -"]]);
+  });
+
   it("makes the claims of a pod's own volumes", async () => {
     await start(standard);
     const volumeClaimTemplate = { metadata: { labels: { app: "x" } }, spec: claim("", "1Gi").spec ?? {} };
@@ -146,6 +166,7 @@ describe("claims and volumes", () => {
     });
     expect(claimNamed("user-scratch")).toMatchObject({
       metadata: { labels: { app: "x" }, ownerReferences: [{ kind: "Pod", name: "user" }] },
+      spec: { resources: { requests: { storage: "1Gi" } } },
       status: { phase: "Bound" },
     });
   });

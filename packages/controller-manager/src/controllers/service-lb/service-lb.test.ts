@@ -44,6 +44,17 @@ describe("load balancers", () => {
     await cluster.close();
   }, 60_000);
 
+  it("are left alone when they are of another's class, whose controller has the same finalizer", async () => {
+    const cluster = await start();
+    const { client, pass } = cluster;
+    const metadata = { namespace: "default", name: "elsewhere", finalizers: ["service.kubernetes.io/load-balancer-cleanup"] };
+    await client.create(resources.services, { ...service("", { loadBalancerClass: "example.com/other" }), metadata });
+    await pass(1_000);
+    const found = await client.get<corev1.Service>(resources.services, metadata);
+    expect([found.metadata?.finalizers, found.status?.loadBalancer?.ingress]).toEqual([metadata.finalizers, undefined]);
+    await cluster.close();
+  });
+
   it("give the address back before their finalizer goes when the type changes", async () => {
     const cluster = await start();
     const { client, pass } = cluster;

@@ -14,7 +14,10 @@ it.each<[Parameters<typeof plan>, string]>([
   [[{ dataSource: { kind: "Backup", name: "other" } }], "Only CSI plugin can provision a claim with a datasource"],
   [[{ dataSourceRef: { kind: "Backup", name: "other" } }], "Only CSI plugin can provision a claim with a datasource"],
   [[{ volumeAttributesClassName: "gold" }], "Only CSI plugin can provision a claim with a volumeAttributesClassName"],
-  [[{}, { mountOptions: ["noatime", "ro"] }], 'but StorageClass "fast" has mount options [noatime ro]'],
+  [
+    [{}, { mountOptions: ["noatime", "ro"] }],
+    'Mount options are not supported by the provisioner but StorageClass "fast" has mount options [noatime ro]',
+  ],
   [[{}, { parameters: { type: "ssd" } }], 'invalid option "type" for volume plugin lenj.dev/folder'],
 ])("makes no folder for %j, which it could not be", (asked, message) => {
   const { actions, events } = plan(...asked);

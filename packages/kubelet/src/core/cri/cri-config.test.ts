@@ -1,4 +1,4 @@
-import { Signal } from "@lenj/proto/cri";
+import { Signal, SupplementalGroupsPolicy } from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
 import { container, pod } from "../../testing/pod-fixtures.js";
 import type { UserRange } from "../pod/user-range.js";
@@ -82,6 +82,23 @@ describe("containerSecurity", () => {
     expect(security({ seLinuxOptions: label }, { seLinuxOptions: { level: "s0" } }).selinuxOptions).toEqual({ level: "s0" });
   });
 
+  it("takes from the pod what the container does not say", () => {
+    expect(security({ runAsGroup: 6, supplementalGroupsPolicy: "Strict", appArmorProfile: { type: "RuntimeDefault" } }, {})).toMatchObject({
+      runAsGroup: { value: 6n },
+      supplementalGroupsPolicy: SupplementalGroupsPolicy.Strict,
+      apparmor: { profileType: seccompProfileType.runtimeDefault },
+    });
+    expect(() => security({ runAsNonRoot: true }, {})).toThrow("container has runAsNonRoot and image will run as root");
+  });
+
+  it("names profiles of the node: seccomp's by their file", () => {
+    const profile = { type: "Localhost", localhostProfile: "strict" } as const;
+    expect(security({}, { seccompProfile: profile, appArmorProfile: profile })).toMatchObject({
+      seccomp: { profileType: seccompProfileType.localhost, localhostRef: "/var/lib/kubelet/seccomp/strict" },
+      apparmor: { profileType: seccompProfileType.localhost, localhostRef: "strict" },
+    });
+  });
+
   it("gives fsGroup and supplemental groups", () => {
     expect(security({ fsGroup: 5, supplementalGroups: [6] }, {}).supplementalGroups).toEqual([5n, 6n]);
   });
@@ -141,6 +158,10 @@ describe("sandboxConfig", () => {
     expect(made.mounts?.[0]).toMatchObject({ containerPath: "/data", uidMappings: mappings, gidMappings: mappings });
     expect(config(pod({})).linux?.securityContext?.namespaceOptions).not.toHaveProperty("usernsOptions");
   });
+  it("sets the kernel as the pod says", () => {
+    const sysctls = [{ name: "net.ipv4.tcp_syncookies", value: "0" }];
+    expect(config(pod({ securityContext: { sysctls } })).linux?.sysctls).toEqual({ "net.ipv4.tcp_syncookies": "0" });
+  });
   it("maps host ports, except in the host's own network", () => {
     const ports: corev1.ContainerPort[] = [
       { containerPort: 80, hostPort: 8080, hostIP: "10.0.0.1", protocol: "UDP" },
@@ -181,6 +202,10 @@ describe("containerConfig", () => {
     expect(config({}).stopSignal).toBe(Signal.RUNTIME_DEFAULT);
     expect(signalNames.map((name) => Signal[name as keyof typeof Signal])).toEqual(signalNames.map((_, number) => number));
   });
+  it("has input and a terminal only when asked", () => {
+    const asked = { stdin: true, stdinOnce: true, tty: true };
+    expect([config(asked), config({})]).toMatchObject([asked, { stdin: false, stdinOnce: false, tty: false }]);
+  });
   it("logs by attempt, and writes down what a later kubelet needs", () => {
     const written = config({ terminationMessagePath: "/tmp/end" });
     expect(written.logPath).toBe("app/2.log");
@@ -188,6 +213,9 @@ describe("containerConfig", () => {
       "io.kubernetes.container.restartCount": "2",
       "io.kubernetes.container.terminationMessagePath": "/tmp/end",
       "io.kubernetes.container.terminationMessagePolicy": "File",
+    });
+    expect(config({ terminationMessagePolicy: "FallbackToLogsOnError" }).annotations).toMatchObject({
+      "io.kubernetes.container.terminationMessagePolicy": "FallbackToLogsOnError",
     });
   });
 });

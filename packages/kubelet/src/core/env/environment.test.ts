@@ -69,6 +69,12 @@ describe("containerEnvironment", () => {
     ).toMatchObject({ EARLY: "$(LATE)", LATE: "from-cm 10.96.0.1", AGAIN: "from-cm 10.96.0.1" });
   });
 
+  it("goes without an optional secret, and tells a container of its resources", () => {
+    const env = [{ name: "MEMORY", valueFrom: { resourceFieldRef: { resource: "limits.memory", divisor: "1Mi" } } }];
+    const envFrom = [{ secretRef: { name: "none", optional: true } }];
+    expect(environment({ env, envFrom, resources: { limits: { memory: "64Mi" } } })).toMatchObject({ MEMORY: "64" });
+  });
+
   it("does not expand what comes from elsewhere", () => {
     const from = sources({ configMap: () => ({ data: { k: "$(HOME)" } }) });
     expect(environment({ env: [{ name: "X", valueFrom: { configMapKeyRef: { name: "cm", key: "k" } } }] }, from)["X"]).toBe("$(HOME)");

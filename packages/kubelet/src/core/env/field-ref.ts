@@ -46,11 +46,7 @@ export function fieldRefText(path: string, facts: DownwardFacts): string {
 }
 
 /** Text of a resourceFieldRef ("limits.cpu") of one container. Throws KubeletCoreError "CONFIG". */
-export function resourceFieldText(
-  ref: { readonly resource: string; readonly divisor?: string | number | undefined },
-  container: corev1.Container,
-  facts: DownwardFacts,
-): string {
+export function resourceFieldText(ref: corev1.ResourceFieldSelector, container: corev1.Container, facts: DownwardFacts): string {
   const match = /^(limits|requests)\.(.+)$/.exec(ref.resource);
   if (match === null) throw new KubeletCoreError("CONFIG", `unsupported container resource : ${ref.resource}`);
   const name = match[2] as string;

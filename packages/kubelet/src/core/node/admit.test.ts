@@ -96,6 +96,7 @@ describe("admitPod", () => {
     ],
     ["the port of another protocol", ports(80), { others: [ports(80, { protocol: "UDP" })] }, undefined],
     ["the port of another address", ports(80, { hostIP: "10.0.0.1" }), { others: [ports(80, { hostIP: "10.0.0.2" })] }, undefined],
+    ["a pod for this system", pod({ os: { name: "linux" } }), {}, undefined],
     [
       "no other system",
       pod({ os: { name: "windows" } }),

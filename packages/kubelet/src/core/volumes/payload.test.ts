@@ -44,6 +44,7 @@ describe("volumePayload", () => {
       { path: "cpu", resourceFieldRef: { containerName: "app", resource: "limits.cpu" }, mode: 0o440 },
     ];
     expect(files({ downwardAPI: { items } })).toEqual({ labels: ['app="web"', "644"], cpu: ["2", "440"] });
+    expect(files({ downwardAPI: { items, defaultMode: 0o600 } })).toMatchObject({ labels: ['app="web"', "600"], cpu: ["2", "440"] });
   });
 
   it.each<corev1.VolumeProjection>([
@@ -103,7 +104,7 @@ describe("volumePayload", () => {
     [{ configMap: { name: "no", optional: true } }],
     [{ secret: { secretName: "no", optional: true } }],
     [{ configMap: { name: "cm", optional: true, items: [{ key: "z", path: "z" }] } }],
-    [{ projected: { sources: [{ secret: { name: "no", optional: true } }] } }],
+    [{ projected: { sources: [{ secret: { name: "no", optional: true } }, { configMap: { name: "no", optional: true } }] } }],
   ])("is empty where it is optional: %j", (volume) => expect(files(volume)).toEqual({}));
 });
 

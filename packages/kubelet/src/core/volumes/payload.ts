@@ -53,8 +53,7 @@ export function tokenKey(token: corev1.ServiceAccountTokenProjection): string {
 export function volumePayload(volume: corev1.Volume, sources: PayloadSources): Payload {
   const payload: Payload = new Map();
   if (volume.configMap !== undefined) addConfigMap(payload, volume.configMap, volume.configMap.defaultMode ?? defaultMode, sources);
-  else if (volume.secret !== undefined)
-    addSecret(payload, { ...volume.secret, name: volume.secret.secretName }, volume.secret.defaultMode ?? defaultMode, sources);
+  else if (volume.secret !== undefined) addSecret(payload, volume.secret, volume.secret.defaultMode ?? defaultMode, sources);
   else if (volume.downwardAPI !== undefined)
     addDownward(payload, volume.downwardAPI.items ?? [], volume.downwardAPI.defaultMode ?? defaultMode, sources);
   else if (volume.projected !== undefined) {
@@ -93,13 +92,10 @@ export function commonRunAsUser(pod: corev1.Pod): number | undefined {
   return users.size === 1 ? [...users][0] : undefined;
 }
 
-interface NamedSource {
-  readonly name?: string | undefined;
-  readonly items?: readonly corev1.KeyToPath[] | undefined;
-  readonly optional?: boolean | undefined;
-}
+type ConfigMapSource = corev1.ConfigMapVolumeSource | corev1.ConfigMapProjection;
+type SecretSource = corev1.SecretVolumeSource | corev1.SecretProjection;
 
-function addConfigMap(payload: Payload, source: NamedSource, mode: number, sources: PayloadSources): void {
+function addConfigMap(payload: Payload, source: ConfigMapSource, mode: number, sources: PayloadSources): void {
   const name = source.name ?? "";
   const object = sources.configMap(name);
   if (object === undefined && source.optional !== true) throw new KubeletCoreError("CONFIG", `configmap ${JSON.stringify(name)} not found`);
@@ -109,8 +105,8 @@ function addConfigMap(payload: Payload, source: NamedSource, mode: number, sourc
   addKeys(payload, content, source, { mode, missing: (key) => `configmap references non-existent config key: ${key}` });
 }
 
-function addSecret(payload: Payload, source: NamedSource, mode: number, sources: PayloadSources): void {
-  const name = source.name ?? "";
+function addSecret(payload: Payload, source: SecretSource, mode: number, sources: PayloadSources): void {
+  const name = ("secretName" in source ? source.secretName : (source as corev1.SecretProjection).name) ?? "";
   const object = sources.secret(name);
   if (object === undefined && source.optional !== true) throw new KubeletCoreError("CONFIG", `secret ${JSON.stringify(name)} not found`);
   const content = new Map(Object.entries(object?.data ?? {}).map(([key, text]) => [key, sources.decodeBase64(text)] as const));
@@ -120,7 +116,7 @@ function addSecret(payload: Payload, source: NamedSource, mode: number, sources:
 function addKeys(
   payload: Payload,
   content: ReadonlyMap<string, Uint8Array>,
-  source: NamedSource,
+  source: ConfigMapSource | SecretSource,
   options: { mode: number; missing: (key: string) => string },
 ): void {
   if (source.items === undefined || source.items.length === 0) {

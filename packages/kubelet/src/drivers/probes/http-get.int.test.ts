@@ -56,12 +56,21 @@ describe("HTTP probes", () => {
       const httpGet = { path: "/host", port, httpHeaders, ...more };
       return runProbe(undefined as unknown as CRIClient, { httpGet }, { ...target, podIP }, 10_000);
     };
-    expect(await ask({ host: "127.0.0.1" }, "")).toEqual({ result: "success", output: "shop.example.com a" });
+    expect(await ask({ host: "127.0.0.1" }, "127.0.0.2")).toEqual({ result: "success", output: "shop.example.com a" });
     expect((await ask({ scheme: "HTTPS" }, "127.0.0.1")).result).toBe("failure");
   });
 
+  it("runs a command in the container, and takes its exit code for the answer", async () => {
+    const execSync = jest.fn().mockResolvedValue({ exitCode: 1, stdout: Buffer.from("no"), stderr: Buffer.from("!") });
+    expect(await runProbe({ execSync }, { exec: { command: ["check", "all"] } }, target, 2_000)).toEqual({
+      result: "failure",
+      output: "no!",
+    });
+    expect(execSync.mock.calls).toEqual([["c", ["check", "all"], 2]]);
+  });
+
   it("knocks at a port", async () => {
-    const knock = (tcpSocket: corev1.TCPSocketAction, podIP = ""): Promise<ProbeOutcome> =>
+    const knock = (tcpSocket: corev1.TCPSocketAction, podIP = "127.0.0.2"): Promise<ProbeOutcome> =>
       runProbe(undefined as unknown as CRIClient, { tcpSocket }, { ...target, podIP }, 10_000);
     expect(await knock({ port }, "127.0.0.1")).toEqual({ result: "success", output: "" });
     expect(await knock({ port, host: "127.0.0.1" })).toEqual({ result: "success", output: "" });

@@ -1,6 +1,7 @@
 // The steps of a volume, with a driver and a disk that write down what they are asked.
 import { silentLogger, TaskGroup } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
+import { resources } from "@lenj/client";
 import { FakeApiClient, settle } from "@lenj/client/testing";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { persistentSource } from "../../core/volumes/csi/source.js";
@@ -54,7 +55,10 @@ function start(
   const clock = new ManualClock();
   const volumes = new CSIVolumes({
     ...{ nodeName: "n1", clock, disk, logger: silentLogger, tasks: new TaskGroup(), client: new FakeApiClient({ clock }) },
-    objects: { get: async () => ({ metadata: { name: "disk" }, spec }) } as unknown as APIObjects,
+    objects: {
+      get: async (gvr: unknown, namespace: string, name: string) =>
+        gvr === resources.secrets ? { data: { from: btoa(`${namespace}/${name}`) } } : { metadata: { name: "disk" }, spec },
+    } as unknown as APIObjects,
     tokens: {
       grant: async (_, { audience, expirationSeconds }) => ({
         token: `for ${audience}, ${expirationSeconds} s`,
@@ -97,6 +101,26 @@ it.each([
   const securityContext = { fsGroup: 2000, ...(fsGroupChangePolicy !== undefined && { fsGroupChangePolicy }) };
   await volumes.setUp(source, named("a", { securityContext }), signal);
   expect(story).toEqual(["stage", "publish", expected]);
+});
+
+it.each([
+  [false, ["stage", "publish"]],
+  [true, []],
+])("waits for no attachment unless the driver needs one (%s)", async (attachRequired, steps) => {
+  const { volumes, story, pass } = start({ attachRequired });
+  const leaving = new AbortController();
+  const setUp = volumes.setUp(source, named("a"), leaving.signal).catch(() => undefined);
+  await pass(0);
+  expect(story).toEqual(steps);
+  leaving.abort();
+  await setUp;
+});
+
+it("hands each step the secret that is named for it", async () => {
+  const { volumes, requests } = start({ attachRequired: false });
+  const secrets = { stage: { namespace: "storage", name: "disk-key" }, publish: { namespace: "shop", name: "login" } };
+  await volumes.setUp({ ...source, secrets }, named("a"), signal);
+  expect(requests).toMatchObject([{ secrets: { from: "storage/disk-key" } }, { secrets: { from: "shop/login" } }]);
 });
 
 it("hands tokens to drivers that want them, among the secrets where they say so, and again and again", async () => {

@@ -4,6 +4,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { NodeSnapshot } from "../../core/node-snapshot.js";
 import type { PodFamily } from "../../core/pod-families.js";
 
+type Rules = corev1.PodAffinity | corev1.PodAntiAffinity | undefined;
 type NamespaceLabels = Pick<NodeSnapshot, "namespaceLabels">;
 
 export interface Term {
@@ -32,11 +33,11 @@ export function wishesOfFamily(family: PodFamily): Wishes {
 
 export function wishesOf(pod: corev1.Pod): Wishes {
   const { podAffinity, podAntiAffinity } = pod.spec?.affinity ?? {};
-  const weighed = (rules: typeof podAffinity, sign: 1 | -1): Term[] =>
+  const weighed = (rules: Rules, sign: 1 | -1): Term[] =>
     (rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).flatMap(({ podAffinityTerm, weight = 0 }) =>
       podAffinityTerm === undefined || weight === 0 ? [] : [compileTerm(pod, podAffinityTerm, sign * weight)],
     );
-  const required = (rules: typeof podAffinity): Term[] =>
+  const required = (rules: Rules): Term[] =>
     (rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map((term) => compileTerm(pod, term, 1));
   return {
     near: required(podAffinity),

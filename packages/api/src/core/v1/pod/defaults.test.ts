@@ -11,3 +11,9 @@ it("gives pods with a negative grace period a second, and leaves their templates
   setPodTemplateDefaults(template);
   expect([pod, template].map((object) => object.spec.terminationGracePeriodSeconds)).toEqual([1, -1]);
 });
+
+it("takes the older name of the service account's field where the newer says nothing", () => {
+  const pods = [{ spec: { ...spec(), serviceAccount: "old" } }, { spec: { ...spec(), serviceAccount: "old", serviceAccountName: "new" } }];
+  for (const pod of pods) setPodDefaults(pod);
+  expect(pods).toMatchObject([{ spec: { serviceAccountName: "old" } }, { spec: { serviceAccount: "new", serviceAccountName: "new" } }]);
+});

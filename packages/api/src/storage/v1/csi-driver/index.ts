@@ -36,6 +36,7 @@ export const csiDriver = defineResource<storagev1.CSIDriver>({
 
 /** What a driver may ask for and gets from nobody. */
 function idleFieldWarnings({ spec }: storagev1.CSIDriver): string[] {
-  const fields = ["seLinuxMount", "preventPodSchedulingIfMissing", "nodeAllocatableUpdatePeriodSeconds"] as const;
-  return fields.filter((field) => spec?.[field]).map((field) => `spec.${field}: nobody acts on it`);
+  const { seLinuxMount, preventPodSchedulingIfMissing, nodeAllocatableUpdatePeriodSeconds } = spec ?? {};
+  const fields = { seLinuxMount, preventPodSchedulingIfMissing, nodeAllocatableUpdatePeriodSeconds };
+  return Object.entries(fields).flatMap(([field, value]) => (value ? `spec.${field}: nobody acts on it` : []));
 }

@@ -8,6 +8,23 @@ const persistent = volume({ accessModes: ["ReadWriteOnce"] }, { fsType: "ext4" }
 const inline = inlineSource({ name: "v", csi: { driver: "d", volumeAttributes: { a: "b" } } }, pod({}), "csi-1");
 const driver = (spec: storagev1.CSIDriverSpec): storagev1.CSIDriver => ({ metadata: { name: "d" }, spec });
 
+it("has all that a persistent volume says for its driver", () => {
+  const [stage, publish, expand] = ["stage", "publish", "expand"].map((name) => ({ name, namespace: "storage" }));
+  const secretRefs = { nodeStageSecretRef: stage, nodePublishSecretRef: publish, nodeExpandSecretRef: expand };
+  expect(volume({}, { fsType: "xfs", volumeAttributes: { a: "b" }, ...secretRefs })).toMatchObject({
+    ...{ driver: "d", volumeHandle: "v", fsType: "xfs", attributes: { a: "b" } },
+    secrets: { stage, publish, expand },
+  });
+});
+
+it("has all that a pod's own volume says, with secrets of the pod's namespace", () => {
+  const csi = { driver: "d", fsType: "xfs", readOnly: true, nodePublishSecretRef: { name: "key" } };
+  expect(inlineSource({ name: "v", csi }, pod({}), "csi-1")).toMatchObject({
+    ...{ driver: "d", fsType: "xfs", isReadOnly: true },
+    secrets: { publish: { name: "key", namespace: "shop" } },
+  });
+});
+
 describe("lifecycleProblem()", () => {
   it.each([
     [persistent, undefined, undefined],

@@ -1,13 +1,15 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { prepareHostPath } from "./host-path.js";
+import { hostPathPlugin, prepareHostPath } from "./host-path.js";
 
 it("makes what it may make, and refuses what is something else", async () => {
   const folder = await mkdtemp(join(tmpdir(), "lenj-host-path-"));
   try {
     const file = join(folder, "a", "file");
-    await prepareHostPath(file, "FileOrCreate");
+    const volume = { name: "v", hostPath: { path: file, type: "FileOrCreate" } };
+    expect(await hostPathPlugin.setUp({ volume } as never)).toEqual({ path: file });
+    await prepareHostPath(file, "File");
     await expect(prepareHostPath(file, "Directory")).rejects.toThrow(`hostPath type check failed: ${file} is not a directory`);
     await expect(prepareHostPath(file, "BlockDevice")).rejects.toThrow(`hostPath type check failed: ${file} is not a block device`);
     expect(await prepareHostPath(file, "")).toBe(false);
