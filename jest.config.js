@@ -1,5 +1,6 @@
-// Three projects by cost: unit (no sockets, disk or real timers), int (real processes on loopback), e2e (a whole lab).
-// A fourth needs a kernel that can do more than most machines for tests: scripts/test-kernel.mjs.
+// Projects by cost: unit (no sockets, disk or real timers), int (real processes on loopback), e2e (a whole lab).
+// "mutation" runs tests of the first two against code that was made wrong. The last needs a kernel that can do more
+// than most machines for tests: scripts/test-kernel.mjs.
 const shared = {
   runner: "<rootDir>/scripts/jest-native/runner.mjs",
   transform: {},
@@ -15,10 +16,11 @@ export default {
       ...shared,
       displayName: "unit",
       testMatch: ["<rootDir>/packages/*/src/**/*.test.ts"],
-      testPathIgnorePatterns: ["/node_modules/", "\\.int\\.test\\.ts$", "\\.e2e\\.test\\.ts$", "\\.kernel\\.test\\.ts$"],
+      testPathIgnorePatterns: ["/node_modules/", "\\.(int|e2e|mutation|kernel)\\.test\\.ts$"],
     },
     { ...shared, displayName: "int", testMatch: ["<rootDir>/packages/*/src/**/*.int.test.ts"] },
     { ...shared, displayName: "e2e", testMatch: ["<rootDir>/packages/*/src/**/*.e2e.test.ts"] },
+    { ...shared, displayName: "mutation", testMatch: ["<rootDir>/packages/*/src/**/*.mutation.test.ts"] },
     {
       ...shared,
       displayName: "kernel",

@@ -1,5 +1,5 @@
 // `npm test`: set up, install what the tests compare with where that is possible, run every suite, and sum up.
-// Closes with "N passed, N failed, N skipped". Arguments: names of suites (unit, int, e2e; default all), and parts of paths
+// Closes with "N passed, N failed, N skipped". Arguments: names of suites (unit, int, e2e, mutation; default all), and parts of paths
 // of test files: `npm test packages/kubelet`, `npm test e2e rollout`.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -39,6 +39,7 @@ const suites = [
   { name: "unit", workers: 2 },
   { name: "int", workers: 3 },
   { name: "e2e", workers: 2 },
+  { name: "mutation", workers: 1 },
 ];
 
 setUp();

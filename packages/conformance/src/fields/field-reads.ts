@@ -1,0 +1,84 @@
+// Where a source file reads fields of the API's types, as the compiler sees it, and that file with one of the fields ignored.
+import { readFileSync } from "node:fs";
+import { transformSync } from "esbuild";
+import { type Node, SyntaxKind } from "typescript/unstable/ast";
+import { isBindingElement, isIdentifier, isInterfaceDeclaration, isPropertyAccessExpression } from "typescript/unstable/ast/is";
+import { API, type Checker, SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
+
+interface Read {
+  /** "PodSpec.volumes"; several where the object may be of several types. */
+  readonly fields: readonly string[];
+  readonly isOptional: boolean;
+  /** Of the name. */
+  readonly start: number;
+  readonly end: number;
+  /** `const { name } = object`. */
+  readonly isShorthand: boolean;
+}
+
+/** A field that has to be there reads as the empty value of its kind: that tests notice a crash would show nothing. */
+const emptyValue = (name: string, field: string): string => `
+Object.defineProperty(Object.prototype, "${name}", { configurable: true, get() {
+  const value = this["${field}"];
+  return Array.isArray(value) ? [] : { string: "", number: 0, boolean: false, object: {} }[typeof value];
+} });`;
+
+export class FieldReads {
+  readonly #api = new API();
+  readonly #reads = new Map<string, readonly Read[]>();
+
+  /** JavaScript of the file at `path`, blind to the field; undefined: it does not read it. `type`: "core.v1.PodSpec". */
+  ignoring(path: string, type: string, field: string): string | undefined {
+    const wanted = `${type.split(".").at(-1)}.${field}`;
+    const reads = this.#readsOf(path).filter(({ fields }) => fields.includes(wanted));
+    if (reads.length === 0) return undefined;
+    let text = readFileSync(path, "utf8");
+    for (const { start, end, isOptional, isShorthand } of reads.sort((left, right) => right.start - left.start))
+      text = `${text.slice(0, start)}${isOptional ? "$absent" : "$empty"}${isShorthand ? `: ${field}` : ""}${text.slice(end)}`;
+    return transformSync(text + emptyValue("$empty", field), { loader: "ts", target: "node20" }).code;
+  }
+
+  close(): void {
+    this.#api.close();
+  }
+
+  #readsOf(path: string): readonly Read[] {
+    const known = this.#reads.get(path);
+    if (known !== undefined) return known;
+    const config = path.replace(/\/src\/.*$/, "/tsconfig.json");
+    const project = this.#api.updateSnapshot({ openProject: config }).getProject(config);
+    const file = project?.program.getSourceFile(path);
+    if (project === undefined || file === undefined) throw new Error(`${path} is no source file`);
+    const reads: Read[] = [];
+    const visit = (node: Node): undefined => {
+      const read = readAt(node, project.checker);
+      if (read !== undefined) reads.push(read);
+      node.forEachChild(visit);
+    };
+    visit(file);
+    this.#reads.set(path, reads);
+    return reads;
+  }
+}
+
+function readAt(node: Node, checker: Checker): Read | undefined {
+  if (isPropertyAccessExpression(node)) return readOf(node.name, checker.getSymbolAtLocation(node.name), false);
+  if (!isBindingElement(node) || node.parent.kind !== SyntaxKind.ObjectBindingPattern || node.dotDotDotToken !== undefined)
+    return undefined;
+  const name = node.propertyName ?? node.name;
+  const type = checker.getTypeAtLocation(node.parent);
+  if (name === undefined || !isIdentifier(name) || type === undefined) return undefined;
+  // With `= {}` behind it, the type is a union.
+  const symbols = (type.isUnionType() ? type.getTypes() : [type]).flatMap((one) => checker.getPropertyOfType(one, name.text) ?? []);
+  return symbols.map((symbol) => readOf(name, symbol, node.propertyName === undefined)).find((read) => read !== undefined);
+}
+
+function readOf(name: Node, symbol: TypeSymbol | undefined, isShorthand: boolean): Read | undefined {
+  const fields = (symbol?.declarations ?? []).flatMap((declaration) => {
+    // Below the package of the API's types, some are declared a second time under their names.
+    const owner = /\/gen\/k8s\/|\/apimachinery\//.test(declaration.path) ? declaration.resolve()?.parent : undefined;
+    return owner !== undefined && isInterfaceDeclaration(owner) ? [`${owner.name.text}.${symbol?.name}`] : [];
+  });
+  if (symbol === undefined || fields.length === 0) return undefined;
+  return { fields, isOptional: (symbol.flags & SymbolFlags.Optional) !== 0, start: name.getStart(), end: name.end, isShorthand };
+}
