@@ -19,6 +19,7 @@ const debianPackages = {
   containerd: "containerd",
   runc: "runc",
   "/lib/systemd/systemd": "systemd",
+  "dbus-daemon": "dbus",
   "/usr/lib/cni/bridge": "containernetworking-plugins",
   dockerd: "docker.io",
   "docker-compose": "docker-compose",

@@ -11,6 +11,7 @@ import { isIdle, splitThresholds } from "./core/eviction/thresholds.js";
 import { bootstrapIdentity, keepIdentity, keepServingCertificate } from "./drivers/bootstrap.js";
 import { withConfigFile } from "./drivers/config-source.js";
 import { type MachineKubelet, startKubelet } from "./drivers/machine-kubelet.js";
+import { delayShutdown } from "./drivers/node/logind.js";
 import { onPowerSignal } from "./drivers/node/power-signal.js";
 import { Gate } from "./drivers/server/caller.js";
 import { type KubeletServer, startKubeletServer } from "./drivers/server/kubelet-server.js";
@@ -60,15 +61,17 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
           health: context.health,
           metrics: context.metrics,
         });
-  let stopListening = (): void => {};
+  let stops: (() => void)[] = [];
   const finished = new Promise<void>((resolve) => {
-    stopListening = onPowerSignal(() => void machine.kubelet.shutDown().then(resolve));
+    const shutDown = (): void => void machine.kubelet.shutDown().then(resolve);
+    const neededSeconds = config.shutdown.reduce((sum, { graceSeconds }) => sum + graceSeconds, 0);
+    stops = [onPowerSignal(shutDown), delayShutdown(neededSeconds, logger, shutDown)];
   });
   return {
     failed: Promise.race([machine.failed, tasks.failed]),
     finished,
     close: async () => {
-      stopListening();
+      for (const stop of stops) stop();
       stopWatching();
       await health?.close();
       await server.close();

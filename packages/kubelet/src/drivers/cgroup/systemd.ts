@@ -1,9 +1,9 @@
 // Slices of systemd, made and removed over its own socket: a connection for each call.
 // Source: org.freedesktop.systemd1(5); github.com/opencontainers/cgroups/systemd.
 import { existsSync } from "node:fs";
-import { connect } from "node:net";
 import type { UnitProperty } from "../../core/resources/slices.js";
-import { type Answer, decodeAnswer, encodeCall, type Value } from "./dbus-message.js";
+import { connectBus } from "../dbus/connection.js";
+import type { Answer, Value } from "../dbus/message.js";
 
 const socketPath = "/run/systemd/private";
 const answerMs = 10_000;
@@ -40,34 +40,16 @@ function refuseErrors(name: string, { isError, text }: Answer): void {
 
 function callSystemd(member: string, signature: string, body: readonly Value[]): Promise<Answer> {
   return new Promise((resolve, reject) => {
-    const socket = connect(socketPath);
+    const manager = { path: "/org/freedesktop/systemd1", interface: "org.freedesktop.systemd1.Manager" };
+    const socket = connectBus(socketPath, [{ ...manager, member, signature, body }], (message) => {
+      if (message.isAnswer) end(() => resolve(message));
+    });
     const end = (act: () => void): void => {
       socket.destroy();
       act();
     };
-    let received = Buffer.alloc(0);
-    let isGreeted = false;
     socket.setTimeout(answerMs, () => end(() => reject(new Error(`systemd did not answer ${member} within ${answerMs} ms`))));
     socket.once("error", (error) => end(() => reject(new Error(`systemd cannot be reached: ${error.message}`))));
     socket.once("close", () => reject(new Error(`systemd closed the connection at ${member}`)));
-    socket.on("data", (chunk: Buffer) => {
-      received = Buffer.concat([received, chunk]);
-      if (!isGreeted) {
-        // A line of text says that we may talk. What comes in one piece with our greeting is never looked at.
-        const greetingEnd = received.indexOf("\r\n");
-        if (greetingEnd === -1) return;
-        isGreeted = true;
-        received = received.subarray(greetingEnd + 2);
-        const manager = { path: "/org/freedesktop/systemd1", interface: "org.freedesktop.systemd1.Manager" };
-        socket.write(encodeCall({ ...manager, member, signature, body }, 1));
-      }
-      for (let answer = decodeAnswer(received); answer !== undefined; answer = decodeAnswer(received)) {
-        received = received.subarray(answer.length);
-        const found = answer;
-        if (found.isAnswer) return end(() => resolve(found));
-      }
-    });
-    const user = Buffer.from(String(process.getuid?.() ?? 0)).toString("hex");
-    socket.write(`\0AUTH EXTERNAL ${user}\r\nBEGIN\r\n`);
   });
 }

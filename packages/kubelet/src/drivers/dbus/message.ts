@@ -1,9 +1,11 @@
-// Messages of D-Bus, as far as slices need them. Source: the D-Bus specification, "Marshaling" and "Message Format".
+// Messages of D-Bus, as far as slices and shutdowns need them. Source: the D-Bus specification, "Marshaling" and "Message Format".
 
 /** A value with its signature: "s" text, "b" switch, "t" 64 bits; "a…" an array; "(…)" a structure; "v" any of these. */
 export type Value = string | boolean | bigint | readonly Value[] | { readonly type: string; readonly value: Value };
 
 export interface Call {
+  /** On a bus; absent: the other end itself. */
+  readonly destination?: string;
   readonly path: string;
   readonly interface: string;
   readonly member: string;
@@ -20,7 +22,8 @@ export function encodeCall(call: Call, serial: number): Buffer {
   head.number(body.bytes.length);
   head.number(serial);
   const field = (code: number, type: string, value: string): Value => [String(code), { type, value }];
-  head.write("a(yv)", [field(1, "o", call.path), field(2, "s", call.interface), field(3, "s", call.member), field(8, "g", call.signature)]);
+  const fields = [field(1, "o", call.path), field(2, "s", call.interface), field(3, "s", call.member), field(8, "g", call.signature)];
+  head.write("a(yv)", call.destination === undefined ? fields : [...fields, field(6, "s", call.destination)]);
   head.align(8);
   return Buffer.from([...head.bytes, ...body.bytes]);
 }
