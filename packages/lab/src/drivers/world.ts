@@ -1,8 +1,8 @@
 // Entering and leaving the lab's world: one set of namespaces that holds everything, with or without root.
 //
 // W1. Everything of a lab is in one pid namespace: ending its first process ends the lab, whatever state it was in.
-// W2. Outside of it a lab leaves only its state folder, its socket folder, cgroups and the guard routes; `leaveWorld` removes
-//     the last three, after a crash too.
+// W2. Outside of it a lab leaves only its state folder, its socket folder, cgroups, the guard routes and loop devices that pods
+//     attached; `leaveWorld` removes all but the first, after a crash too.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
@@ -14,6 +14,7 @@ import { podRangesOf } from "../core/topology.js";
 import { removeCgroups } from "./cgroups.js";
 import { addGuardRoutes, removeGuardRoutes } from "./guard-routes.js";
 import { type Lab, readWorldPid, worldMark, writeWorldPid } from "./lab-state.js";
+import { detachLoopDevices } from "./loop-devices.js";
 import { nodeArgs } from "./own-programs.js";
 import { tryRun } from "./run.js";
 
@@ -87,7 +88,7 @@ export async function leaveWorld(lab: Lab): Promise<void> {
   for (let attempt = 0; attempt < 250 && !removeCgroups(lab.config.id); attempt++) await new Promise((resolve) => setTimeout(resolve, 20));
   rmSync(lab.paths.sockets, { recursive: true, force: true });
   rmSync(`${lab.paths.state}/world.pid`, { force: true });
-  if (isRoot()) await removeGuardRoutes();
+  if (isRoot()) await Promise.all([removeGuardRoutes(), detachLoopDevices(lab.paths.state)]);
 }
 
 /** A command line that runs another on the lab's network, with the machine's files. Throws Error when the lab is down. */
