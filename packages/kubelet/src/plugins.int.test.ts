@@ -94,6 +94,8 @@ describe("drivers beside the kubelet", () => {
     } as storagev1.VolumeAttachment);
 
   it("registers a driver, and tells the cluster of it", async () => {
+    // Drivers' pods mount it as a host path that must be there.
+    expect((await node.run("test", "-d", `${node.folder}/kubelet/plugins`)).code).toBe(0);
     await startDriver({
       name: driver,
       abilities: ["STAGE_UNSTAGE_VOLUME", "EXPAND_VOLUME", "GET_VOLUME_STATS"],

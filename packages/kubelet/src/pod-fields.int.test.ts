@@ -294,5 +294,9 @@ exec busybox sleep 12321`;
     await waiting("hopes", "ErrImageNeverPull");
     await create("knows-too", { containers, imagePullSecrets: [{ name: "login" }] });
     await until("knows-too", (pod) => pod.status?.phase === "Succeeded");
+    // A login of the node is one of all its pods.
+    await node.run("sh", "-c", 'echo "$1" > "$2"', "sh", login, `${node.folder}/kubelet/config.json`);
+    await create("is-let-in", { containers });
+    await until("is-let-in", (pod) => pod.status?.phase === "Succeeded");
   });
 });

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { request } from "node:http";
 import { createServer } from "node:net";
+import { networkInterfaces } from "node:os";
 import { silentLogger } from "@lenj/base";
 import { formatFullSync, planRules } from "../core/rule-plan.js";
 import { HealthPorts } from "./health-ports.js";
@@ -66,9 +67,9 @@ describe("HealthPorts", () => {
     await Promise.all([taken, free].map((server) => new Promise((resolve) => server.once("listening", resolve))));
     const [takenPort, port] = [taken, free].map((server) => (server.address() as { port: number }).port) as [number, number];
     await new Promise((resolve) => free.close(resolve));
-    const status = (): Promise<number | string> =>
+    const status = (host = "127.0.0.1"): Promise<number | string> =>
       new Promise((resolve) => {
-        request({ host: "127.0.0.1", port, agent: false }, (response) => resolve(response.resume().statusCode ?? 0))
+        request({ host, port, agent: false }, (response) => resolve(response.resume().statusCode ?? 0))
           .on("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? ""))
           .end();
       });
@@ -77,6 +78,8 @@ describe("HealthPorts", () => {
     try {
       await ports.sync([{ ...service, name: "other", port: takenPort }, service]);
       expect(await status()).toBe(200);
+      const hasIPv6 = Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ address }) => address === "::1"));
+      if (hasIPv6) expect(await status("::1")).toBe(200);
       await ports.sync([{ ...service, localEndpoints: 0 }]);
       expect(await status()).toBe(503);
       await ports.sync([]);
