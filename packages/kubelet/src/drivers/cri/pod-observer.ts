@@ -197,7 +197,9 @@ export class PodObserver implements ObservedRuntime {
     const uid = event.kind === "changed" ? (event.sandbox?.labels[labels.podUID] ?? event.sandbox?.metadata?.uid) : undefined;
     // What is removed is so by this kubelet, as a rule, which knows.
     if (event.kind !== "changed" || event.sandbox === undefined || uid === undefined) return this.#changed.ring();
-    this.#toldSandboxes.set(event.sandbox.id, event.sandbox);
+    // A runtime may tell of a sandbox before it has its address.
+    if (event.sandbox.network?.ip || event.sandbox.state !== PodSandboxState.SANDBOX_READY)
+      this.#toldSandboxes.set(event.sandbox.id, event.sandbox);
     for (const container of event.containers) this.#toldContainers.set(container.id, container);
     if (this.#round?.named.has(uid) !== true) void this.#look(uid, signal);
   }
