@@ -1,4 +1,5 @@
 // One sync of a pod that is to run: folders, cgroup, volumes, then the steps of its plan. Upstream: Kubelet.SyncPod, kuberuntime SyncPod.
+import type { Timer } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { containerResources } from "../core/cri/container-config.js";
 import type { Draft } from "../core/cri/draft.js";
@@ -61,8 +62,11 @@ const retryMs = 10_000;
 /** A pod that begins anew is in a hurry: its own grace period does not count, as upstream. */
 const resetGraceSeconds = 0;
 
-/** A container with a new image is missed only after so long: upstream looks at the runtime once a second, and clients count on that. */
-const replacementMsMax = 1_000;
+/**
+ * A container with a new image is missed only after so long: upstream looks at the runtime once a second, and clients count on that. A new
+ * sandbox waits as long for its first container, to be told with it.
+ */
+const untoldMsMax = 1_000;
 
 /** The kernel takes no longer name. */
 const hostnameLettersMax = 64;
@@ -156,13 +160,15 @@ export class PodSyncer {
     const isReplacing = plan.killPod === undefined && plan.kill.length > 0 && plan.kill.every(({ reason }) => reason === "changed");
     if (!isReplacing && (plan.killPod !== undefined || plan.kill.length > 0)) input.onProgress(waiting);
     if (plan.reset !== undefined) return this.#reset(plan.reset, input);
-    // As it was then: its successor may run by now, and is not ready before its hook has ended.
-    const missing = isReplacing ? ports.clock.after(replacementMsMax, () => input.onProgress(waiting, runtime)) : undefined;
+    let late: Timer | undefined;
+    // As it was then: a container may run by now, and is not ready before its hook has ended.
+    const tellLate = (seen: PodRuntimeState): void => void (late ??= ports.clock.after(untoldMsMax, () => input.onProgress(waiting, seen)));
     const onProgress = (): void => {
-      missing?.cancel();
+      late?.cancel();
       input.onProgress(waiting);
     };
-    const dueMs = await this.#start(plan, { ...input, runtime, onProgress }, volumes, waiting).finally(() => missing?.cancel());
+    if (isReplacing) tellLate(runtime);
+    const dueMs = await this.#start(plan, { ...input, runtime, onProgress, tellLate }, volumes, waiting).finally(() => late?.cancel());
     return { waiting, retryAtMs: dueMs === undefined ? retryAtMs : earliest(retryAtMs, dueMs) };
   }
 
@@ -195,7 +201,7 @@ export class PodSyncer {
   /** Notes in `waiting` what did not start. Resolves with the time of the next thing to do, if there is one. */
   async #start(
     plan: PodPlan,
-    input: SyncInput,
+    input: SyncInput & { readonly tellLate: (seen: PodRuntimeState) => void },
     volumes: ReadonlyMap<string, ReadyVolume>,
     waiting: Map<string, WaitingReason>,
   ): Promise<number | undefined> {
@@ -211,7 +217,7 @@ export class PodSyncer {
     if (plan.createSandbox !== undefined) {
       await this.#createSandbox(pod, config, signal);
       runtime = await ports.observer.observe(podUID(pod), signal);
-      input.onProgress(waiting);
+      input.tellLate(runtime);
     }
     const sandbox = runtime.sandboxes[0];
     if (sandbox === undefined || plan.start.length === 0) return undefined;

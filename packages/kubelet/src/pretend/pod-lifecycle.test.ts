@@ -160,3 +160,17 @@ it("signals a container when its preStop hook has ended", async () => {
   expect(client.objects(resources.pods)).toEqual([]);
   await node.close();
 });
+
+it.each([
+  [0, [false, true]],
+  [5, [false, true, false]],
+])("tells its address with its first container, or after a second (a hook of %i s)", async (seconds, areAddresses) => {
+  const { client, node, pass, run } = await startNode(() => ({ startsAfterMs: 0 }));
+  await run({ containers: [{ ...app, lifecycle: { postStart: { sleep: { seconds } } } }] });
+  await pass(6_000);
+  const writes = client.calls.filter(({ resource, subresource }) => resource === "pods" && subresource === "status");
+  const statuses = writes.map(({ object }) => (object as corev1.Pod).status);
+  expect(statuses.map((status) => status?.podIP !== undefined)).toEqual(areAddresses);
+  expect(statuses.findIndex((status) => status?.phase === "Running")).toBe(statuses.length - 1);
+  await node.close();
+});
