@@ -16,7 +16,7 @@ import { parseSeccompProfile, type SeccompProfile } from "../core/seccomp/bpf.js
 import type { Environment } from "./environment.js";
 import { accountsOf, linkedFolder, realPathOf } from "./images/image-facts.js";
 import type { StoredImage } from "./images/image-store.js";
-import { exitDraft, networkPin, pidFile, pipe, runDirectory, sharedMemory, shimName } from "./layout.js";
+import { exitDraft, pidFile, pipe, runDirectory, sharedMemory, shimName } from "./layout.js";
 import { ownUsersOf } from "./own-users.js";
 import { resolveInRoot } from "./rooted-path.js";
 import { provideSandboxFiles, readHostname } from "./sandbox-files.js";
@@ -94,7 +94,7 @@ export function describeLaunch(
     // The tree's own root is that of the upper layer.
     chownSync(join(directory, "upper"), hostIDOf(users.uids, 0), hostIDOf(users.uids, 0));
   }
-  const namespaces = planNamespaces(environment, sandbox, context, targetPID);
+  const namespaces = planNamespaces(sandbox, context, targetPID);
   const ownsIPC = sandbox.config.linux?.securityContext?.namespaceOptions?.ipc !== NamespaceMode.NODE;
   const requested = config.mounts.map((mount) => observeMount(environment, mount));
   const sandboxFiles = provideSandboxFiles(environment.sandboxRecords.directoryOf(sandbox.id), config.mounts);
@@ -143,7 +143,6 @@ export function describeLaunch(
 }
 
 function planNamespaces(
-  environment: Environment,
   sandbox: SandboxRecord,
   context: LinuxContainerSecurityContext | undefined,
   targetPID: number | undefined,
@@ -155,7 +154,7 @@ function planNamespaces(
   if (pod?.ipc !== NamespaceMode.NODE) join_.push({ path: `${pause}/ipc`, type: CLONE_NEWIPC });
   if (pod?.network !== NamespaceMode.NODE) {
     join_.push({ path: `${pause}/uts`, type: CLONE_NEWUTS });
-    join_.push({ path: networkPin(environment.layout, sandbox.id), type: CLONE_NEWNET });
+    join_.push({ path: `${pause}/net`, type: CLONE_NEWNET });
   }
   // The container's own wish decides; the pod's is the kubelet's default for it.
   const pid = context?.namespaceOptions?.pid ?? pod?.pid ?? NamespaceMode.POD;

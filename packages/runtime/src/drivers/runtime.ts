@@ -18,16 +18,7 @@ import type { ContainerEvent, Environment } from "./environment.js";
 import { ExitWatch } from "./exit-watch.js";
 import { ImageStore } from "./images/image-store.js";
 import { type ForegroundProgram, Launcher } from "./launcher.js";
-import {
-  containerRecords,
-  exitsDirectory,
-  type Layout,
-  launcherDirectory,
-  mountPointLayers,
-  networkPin,
-  sandboxRecords,
-  shimName,
-} from "./layout.js";
+import { containerRecords, exitsDirectory, type Layout, launcherDirectory, mountPointLayers, sandboxRecords, shimName } from "./layout.js";
 import { MountPointLayers } from "./mount-point-layers.js";
 import { observeNodeRights } from "./node-facts.js";
 import { ownUsersOf } from "./own-users.js";
@@ -171,12 +162,14 @@ export class Runtime {
   /** Connects to a port on a pod's loopback; standard input and output are the connection. */
   forward(sandbox: SandboxRecord, port: number): ForegroundProgram {
     const usesNodeNetwork = sandbox.config.linux?.securityContext?.namespaceOptions?.network === NamespaceMode.NODE;
-    const { rights, layout, launcher } = this.environment;
+    const { rights, launcher } = this.environment;
+    const { state } = this.getSandbox(sandbox.id);
+    if (state.name !== "ready") throw new RuntimeError("UNKNOWN", `sandbox container "${sandbox.id}" is not running`);
     return launcher.runForeground(
       assembleForward({
         architecture: rights.architecture,
         shimName,
-        networkNamespace: usesNodeNetwork ? undefined : networkPin(layout, sandbox.id),
+        networkNamespace: usesNodeNetwork ? undefined : `/proc/${state.pid}/ns/net`,
         port,
       }),
     );

@@ -4,7 +4,8 @@
 // Not:   which address and link names (core/ipam.ts), files of the pod (drivers/sandbox-files.ts).
 // B1. The pause process runs in all namespaces of the sandbox; its end is the sandbox's end.
 // B2. As first process of a shared pid namespace it reaps what it inherits.
-// B3. The network namespace is pinned by a bind mount, so that it can be entered and torn down without any process.
+// B3. A network namespace for plugins is pinned by a bind mount: they take their links away when no process is left. No other is, for each
+//     mount of the node is copied for each container.
 // B4. What the shim is to tear down is gone before its exit file appears.
 
 import {
@@ -81,7 +82,7 @@ export interface SandboxLaunch {
   readonly exitDraft: string;
   /** "empty": its own, to which others add links. Undefined: the node's network. */
   readonly network: PodNetwork | "empty" | undefined;
-  /** File that pins the network namespace; made here. */
+  /** File that pins an empty network namespace; made here. */
   readonly networkPin: string;
   readonly newUtsNamespace: boolean;
   readonly newIpcNamespace: boolean;
@@ -217,7 +218,6 @@ function emitNetwork(program: Program, network: PodNetwork | "empty", nodeSocket
   const link = { hostIndex, hostName: network.hostName, nodeSocket, podSocket };
   emitAddresses(program, { ...link, podIP, gateway });
   if (network.ipv6 !== undefined) emitAddresses(program, { ...link, podIP: network.ipv6.podIP.bytes, gateway: network.ipv6.gateway.bytes });
-  emitPin(program, "/proc/self/ns/net", pin);
 }
 
 interface LinkEnds {
