@@ -83,11 +83,13 @@ export function assembleExec(launch: ExecLaunch): AssembledProgram {
   program.call("close", [target]);
   const ends = launch.terminal ? undefined : emitPipes(program, launch.stdin);
   if (launch.terminal) emitOpenTerminal(program, masterDescriptor);
+  // Before the process: it may end the container, in which nothing can be started then.
+  const outputs = ends === undefined ? [] : emitPipeHelpers(program, ends);
   program.call("clone", [SIGCHLD, 0, 0, 0, 0], { into: pid, note: "process" });
   program.jumpIfEqual(pid, 0, child);
   emitStartedReport(program, pid);
   if (ends === undefined) emitTerminalMain(program, launch, pid);
-  else emitPipesMain(program, ends, pid);
+  else emitPipesMain(program, ends, pid, outputs);
   program.place(failed);
   emitFailureReport(program, 125);
 
@@ -148,12 +150,17 @@ function emitTerminalMain(program: Program, launch: ExecLaunch, pid: Variable): 
   emitWaitAndReport(program, pid, [outputHelper]);
 }
 
-function emitPipesMain(program: Program, pipes: ProcessPipes, pid: Variable): void {
+/** Returns those that carry output. */
+function emitPipeHelpers(program: Program, pipes: ProcessPipes): Variable[] {
   const outputs = [program.variable(), program.variable()];
   const inputHelper = program.variable();
   emitCopyHelper(program, pipes.stdout.read, 1, { pid: outputs[0] as Variable });
   emitCopyHelper(program, pipes.stderr.read, 2, { pid: outputs[1] as Variable });
   if (pipes.hasStdin) emitCopyHelper(program, 0, pipes.stdin.write, { pid: inputHelper });
+  return outputs;
+}
+
+function emitPipesMain(program: Program, pipes: ProcessPipes, pid: Variable, outputs: readonly Variable[]): void {
   for (const ends of [pipes.stdin, pipes.stdout, pipes.stderr]) {
     program.call("close", [ends.read], { onError: "ignore" });
     if (ends.write !== ends.read) program.call("close", [ends.write], { onError: "ignore" });
