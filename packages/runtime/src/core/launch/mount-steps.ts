@@ -292,5 +292,5 @@ function emitMakeFile(program: Program, path: string, folders: Folders): void {
 }
 
 function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf("/")) || "/";
+  return path.slice(0, Math.max(path.lastIndexOf("/"), 0)) || "/";
 }
