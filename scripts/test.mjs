@@ -33,6 +33,8 @@ const debianPackages = {
   h2load: "nghttp2-client",
   chromium: "chromium",
   "qemu-aarch64": "qemu-user",
+  "docker-registry": "docker-registry",
+  zstd: "zstd",
 };
 
 /** Suites by cost. Tests of processes wait much of their time: for elections, leases and probes. */
