@@ -10,9 +10,10 @@ import type { RpcCall } from "@lenj/rpc-server";
 import { checkAtStart } from "./check-at-start.js";
 import type { HashReport } from "./core/compare-hashes.js";
 import { StoreError, toGrpcStatus } from "./core/errors.js";
+import { prepareDataDirectory } from "./data-directory.js";
 import { JWTTokens } from "./drivers/auth/jwt-tokens.js";
 import { CorruptionChecker } from "./drivers/corruption-checker.js";
-import { makeFolder, syncFolder } from "./drivers/durable-files.js";
+import { syncFolder } from "./drivers/durable-files.js";
 import { Face } from "./drivers/face.js";
 import { forceNewCluster } from "./drivers/force-new-cluster.js";
 import { type ClientHTTPOptions, clientHTTP } from "./drivers/http/client-http.js";
@@ -133,7 +134,7 @@ export class Member {
   static async start(startParts: StartParts, signal: AbortSignal): Promise<Member> {
     const { config } = startParts;
     const folder = memberFolder(config);
-    makeFolder(folder);
+    await prepareDataDirectory(startParts);
     const measures = { times: new RequestTimes({ ...startParts, ...config.warnings }), peerCounts: new PeerCounts() };
     const parts = { ...startParts, measures };
     const { identity, peers } = await identifyMember(config, folder, parts.logger);

@@ -1,6 +1,6 @@
 // The way in: snapshots of Debian's etcd and of our own clusters, restored to clusters of several sizes.
 import { spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programOf } from "@lenj/base/programs";
@@ -194,7 +194,7 @@ describe("restoring", () => {
     expectAccess(url);
     const back = join(folder, "back.db");
     expect(store("snapshot", "save", back, "--endpoints", url).stderr).toMatch(/user name is empty|permission denied/);
-    expect(existsSync(`${back}.part`)).toBe(false);
+    expect(readdirSync(folder).filter((name) => name.startsWith("back.db"))).toEqual([]);
     succeed(store("snapshot", "save", back, "--endpoints", url, "--user", "root:secret"));
     await etcd.close();
     rmSync(etcd.dataDir, { recursive: true });

@@ -1,8 +1,8 @@
 // Files and folders that are there after a power loss.
 //
 // A file's own fsync says nothing about its name: that is in the folder, which has an fsync of its own.
-import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, writeFileSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 
 /** Makes what was created, renamed or removed in `folder` durable. */
 export function syncFolder(folder: string): void {
@@ -16,14 +16,19 @@ export function syncFolder(folder: string): void {
 
 /** Makes a folder, for its owner only, and what is missing above it. One that is there stays as it is. */
 export function makeFolder(folder: string): void {
-  const made = mkdirSync(folder, { recursive: true, mode: 0o700 });
-  if (made === undefined) return;
-  const last = dirname(made);
-  for (let above = dirname(resolve(folder)); ; above = dirname(above)) {
-    syncFolder(above);
-    if (above === last) return;
+  if (isDirectory(folder)) return;
+  const parent = dirname(folder);
+  if (parent !== folder) makeFolder(parent);
+  try {
+    mkdirSync(folder, { mode: 0o700 });
+  } catch (error) {
+    // Members that start together can share a parent directory.
+    if (!isDirectory(folder)) throw error;
   }
+  syncFolder(parent);
 }
+
+const isDirectory = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
 /** `to` may not be a folder with something in it. Both are in the same filesystem. */
 export function renameDurably(from: string, to: string): void {

@@ -1,9 +1,10 @@
 // Fetches a snapshot from a running member into a file. Upstream: client/v3/snapshot.
-import { createHash } from "node:crypto";
-import { rmSync } from "node:fs";
+import { createHash, randomBytes } from "node:crypto";
+import { rmSync, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { StoreError } from "../core/errors.js";
+import { SnapshotFile } from "./backup/snapshot-file.js";
 import { renameDurably } from "./durable-files.js";
 import { authenticate, channelOf, type EndpointAccess } from "./endpoint-channel.js";
 
@@ -14,11 +15,15 @@ export interface SnapshotDownloadOptions extends EndpointAccess {
   readonly signal: AbortSignal;
 }
 
-/** Writes `<path>.part` and renames it once all of it is on disk. Returns the version that the server says it is. */
+/**
+ * Writes a new temporary file and renames it to `path` once all of it is on disk. Returns the server's version.
+ * Throws CONFIG_INVALID if that would replace anything but an earlier snapshot or an empty file.
+ */
 export async function downloadSnapshot(options: SnapshotDownloadOptions): Promise<string> {
-  const part = `${options.path}.part`;
+  await checkReplaceable(options.path);
+  const part = `${options.path}.${randomBytes(4).toString("hex")}.part`;
   const client = new etcdserverpb.MaintenanceClient(...channelOf(options.endpoint, options));
-  const file = await open(part, "w", 0o600);
+  const file = await open(part, "wx", 0o600);
   try {
     const call = client.snapshot({}, await authenticate(options.endpoint, options));
     const cancel = (): void => call.cancel();
@@ -40,6 +45,15 @@ export async function downloadSnapshot(options: SnapshotDownloadOptions): Promis
   }
 }
 
+async function checkReplaceable(path: string): Promise<void> {
+  const existing = statSync(path, { throwIfNoEntry: false });
+  if (existing === undefined || (existing.isFile() && (existing.size === 0 || (await SnapshotFile.isSnapshot(path))))) return;
+  throw new StoreError(
+    "CONFIG_INVALID",
+    `Cannot save the snapshot: ${path} exists and is not a snapshot. Remove it or choose another path`,
+  );
+}
+
 /** The last message holds the SHA-256 of those before; a stream that was cut off has none. */
 async function receive(call: AsyncIterable<etcdserverpb.SnapshotResponse>, file: FileHandle): Promise<string> {
   const hash = createHash("sha256");
@@ -49,7 +63,7 @@ async function receive(call: AsyncIterable<etcdserverpb.SnapshotResponse>, file:
     hash.update(last);
     last = response.blob;
     version = response.version;
-    await file.write(response.blob);
+    await file.appendFile(response.blob);
   }
   if (!hash.digest().equals(last)) throw new StoreError("DATA_DAMAGED", "Cannot save snapshot: what arrived does not match its sha256");
   return version;

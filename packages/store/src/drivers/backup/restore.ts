@@ -3,25 +3,27 @@
 // Owns:  `<data-dir>/member.restoring` until it is complete, then renamed to `member`.
 // R1. All members of the new cluster that are restored from the same snapshot hold the same state at the same place in the log, so that
 //     they form a cluster, of whatever size. Nothing of the old cluster's membership or log carries over.
-// R2. `member` exists only complete: a crash leaves `member.restoring`, which the next attempt removes.
+// R2. `member` exists only complete: a crash leaves `member.restoring`, which the next attempt removes (staging.ts).
 // R3. With a bump, the revision is moved on and everything before it is compacted: clients that remember later revisions of the old cluster
 //     are told so and read anew, instead of taking what they see for old news.
 // Source: etcd etcdutl/snapshot/v3_snapshot.go (Restore).
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
+import { basename } from "node:path";
 import type { Clock } from "@lenj/base";
 import { decodeMain, writeUint64 } from "@lenj/mvcc";
 import { MemberRecord } from "@lenj/proto/raft";
 import { marksOfBucket, type Row, rowFromEtcd, type StateMarks } from "../../backup/etcd-schema.js";
 import { type ReplayOptions, replayArchive } from "../../backup/replay.js";
-import { type InitialMember, parseInitialCluster } from "../../config.js";
+import { type InitialMember, parseInitialCluster, type StoreConfig } from "../../config.js";
 import { StoreError } from "../../core/errors.js";
 import { Membership } from "../../core/membership.js";
-import { makeFolder, renameDurably, syncFolder } from "../durable-files.js";
+import { renameDurably } from "../durable-files.js";
 import { createIdentity } from "../identity.js";
 import { LevelBackend } from "../level/level-backend.js";
 import { levelFolder } from "../level/level-folder.js";
 import { LevelLog } from "../level/level-log.js";
 import { SnapshotFile } from "./snapshot-file.js";
+import { isStaging, stage, unmarkStaging } from "./staging.js";
 
 /** The log of a restored cluster goes on after entries that never were, one a member, as if it had just been founded. */
 const restoredTerm = 1;
@@ -50,25 +52,40 @@ export interface RestoreResult {
 
 /** Throws CONFIG_INVALID for options that do not fit, DATA_DAMAGED and BoltError for a snapshot that cannot be used. */
 export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreResult> {
-  const members = checkedMembers(options);
+  const initialMembers = checkedMembers(options);
   const folder = `${options.dataDir}/member`;
-  const unfinished = `${folder}.restoring`;
-  rmSync(unfinished, { recursive: true, force: true });
-  if (existsSync(options.dataDir) && readdirSync(options.dataDir).length > 0)
+  const unfinished = restoreStaging(options.dataDir);
+  const entries = existsSync(options.dataDir) ? readdirSync(options.dataDir) : [];
+  if (entries.some((name) => name !== basename(unfinished) || !isStaging(unfinished)))
     throw new StoreError("CONFIG_INVALID", `data-dir ${JSON.stringify(options.dataDir)} not empty or could not be read`);
   const snapshot = await SnapshotFile.open(options.snapshotPath);
   try {
     if (!options.skipHashCheck) await snapshot.checkHash();
-    makeFolder(unfinished);
-    const revision = await writeState(unfinished, snapshot, members, options);
-    await writeLog(unfinished, members);
-    const identity = createIdentity(unfinished, { name: options.name, clusterToken: options.initialClusterToken, initialMembers: members });
-    syncFolder(unfinished);
+    const member = { name: options.name, clusterToken: options.initialClusterToken, initialMembers };
+    const result = await stage(unfinished, () => writeMember(unfinished, snapshot, member, options));
     renameDurably(unfinished, folder);
-    return { revision, ...identity };
+    unmarkStaging(folder);
+    return result;
   } finally {
     await snapshot.close();
   }
+}
+
+/** The directory that `restore` works in. */
+export const restoreStaging = (dataDir: string): string => `${dataDir}/member.restoring`;
+
+type StateOptions = Pick<RestoreOptions, "bumpRevision" | "replay" | "clock">;
+
+/** Writes the state, log and identity of one member of a new cluster into `folder`. */
+export async function writeMember(
+  folder: string,
+  snapshot: SnapshotFile,
+  member: Pick<StoreConfig, "name" | "clusterToken" | "initialMembers">,
+  options: StateOptions,
+): Promise<RestoreResult> {
+  const revision = await writeState(folder, snapshot, member.initialMembers, options);
+  await writeLog(folder, member.initialMembers);
+  return { revision, ...createIdentity(folder, member) };
 }
 
 /** Upstream's checks and words: VerifyBootstrap. */
@@ -96,7 +113,7 @@ async function writeState(
   folder: string,
   snapshot: SnapshotFile,
   members: readonly InitialMember[],
-  options: RestoreOptions,
+  options: StateOptions,
 ): Promise<number> {
   const backend = await LevelBackend.open(await levelFolder(folder).open("state"), options.clock);
   let failure: Error | undefined;

@@ -36,6 +36,17 @@ export class SnapshotFile {
     }
   }
 
+  /** Whether the file is a database followed by a hash. The database in an etcd data directory has no hash. */
+  static async isSnapshot(path: string): Promise<boolean> {
+    const snapshot = await SnapshotFile.open(path).catch(() => undefined);
+    if (snapshot === undefined) return false;
+    try {
+      return (await snapshot.handle.stat()).size % sectorBytes === hashBytes;
+    } finally {
+      await snapshot.close();
+    }
+  }
+
   /** Throws DATA_DAMAGED, in upstream's words, unless the file ends with the SHA-256 of the rest. */
   async checkHash(): Promise<void> {
     const { size } = await this.handle.stat();

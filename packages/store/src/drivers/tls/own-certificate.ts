@@ -1,6 +1,7 @@
 // --auto-tls and --peer-auto-tls: a certificate that the member makes for itself, once, in its data folder.
 // Source: etcd client/pkg/transport/listener.go (SelfCert).
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, writeFileSync } from "node:fs";
+import { makeFolder } from "../durable-files.js";
 
 export interface OwnCertificateOptions {
   /** "<data-dir>/fixtures/client" or ".../peer". */
@@ -15,7 +16,9 @@ export interface OwnCertificateOptions {
 export async function ensureOwnCertificate({ folder, hosts, validYears, nowMs }: OwnCertificateOptions): Promise<void> {
   const { certFile, keyFile } = ownCertificateFiles(folder);
   if (existsSync(certFile) && existsSync(keyFile)) return;
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  makeFolder(folder);
+  // A certificate or key without its counterpart may be the user's, so it is kept.
+  for (const file of [certFile, keyFile]) if (existsSync(file)) renameSync(file, `${file}.${Math.round(nowMs)}.old`);
   const { createSelfSigned } = await import("@lenj/component-base/pki");
   const { cert, key } = await createSelfSigned({ organization: "etcd", hosts, validDays: validYears * 365, nowMs });
   writeFileSync(certFile, cert, { mode: 0o644 });
