@@ -25,6 +25,11 @@ export class RevisionClock {
     for (const waiter of due) waiter.settle(true);
   }
 
+  /** Goes back to `revision`, if that is lower: the store was rolled back. */
+  rewind(revision: number): void {
+    this.#revision = Math.min(this.#revision, revision);
+  }
+
   get isAwaited(): boolean {
     return this.#waiters.length > 0;
   }

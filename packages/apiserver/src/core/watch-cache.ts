@@ -68,7 +68,7 @@ export interface Watcher {
   readonly initial: readonly WatchItem[];
   readonly queue: BoundedQueue<WatchItem>;
   /** Offered what comes while the queue's consumer waits; what it takes does not go through the queue. */
-  taker: ((item: WatchItem) => boolean) | undefined;
+  taker?: ((item: WatchItem) => boolean) | undefined;
   /** Queues a bookmark at the cache's present revision. */
   offerBookmark(): void;
   close(): void;
@@ -256,6 +256,11 @@ export class WatchCache {
     this.#endWatchers("stopped");
   }
 
+  /** Ends all watchers with 410 Expired, so that their clients list again instead of resuming. */
+  expireWatchers(reason: string): void {
+    this.#failWatchers(newExpired(reason));
+  }
+
   /** Ends all watchers and forgets everything: nothing will keep the cache up to date any more. */
   close(): void {
     this.#isClosed = true;
@@ -314,8 +319,12 @@ export class WatchCache {
   }
 
   #endWatchers(why: WatcherEnd): void {
+    this.#failWatchers(new WatcherEnded(why));
+  }
+
+  #failWatchers(error: Error): void {
     for (const watcher of [...this.#watchers]) {
-      watcher.queue.fail(new WatcherEnded(why));
+      watcher.queue.fail(error);
       this.#forget(watcher);
     }
   }

@@ -3,11 +3,12 @@
 // Owns:  translation between the port and etcd's messages, the leases of keys that expire.
 // Not:   the client's connections (closed by who made it).
 // Source: k8s.io/apiserver pkg/storage/etcd3.
-import type { Clock } from "@lenj/base";
-import { type EtcdClient, EtcdError, prefixEnd } from "@lenj/etcd-client";
-import type { mvccpb } from "@lenj/proto/etcd";
+import { type Clock, type Logger, silentLogger } from "@lenj/base";
+import { type EtcdClient, EtcdError, isEtcdError, prefixEnd } from "@lenj/etcd-client";
+import type { etcdserverpb, mvccpb } from "@lenj/proto/etcd";
 import { isProgressReliable } from "../core/progress-support.js";
 import {
+  isStorageError,
   type ListPage,
   type ListRange,
   type ObjectStorage,
@@ -19,6 +20,7 @@ import {
   type WriteOutcome,
 } from "../core/storage.js";
 import { type GuardedWrite, GuardedWriter } from "./guarded-write.js";
+import { RollbackGuard } from "./rollback-guard.js";
 
 /** One lease serves the keys of this window: a lease a key would drown the store. Source: etcd3 lease_manager.go. */
 const leaseReuseMs = 60_000;
@@ -36,34 +38,37 @@ export class EtcdStorage implements ObjectStorage {
   /** By endpoint, for those whose version is known. */
   readonly #reliableProgress = new Map<string, boolean>();
   readonly #writer: GuardedWriter;
+  readonly #rollbacks: RollbackGuard;
+  readonly #logger: Logger;
   #watchedPrefix = "";
   #revisionAsked: Promise<number> | undefined;
 
   /** `endpoints`: the members whose versions decide what may be relied on. Default: whichever answers. */
-  constructor(client: EtcdClient, clock: Clock, endpoints: readonly string[] = [""]) {
+  constructor(client: EtcdClient, clock: Clock, endpoints: readonly string[] = [""], logger: Logger = silentLogger) {
     this.#client = client;
     this.#clock = clock;
     this.#endpoints = endpoints;
-    this.#writer = new GuardedWriter({ client, clock, isProgressReliable: () => this.#isProgressReliable() });
+    this.#writer = new GuardedWriter({ client, clock });
+    this.#rollbacks = new RollbackGuard(logger);
+    this.#logger = logger;
   }
 
   async get(key: string, options: StorageCallOptions = {}): Promise<{ record: StoredRecord | undefined; revision: number }> {
-    const response = await this.#call(() => this.#client.range({ key: Buffer.from(key) }, callOptions(options)));
+    const response = await this.#range({ key: Buffer.from(key) }, callOptions(options));
+    await this.#rollbacks.relisted(options.signal);
     const pair = response.kvs[0];
     return { record: pair === undefined ? undefined : recordOf(pair), revision: response.header?.revision ?? 0 };
   }
 
   async list(range: ListRange, options: StorageCallOptions = {}): Promise<ListPage> {
-    const response = await this.#call(() =>
-      this.#client.range(
-        {
-          key: Buffer.from(range.startKey ?? range.prefix),
-          rangeEnd: prefixEnd(Buffer.from(range.prefix)),
-          limit: range.limit ?? 0,
-          revision: range.revision ?? 0,
-        },
-        { ...callOptions(options), timeoutMs: 60_000 },
-      ),
+    const response = await this.#range(
+      {
+        key: Buffer.from(range.startKey ?? range.prefix),
+        rangeEnd: prefixEnd(Buffer.from(range.prefix)),
+        limit: range.limit ?? 0,
+        revision: range.revision ?? 0,
+      },
+      { ...callOptions(options), timeoutMs: 60_000 },
     );
     return {
       records: response.kvs.map(recordOf),
@@ -83,8 +88,16 @@ export class EtcdStorage implements ObjectStorage {
     expectedRevision: number,
     options: StorageCallOptions & { ttlSeconds?: number | undefined } = {},
   ): Promise<WriteOutcome> {
-    const lease = options.ttlSeconds === undefined ? 0n : await this.#leaseFor(options.ttlSeconds);
-    return this.#write({ key, expectedRevision, value, lease, options });
+    const { ttlSeconds } = options;
+    if (ttlSeconds === undefined) return this.#write({ key, expectedRevision, value, lease: 0n, options });
+    const write = async (): Promise<WriteOutcome> =>
+      this.#write({ key, expectedRevision, value, lease: await this.#leaseFor(ttlSeconds), options });
+    return write().catch((error: unknown) => {
+      if (!isEtcdError(error, "LEASE_NOT_FOUND")) throw error;
+      // A restored store does not have the leases that were granted after its snapshot.
+      this.#leases.clear();
+      return write();
+    });
   }
 
   delete(key: string, expectedRevision: number, options: StorageCallOptions = {}): Promise<WriteOutcome> {
@@ -99,29 +112,42 @@ export class EtcdStorage implements ObjectStorage {
       return this.#askRevision();
     });
     const revision = await this.#revisionAsked;
+    await this.#rollbacks.relisted(signal);
     signal?.throwIfAborted();
     return revision;
   }
 
   async #askRevision(): Promise<number> {
     // Any linearizable read tells; a key that does not exist is the cheapest.
-    const response = await this.#call(() => this.#client.range({ key: Buffer.from("\u0000"), countOnly: true }));
+    const response = await this.#range({ key: Buffer.from("\u0000"), countOnly: true });
     return response.header?.revision ?? 0;
+  }
+
+  async #range(...args: Parameters<EtcdClient["range"]>): Promise<etcdserverpb.RangeResponse> {
+    const sentAt = this.#rollbacks.position;
+    const response = await this.#call(() => this.#client.range(...args));
+    this.#rollbacks.check(sentAt, response.header?.revision ?? 0);
+    return response;
   }
 
   async *watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<StorageMessage> {
     const key = Buffer.from(prefix);
     this.#watchedPrefix = prefix;
     void this.#learnVersions(signal);
+    const rollback = this.#rollbacks.startWatch();
+    const startedAt = this.#rollbacks.position;
     try {
       for await (const message of this.#client.watch({
         key,
         rangeEnd: prefixEnd(key),
         startRevision: afterRevision + 1,
         progressNotify: true,
-        signal,
+        signal: AbortSignal.any([signal, rollback]),
       })) {
+        // Either this member lags or the store was rolled back. A linearizable read tells which.
+        if (message.created && message.revision < this.#rollbacks.position.revision) await this.#askRevision();
         if (message.progress) {
+          this.#rollbacks.observe(startedAt, message.revision);
           yield { revision: message.revision, changes: [] };
           continue;
         }
@@ -129,10 +155,11 @@ export class EtcdStorage implements ObjectStorage {
         const changes = message.events.map(changeOf);
         // The header may be ahead of events still to come, so the last event counts.
         const revision = changes.at(-1)?.revision ?? 0;
-        this.#writer.onRevision(revision);
+        this.#rollbacks.observe(startedAt, revision);
         yield { revision, changes };
       }
     } catch (error) {
+      if (error === rollback.reason) this.#rollbacks.onReported();
       throw translate(error);
     }
   }
@@ -168,8 +195,22 @@ export class EtcdStorage implements ObjectStorage {
 
   async #write(write: Omit<GuardedWrite, "key" | "signal"> & { key: string; options: StorageCallOptions }): Promise<WriteOutcome> {
     const { options, ...rest } = write;
-    const outcome = await this.#call(() => this.#writer.write({ ...rest, key: Buffer.from(write.key), signal: options.signal }));
-    return outcome.done ? outcome : { done: false, current: outcome.found === undefined ? undefined : recordOf(outcome.found) };
+    await this.#rollbacks.relisted(options.signal);
+    const sentAt = this.#rollbacks.position;
+    const startMs = this.#clock.monotonicMs();
+    try {
+      const outcome = await this.#writer.write({ ...rest, key: Buffer.from(write.key), signal: options.signal });
+      if (!outcome.done) return { done: false, current: outcome.found === undefined ? undefined : recordOf(outcome.found) };
+      this.#rollbacks.check({ ...sentAt, revision: sentAt.revision + 1 }, outcome.revision);
+      return outcome;
+    } catch (cause) {
+      const error = translate(cause);
+      if (isStorageError(error, "UNAVAILABLE") || isStorageError(error, "TIMEOUT")) {
+        const tookMs = Math.round(this.#clock.monotonicMs() - startMs);
+        this.#logger.warn("A write to the store failed", { key: write.key, tookMs, reason: error.message });
+      }
+      throw error;
+    }
   }
 
   async #leaseFor(ttlSeconds: number): Promise<bigint> {

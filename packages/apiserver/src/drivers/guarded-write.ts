@@ -1,28 +1,42 @@
-// Writes that take effect once, although members of the store die, hang or are cut off while they are under way.
+// Conditional writes with a known outcome, even if a store member dies, hangs or is partitioned while they are in flight.
 //
-// Such a write may have happened, or happen later, when no answer comes. It names the revision of what it changes, and with that:
-// G1. It cannot take effect twice, since the first time changes the revision: it is sent again. When the comparison then fails, the history of
-//     the key says whose change came first: this one, and it is done, or another's.
-// G2. One that makes an object names "nothing there", which can come true again. So it names a barrier too, a key that nobody has written.
-//     Writing that key bars what is under way; from then on the history of the object's key is the whole truth.
-// No upstream counterpart: there clients are told that the request timed out.
-import { randomUUID } from "node:crypto";
-import { type Clock, delay, startDeadline } from "@lenj/base";
-import { type EtcdClient, EtcdError, isEtcdError } from "@lenj/etcd-client";
+// Without a response, the stored bytes cannot show whether a write took effect: another client may have written the same bytes, and a
+// deletion leaves none. So each write also updates a receipt, a key that only this write may change (write-receipts.ts).
+// G1. A write and its receipt change in one transaction, and only if the receipt is unchanged. So a write takes effect at most once.
+// G2. After a lost response, a second transaction voids the receipt if it is still unchanged, and reads it otherwise. Either the receipt
+//     proves that the write took effect, and at which revision, or the write can never take effect and is safe to send again.
+// G3. If that transaction does not succeed in time, the outcome is reported as unknown, never as a success or a conflict.
+// Upstream has no counterpart: it reports every lost response as a timeout.
+import { type Clock, delay } from "@lenj/base";
+import { type EtcdClient, EtcdError, type EtcdErrorCode, isEtcdError } from "@lenj/etcd-client";
 import type { etcdserverpb, mvccpb } from "@lenj/proto/etcd";
+import { StorageError } from "../core/storage.js";
+import { type Receipt, WriteReceipts } from "./write-receipts.js";
 
-/** For the first attempt; each later one gets twice the time of that before, all together the whole. */
+/** The first request's timeout. It doubles with each request that times out. */
 const firstAttemptMs = 2_500;
 const wholeMs = 10_000;
-/** Much longer than a request is under way. */
-const barrierTTLSeconds = 3_600;
-const progressEveryMs = 50;
+const retryMs = 50;
 
-type Operation = NonNullable<Parameters<EtcdClient["txn"]>[0]["success"]>[number];
+const applied = Buffer.from("applied");
+const voided = Buffer.from("void");
+
+/** Errors with which a store rejects a transaction without applying it. */
+const rejections: ReadonlySet<EtcdErrorCode> = new Set([
+  "INVALID_ARGUMENT",
+  "LEASE_NOT_FOUND",
+  "PERMISSION_DENIED",
+  "TOO_MANY_REQUESTS",
+  "UNAUTHENTICATED",
+]);
+
+type Transaction = Parameters<EtcdClient["txn"]>[0];
+type Operation = NonNullable<Transaction["success"]>[number];
+type Comparison = NonNullable<Transaction["compare"]>[number];
 
 export interface GuardedWrite {
   readonly key: Buffer;
-  /** 0: nothing may be there. */
+  /** 0: the key must not exist. */
   readonly expectedRevision: number;
   /** Undefined: the key is deleted. */
   readonly value: Uint8Array | undefined;
@@ -36,146 +50,154 @@ export type GuardedOutcome =
   | { readonly done: false; readonly found: mvccpb.KeyValue | undefined };
 
 export interface GuardedWriterParts {
-  readonly client: EtcdClient;
+  readonly client: Pick<EtcdClient, "txn" | "leaseGrant">;
   readonly clock: Clock;
-  /** Whether a progress message comes after all that it speaks of; without that nobody can say that a key has no history. */
-  readonly isProgressReliable: () => boolean;
+}
+
+/** The time that is left for one write. */
+interface Budget {
+  readonly endMs: number;
+  attemptMs: number;
 }
 
 export class GuardedWriter {
-  #barrier = newBarrier();
-  #raising: Promise<void> = Promise.resolve();
-  /** The newest that any answer named: what is sent now takes effect after it. */
-  #revision = 0;
+  readonly #receipts: WriteReceipts;
 
-  constructor(private readonly parts: GuardedWriterParts) {}
-
-  onRevision(revision: number): void {
-    if (revision > this.#revision) this.#revision = revision;
+  constructor(private readonly parts: GuardedWriterParts) {
+    this.#receipts = new WriteReceipts(parts.client, parts.clock);
   }
 
-  /** Rejects with EtcdError; after UNAVAILABLE and TIMEOUT the outcome is unknown. */
+  /** Rejects with StorageError TIMEOUT if the outcome is unknown, and with EtcdError if the store rejected the write or was not reached. */
   async write(write: GuardedWrite): Promise<GuardedOutcome> {
-    const { clock } = this.parts;
-    const endMs = clock.monotonicMs() + wholeMs;
-    const isNew = write.expectedRevision === 0;
-    const since = isNew ? this.#revision : write.expectedRevision;
-    for (let attempt = 0; ; attempt += 1) {
-      const barrier = this.#barrier;
-      const canRepeat = !isNew || (since !== 0 && this.parts.isProgressReliable());
-      const leftMs = endMs - clock.monotonicMs();
-      try {
-        // One that cannot be sent again waits for as long as there is hope: a slow disk is no lost answer.
-        const outcome = await this.#send(write, barrier, canRepeat ? Math.min(leftMs, firstAttemptMs * 2 ** attempt) : leftMs, canRepeat);
-        // Nothing there, and yet refused: barred because of another write that met the same member.
-        if (isNew && !outcome.done && outcome.found === undefined && barrier !== this.#barrier) continue;
-        if (outcome.done || isNew || attempt === 0) return outcome;
-        return (await this.#ownChange(write, since)) ?? outcome;
-      } catch (error) {
-        const isUnknown = isEtcdError(error, "UNAVAILABLE") || isEtcdError(error, "TIMEOUT");
-        if (!isUnknown || clock.monotonicMs() >= endMs || !canRepeat) throw error;
-      }
-      if (!isNew) continue;
-      await this.#raise(barrier);
-      const own = await this.#ownChange(write, since);
-      if (own !== undefined) return own;
-    }
-  }
-
-  async #send(
-    { key, expectedRevision, value, lease, signal }: GuardedWrite,
-    barrier: Buffer,
-    timeoutMs: number,
-    failsWhenSilent: boolean,
-  ): Promise<GuardedOutcome> {
-    const operation = value === undefined ? deletionOf(key) : putOf(key, value, lease);
-    const response = await this.parts.client.txn(
-      {
-        compare: expectedRevision === 0 ? [isAt(key, 0), isAt(barrier, 0)] : [isAt(key, expectedRevision)],
-        success: [operation],
-        failure: [{ request: { $case: "requestRange", value: { key } } } as Operation],
-      },
-      { timeoutMs, failsWhenSilent, ...(signal !== undefined && { signal }) },
-    );
-    const revision = response.header?.revision ?? 0;
-    this.onRevision(revision);
-    if (response.succeeded) return { done: true, revision };
-    const first = response.responses[0]?.response;
-    return { done: false, found: first?.$case === "responseRange" ? first.value.kvs[0] : undefined };
-  }
-
-  /** Bars what named `barrier` and has not taken effect: one key for all that meet the same trouble. */
-  async #raise(barrier: Buffer): Promise<void> {
-    if (barrier === this.#barrier) {
-      this.#barrier = newBarrier();
-      this.#raising = this.#writeBarrier(barrier);
-    }
-    await this.#raising;
-  }
-
-  async #writeBarrier(barrier: Buffer): Promise<void> {
-    const { client, clock } = this.parts;
-    const endMs = clock.monotonicMs() + wholeMs;
-    const { ID } = await client.leaseGrant({ TTL: barrierTTLSeconds });
-    for (;;) {
-      try {
-        const { header } = await client.put({ key: barrier, lease: ID }, { timeoutMs: firstAttemptMs, failsWhenSilent: true });
-        this.onRevision(header?.revision ?? 0);
-        return;
-      } catch (error) {
-        // Written twice, it bars as well.
-        if (clock.monotonicMs() >= endMs) throw error;
-      }
-    }
-  }
-
-  /** The first change of the key after `since`, if that is what was asked for. (Another's that leaves the very same bytes counts as well.) */
-  async #ownChange({ key, value }: GuardedWrite, since: number): Promise<GuardedOutcome | undefined> {
-    const change = await this.#firstChange(key, since);
-    if (change?.kv === undefined) return undefined;
-    const isDeletion = Number(change.type) === 1;
-    const isOwn = value === undefined ? isDeletion : !isDeletion && Buffer.compare(change.kv.value, value) === 0;
-    return isOwn ? { done: true, revision: change.kv.modRevision } : undefined;
-  }
-
-  async #firstChange(key: Buffer, since: number): Promise<mvccpb.Event | undefined> {
-    const { client, clock } = this.parts;
-    const until = this.#revision;
-    const deadline = startDeadline(clock, wholeMs);
-    let isOver = false;
-    const ask = async (): Promise<void> => {
-      while (!isOver) {
-        client.requestProgress();
-        await delay(clock, progressEveryMs);
-      }
-    };
-    void ask();
     try {
-      for await (const { events, progress, revision } of client.watch({ key, startRevision: since + 1, signal: deadline.signal })) {
-        if (events.length > 0) return events[0];
-        if (progress && revision >= until) return undefined;
+      return await this.#writeWithReceipt(write);
+    } catch (error) {
+      if (!isEtcdError(error, "NO_SPACE") || write.value !== undefined) throw error;
+      return await this.#deleteFromFullStore(write, error);
+    }
+  }
+
+  async #writeWithReceipt(write: GuardedWrite): Promise<GuardedOutcome> {
+    const { clock } = this.parts;
+    const budget: Budget = { endMs: clock.monotonicMs() + wholeMs, attemptMs: firstAttemptMs };
+    for (let isLeaseRenewed = false; ; ) {
+      const receipt = await this.#receipts.take();
+      let failure: EtcdError;
+      try {
+        const outcome = await this.#send(write, receipt, budget);
+        if (outcome !== undefined) return outcome;
+        failure = new EtcdError("UNAVAILABLE", "the store no longer has the receipt of an earlier write");
+        this.#receipts.discardLease(receipt);
+      } catch (error) {
+        if (!isEtcdError(error)) throw error;
+        failure = error;
+        if (error.code === "LEASE_NOT_FOUND" && !isLeaseRenewed) {
+          isLeaseRenewed = true;
+          this.#receipts.discardLease(receipt);
+          continue;
+        }
+        // etcd can apply the transaction that exceeds its quota, so that receipt is not used again.
+        if (error.code === "NO_SPACE") throw error;
+        if (error.surelyNotSent || rejections.has(error.code)) {
+          this.#receipts.release(receipt, receipt.revision);
+          if (!error.surelyNotSent) throw error;
+          await delay(clock, retryMs, write.signal);
+        } else {
+          const revision = await this.#settle(receipt, budget, write.signal);
+          if (revision !== undefined) return { done: true, revision };
+        }
       }
-      return undefined;
-    } catch (cause) {
-      throw new EtcdError("TIMEOUT", "etcdserver: request timed out", { cause });
-    } finally {
-      isOver = true;
-      deadline.cancel();
+      if (clock.monotonicMs() >= budget.endMs) throw failure;
+    }
+  }
+
+  /** G1. Returns undefined if only the receipt's comparison failed, as it does after the store was restored from a snapshot. */
+  async #send(write: GuardedWrite, receipt: Receipt, budget: Budget): Promise<GuardedOutcome | undefined> {
+    const { key, expectedRevision, value, lease, signal } = write;
+    const transaction = {
+      compare: [isAt(key, expectedRevision), isAt(receipt.key, receipt.revision)],
+      success: [value === undefined ? deletionOf(key) : putOf(key, value, lease), putOf(receipt.key, applied, receipt.lease)],
+      failure: [rangeOf(key)],
+    };
+    const response = await this.#request(transaction, budget, signal);
+    const revision = response.header?.revision ?? 0;
+    if (response.succeeded) {
+      this.#receipts.release(receipt, revision);
+      return { done: true, revision };
+    }
+    const found = foundIn(response);
+    if ((found?.modRevision ?? 0) === expectedRevision) return undefined;
+    this.#receipts.release(receipt, receipt.revision);
+    return { done: false, found };
+  }
+
+  /** G2. Returns the revision at which the write took effect, or undefined if it did not and never will. */
+  async #settle(receipt: Receipt, budget: Budget, signal: AbortSignal | undefined): Promise<number | undefined> {
+    const { clock } = this.parts;
+    const transaction = {
+      compare: [isAt(receipt.key, receipt.revision)],
+      success: [putOf(receipt.key, voided, receipt.lease)],
+      failure: [rangeOf(receipt.key)],
+    };
+    for (;;) {
+      let response: etcdserverpb.TxnResponse;
+      try {
+        response = await this.#request(transaction, budget, signal);
+      } catch (error) {
+        if (!isEtcdError(error)) throw error;
+        if (error.code === "LEASE_NOT_FOUND" || error.code === "NO_SPACE" || clock.monotonicMs() >= budget.endMs)
+          throw unknownOutcome(error);
+        await delay(clock, retryMs, signal);
+        continue;
+      }
+      const found = response.succeeded ? { value: voided, modRevision: response.header?.revision ?? 0 } : foundIn(response);
+      if (found === undefined || found.modRevision < receipt.revision) throw unknownOutcome(new Error("the store has lost its receipt"));
+      this.#receipts.release(receipt, found.modRevision);
+      return applied.equals(found.value) ? found.modRevision : undefined;
+    }
+  }
+
+  /** A store over its quota accepts no receipt, but deletions must still work: they are how space is freed. */
+  async #deleteFromFullStore({ key, expectedRevision, signal }: GuardedWrite, noSpace: EtcdError): Promise<GuardedOutcome> {
+    const transaction = { compare: [isAt(key, expectedRevision)], success: [deletionOf(key)] };
+    const response = await this.parts.client.txn(transaction, signal && { signal }).catch((error: unknown) => {
+      throw isEtcdError(error) ? unknownOutcome(error) : error;
+    });
+    // The attempt that exceeded the quota may be what changed the key.
+    if (!response.succeeded) throw unknownOutcome(noSpace);
+    return { done: true, revision: response.header?.revision ?? 0 };
+  }
+
+  async #request(transaction: Transaction, budget: Budget, signal: AbortSignal | undefined): Promise<etcdserverpb.TxnResponse> {
+    const { client, clock } = this.parts;
+    const timeoutMs = Math.max(firstAttemptMs, Math.min(budget.attemptMs, budget.endMs - clock.monotonicMs()));
+    try {
+      return await client.txn(transaction, { timeoutMs, failsWhenSilent: true, ...(signal !== undefined && { signal }) });
+    } catch (error) {
+      if (isEtcdError(error, "TIMEOUT")) budget.attemptMs *= 2;
+      throw error;
     }
   }
 }
 
-const newBarrier = (): Buffer => Buffer.from(`lenj-barrier/${randomUUID()}`);
+const unknownOutcome = (cause: Error): StorageError =>
+  new StorageError("TIMEOUT", `the outcome of the write is unknown: ${cause.message}`, { cause });
 
-const isAt = (key: Buffer, revision: number): etcdserverpb.Compare => ({
+function foundIn({ responses }: etcdserverpb.TxnResponse): mvccpb.KeyValue | undefined {
+  const first = responses[0]?.response;
+  return first?.$case === "responseRange" ? first.value.kvs[0] : undefined;
+}
+
+const isAt = (key: Buffer, revision: number): Comparison => ({
   result: 0 as etcdserverpb.Compare_CompareResult,
   target: 2 as etcdserverpb.Compare_CompareTarget,
   key,
-  rangeEnd: Buffer.alloc(0),
-  targetUnion: { $case: "modRevision", value: BigInt(revision) } as unknown as NonNullable<etcdserverpb.Compare["targetUnion"]>,
+  targetUnion: { $case: "modRevision", value: BigInt(revision) },
 });
 
 const putOf = (key: Buffer, value: Uint8Array, lease: bigint): Operation =>
   ({ request: { $case: "requestPut", value: { key, value, lease } } }) as Operation;
 
 const deletionOf = (key: Buffer): Operation => ({ request: { $case: "requestDeleteRange", value: { key } } }) as Operation;
+
+const rangeOf = (key: Buffer): Operation => ({ request: { $case: "requestRange", value: { key } } }) as Operation;

@@ -3,7 +3,7 @@
 // Owns:  the watch on the store, and how far it is.
 // Not:   the caches and the way into their versions (version-view.ts).
 // F1. One watch feeds all views, so they all have been given everything up to the same revision.
-// F2. A view never goes back: when history was lost it is reset to a newer state and its watchers end.
+// F2. When history was compacted or rolled back, a view is reset to the store's current state and its watchers end.
 // F3. The loop has one suspension point a message; between two of them all views have been given the same.
 // F4. A resource that is added later is read by itself, and joins the watch without a gap.
 // Source: k8s.io/apiserver pkg/storage/cacher (reflector, progress requests).
@@ -145,7 +145,7 @@ export class StoreFeed implements CacheFreshness {
       } catch (error) {
         if (signal.aborted) return;
         if (isStorageError(error, "COMPACTED")) {
-          logger.warn("Store history was compacted, reading everything again", { revision: from ?? 0 });
+          logger.warn("Cannot resume the store watch, reading everything again", { revision: from ?? 0, reason: error.message });
           from = undefined;
           continue;
         }
@@ -162,6 +162,7 @@ export class StoreFeed implements CacheFreshness {
     const places = [...this.#places.values()];
     const found = new Map<Place, ReadRecord[]>(places.map((place) => [place, []]));
     const revision = await this.#scan("", signal, (place, record) => found.get(place)?.push(record));
+    if (this.#isWarm && revision <= this.revision) this.#rewind(revision);
     for (const [place, records] of found) this.#deliver(place, records, revision);
     this.#progress.advance(revision);
     if (!this.#isWarm)
@@ -174,6 +175,13 @@ export class StoreFeed implements CacheFreshness {
     for (const place of this.#places.values()) if (!found.has(place)) this.read(place.fed);
     this.#reportWarm();
     return revision;
+  }
+
+  /** The store was rolled back. A client that resumed its watch would wait for a revision of the lost history. */
+  #rewind(revision: number): void {
+    const reason = `the store was rolled back from resource version ${this.revision} to ${revision}`;
+    this.#progress.rewind(revision);
+    for (const { fed } of this.#places.values()) for (const view of fed.views) view.cache.expireWatchers(reason);
   }
 
   /** Like the whole, for one resource. A failure is tried again until somebody else has read it or nobody wants it. */

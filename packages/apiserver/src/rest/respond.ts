@@ -212,6 +212,7 @@ export function statusOf(error: unknown): Status {
   if (isStorageError(error)) {
     if (error.code === "UNAVAILABLE")
       return newServiceUnavailable("the server is currently unable to handle the request: the store did not answer").status;
+    if (error.code === "TIMEOUT") return newTimeout("the store did not confirm the write, which may still take effect", 0).status;
     return newInternalError(error).status;
   }
   if (error instanceof DOMException && error.name === "TimeoutError")

@@ -35,7 +35,7 @@ export interface ServerPorts {
   readonly grpc: number;
 }
 
-const storeFlags = (folder: string, all: readonly MemberPorts[], position: number): string[] => {
+export const storeFlags = (folder: string, all: readonly MemberPorts[], position: number): string[] => {
   const { store, peer } = all[position] as MemberPorts;
   return [
     `--name=s${position}`,
@@ -113,9 +113,26 @@ export class ProcessCluster implements AsyncDisposable {
   store!: ChildProcess;
   server!: ChildProcess;
 
+  /** All members of the store. */
+  members: readonly ChildProcess[] = [];
+
+  get storeEndpoints(): string[] {
+    return this.#members.map(({ store }) => `http://127.0.0.1:${store}`);
+  }
+
+  /** The flags with which `lenj-store restore` creates the first member's data directory. */
+  get restoreFlags(): string[] {
+    return storeFlags(this.folder, this.#members, 0).filter((flag) => !/^--(listen|advertise)-/.test(flag));
+  }
+
+  /** What all processes have logged so far. */
+  get log(): string {
+    return this.#logs.join("");
+  }
+
   startStore(): void {
-    const started = this.#members.map((_, position) => this.#spawn(...this.kind.command(storeFlags(this.folder, this.#members, position))));
-    this.store = started[0] as ChildProcess;
+    this.members = this.#members.map((_, position) => this.#spawn(...this.kind.command(storeFlags(this.folder, this.#members, position))));
+    this.store = this.members[0] as ChildProcess;
   }
 
   async startServer(): Promise<void> {
@@ -132,7 +149,7 @@ export class ProcessCluster implements AsyncDisposable {
     const { folder } = this;
     const server = this.#spawn(process.execPath, [
       main,
-      `--etcd-servers=${this.#members.map(({ store }) => `http://127.0.0.1:${store}`).join()}`,
+      `--etcd-servers=${this.storeEndpoints.join()}`,
       "--bind-address=127.0.0.1",
       `--secure-port=${ports.rest}`,
       `--grpc-port=${ports.grpc}`,
@@ -164,7 +181,14 @@ export class ProcessCluster implements AsyncDisposable {
 
   fetch(
     path: string,
-    options: { method?: string; headers?: Record<string, string>; body?: string; anonymous?: boolean; port?: number } = {},
+    options: {
+      method?: string;
+      headers?: Record<string, string>;
+      body?: string;
+      anonymous?: boolean;
+      port?: number;
+      onOpen?: () => void;
+    } = {},
   ): Promise<{ code: number; headers: Record<string, string | string[] | undefined>; body: string }> {
     return new Promise((resolve, reject) => {
       const { ca, cert, key } = this.pem;
@@ -180,6 +204,7 @@ export class ProcessCluster implements AsyncDisposable {
           ...(options.anonymous !== true && { cert, key }),
         },
         (response) => {
+          options.onOpen?.();
           const chunks: Buffer[] = [];
           response.on("data", (chunk: Buffer) => chunks.push(chunk));
           response.on("end", () =>

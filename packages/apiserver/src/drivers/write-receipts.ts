@@ -1,0 +1,65 @@
+// The keys in which the store records whether a write took effect (guarded-write.ts).
+//
+// R1. A receipt belongs to one write at a time. It is reused only when its revision is known and no request can still change it.
+// R2. Receipts lie outside the prefix of all objects and are attached to a lease, so the store deletes them when they are no longer used.
+import { randomBytes } from "node:crypto";
+import type { Clock } from "@lenj/base";
+import type { EtcdClient } from "@lenj/etcd-client";
+
+const leaseTTLSeconds = 1_200;
+/** The rest of the lease's lifetime is for writes in flight. */
+const leaseReuseMs = 600_000;
+
+export interface Receipt {
+  readonly key: Buffer;
+  /** Of its last change; 0 before its first use. */
+  readonly revision: number;
+  readonly lease: bigint;
+}
+
+interface Pool {
+  readonly lease: bigint;
+  readonly prefix: string;
+  readonly untilMs: number;
+  readonly free: Receipt[];
+  created: number;
+}
+
+export class WriteReceipts {
+  #pool: Pool | undefined;
+  #opening: Promise<Pool> | undefined;
+
+  constructor(
+    private readonly client: Pick<EtcdClient, "leaseGrant">,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Rejects with EtcdError if a lease is needed and the store grants none. */
+  async take(): Promise<Receipt> {
+    let pool = this.#pool;
+    if (pool === undefined || this.clock.monotonicMs() >= pool.untilMs) {
+      this.#opening ??= this.#open().finally(() => {
+        this.#opening = undefined;
+      });
+      pool = await this.#opening;
+    }
+    return pool.free.pop() ?? { key: Buffer.from(`${pool.prefix}${pool.created++}`), revision: 0, lease: pool.lease };
+  }
+
+  /** R1. `revision` is that of the receipt's last change. */
+  release(receipt: Receipt, revision: number): void {
+    if (this.#pool?.lease === receipt.lease) this.#pool.free.push({ ...receipt, revision });
+  }
+
+  /** Stops using the receipts that share this one's lease. */
+  discardLease({ lease }: Receipt): void {
+    if (this.#pool?.lease === lease) this.#pool = undefined;
+  }
+
+  async #open(): Promise<Pool> {
+    const untilMs = this.clock.monotonicMs() + leaseReuseMs;
+    const { ID } = await this.client.leaseGrant({ TTL: leaseTTLSeconds });
+    this.#pool = { lease: ID, prefix: `lenj-receipt/${randomBytes(8).toString("hex")}/`, untilMs, free: [], created: 0 };
+    return this.#pool;
+  }
+}
