@@ -1,5 +1,22 @@
 // The api-server's flags, named and defaulted as kube-apiserver's.
-import { boolFlag, durationFlag, type FlagSpecs, type FlagValues, floatFlag, intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { existsSync } from "node:fs";
+import {
+  boolFlag,
+  durationFlag,
+  type FlagSpec,
+  type FlagSpecs,
+  type FlagValues,
+  floatFlag,
+  intFlag,
+  listFlag,
+  stringFlag,
+} from "@lenj/component-base";
+
+/** Upstream takes one file for each use of the flag, so a path may contain commas. A value that names no file is split at them. */
+function fileListFlag(description: string): FlagSpec<readonly string[]> {
+  const list = listFlag(description);
+  return { ...list, parse: (text, previous) => (existsSync(text) ? [...(previous ?? []), text] : list.parse(text, previous)) };
+}
 
 export const apiserverFlags = {
   "advertise-address": stringFlag(
@@ -91,7 +108,7 @@ export const apiserverFlags = {
   "requestheader-username-headers": listFlag("Headers with the user name"),
   "secure-port": intFlag("Port of the HTTPS API", 6443),
   "service-account-issuer": listFlag("Issuers of service account tokens; the first signs new ones"),
-  "service-account-key-file": listFlag("Public (or private) keys to verify service account tokens with"),
+  "service-account-key-file": fileListFlag("Public (or private) keys to verify service account tokens with"),
   "service-account-signing-key-file": stringFlag("Private key that signs service account tokens"),
   "service-cluster-ip-range": stringFlag(
     "CIDR from which cluster IPs are given; one of each family at most, comma-separated",

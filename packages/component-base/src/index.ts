@@ -22,6 +22,7 @@ export { optimiseLate } from "./drivers/late-optimising.js";
 export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
 export { removeFile, removeTree } from "./drivers/remove-files.js";
+export { requestURL } from "./drivers/request-url.js";
 export { readTLSFiles, serverIdentity, type TLSFiles, type TLSMaterial, validateTLSFiles, watchTLSFiles } from "./drivers/tls-files.js";
 export {
   boolFlag,

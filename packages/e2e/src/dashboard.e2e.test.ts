@@ -25,6 +25,7 @@ describeLab("the dashboard", () => {
     const ask = async (path: string, headers: Record<string, string>, method = "GET"): Promise<number> =>
       (await fetch(`${origin}${path}`, { method, headers })).status;
     expect(await ask("/", {})).toBe(401);
+    expect([await ask("//", {}), await ask("//", { cookie })]).toEqual([401, 404]);
     expect(await ask("/", { cookie })).toBe(200);
     expect(await ask("/page/main.js", { cookie })).toBe(200);
     expect(await ask("/page/../main.js", { cookie })).toBe(404);

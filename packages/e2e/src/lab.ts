@@ -74,14 +74,14 @@ export const canRunLabs = process.getuid?.() === 0 && spawnSync("unshare", ["--n
 let sharedInThisFile: { readonly lab: Lab; readonly state: string } | undefined;
 
 export class Lab {
+  kubeconfig: string;
+
   /** `directory`, where the lab has one of its own, goes with the lab. */
   constructor(
     readonly state: string,
     private readonly directory?: string,
-  ) {}
-
-  get kubeconfig(): string {
-    return `${this.state}/kubeconfig`;
+  ) {
+    this.kubeconfig = `${state}/kubeconfig`;
   }
 
   /** The lab that the files of one worker share, one after the other; brought up by its first user, taken down by the test command (or by the file itself when run alone). */

@@ -1,8 +1,38 @@
 // What the `lenj` command's arguments mean.
 import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import { InvalidArgumentError } from "commander";
-import { parseSignedDuration } from "./core/experiment/field-reader.js";
 import { type PublishedPort, publishedPortOf } from "./core/published-port.js";
+import { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "./core/units.js";
+
+/** Each real node has a /24 of the pod network and an address in 10.200.1.0/24. */
+const nodesMax = 250;
+/** Longer timers overflow. */
+const durationMsMax = 24 * 86_400_000;
+const nodeMemoryBytesMin = 64 * 2 ** 20;
+
+export function parseNodeCount(text: string): number {
+  const count = parseCount(text);
+  if (count > nodesMax) throw new InvalidArgumentError(`Must be at most ${nodesMax}. For more nodes, use --pretend-nodes.`);
+  return count;
+}
+
+export function parsePort(text: string): number {
+  if (!/^\d{1,5}$/.test(text) || Number(text) < 1 || Number(text) > 65_535)
+    throw new InvalidArgumentError("Must be a port from 1 to 65535.");
+  return Number(text);
+}
+
+export function parseCPUs(text: string): number {
+  const cpus = readCPUs(text);
+  if (cpus === undefined || cpus < 0.01) throw new InvalidArgumentError("Must be at least 10m of a CPU, such as 2, 0.5 or 500m.");
+  return cpus;
+}
+
+export function parseNodeMemory(text: string): number {
+  const bytes = parseBytes(text);
+  if (bytes < nodeMemoryBytesMin) throw new InvalidArgumentError(`Must be at least 64Mi, but is ${bytes} bytes. Give a unit, such as 2Gi.`);
+  return bytes;
+}
 
 export function parsePretendNodes(text: string): number {
   if (!/^\d{1,4}$/.test(text) || Number(text) > 1_000) throw new InvalidArgumentError("Must be a whole number from 0 to 1000.");
@@ -38,7 +68,9 @@ export function parseRate(text: string): number {
 
 /** "2025-03-09T04:00:00Z", in milliseconds since 1970. */
 export function parseTimeMs(text: string): number {
-  const timeMs = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
+  // RFC 3339 allows a space for the T.
+  const isTime = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/.test(text);
+  const timeMs = isTime ? Date.parse(text.replace(" ", "T")) : Number.NaN;
   if (Number.isNaN(timeMs))
     throw new InvalidArgumentError("Must be a time with its zone, such as 2025-03-09T04:00:00Z or 2025-03-30T01:30+01:00.");
   return timeMs;
@@ -58,23 +90,31 @@ export function parseRuntime(text: string): string {
 }
 
 export function parseSeconds(text: string): number {
-  const match = /^(\d+)(s|m|h)$/.exec(text);
-  if (match === null) throw new InvalidArgumentError("Must be a duration in whole seconds, such as 10s or 5m.");
-  return Number(match[1]) * { s: 1, m: 60, h: 3_600 }[match[2] as "s"];
+  const seconds = (readDurationMs(text) ?? -1) / 1_000;
+  if (!Number.isInteger(seconds) || seconds < 0)
+    throw new InvalidArgumentError("Must be a duration in whole seconds, such as 10s or 1m30s.");
+  return seconds;
 }
 
 /** In milliseconds. */
+export function parseLifetime(text: string): number {
+  const durationMs = readDurationMs(text) ?? -1;
+  if (durationMs < 0) throw new InvalidArgumentError("Must be a duration, such as 500ms, 10s or 1m30s.");
+  return durationMs;
+}
+
+/** A duration that a timer waits for. */
 export function parseMilliseconds(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
-  if (match === null) throw new InvalidArgumentError("Must be a duration, such as 500ms, 10s or 5m.");
-  return Number(match[1]) * { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }[match[2] as "ms"];
+  const durationMs = parseLifetime(text);
+  if (durationMs > durationMsMax) throw new InvalidArgumentError("Must be at most 576h.");
+  return durationMs;
 }
 
 /** In milliseconds; `-5m` is behind. */
 export function parseSkew(text: string): number {
-  const skewMs = parseSignedDuration(text);
+  const skewMs = readDurationMs(text);
   if (skewMs === undefined) throw new InvalidArgumentError("Must be a duration, such as 30s or -5m.");
-  return skewMs;
+  return Math.round(skewMs);
 }
 
 export function parsePercent(text: string): number {
@@ -85,9 +125,9 @@ export function parsePercent(text: string): number {
 
 /** In bits a second. */
 export function parseBits(text: string): number {
-  const match = /^(\d+)([kmg]?)bit$/i.exec(text);
-  if (match === null || Number(match[1]) === 0) throw new InvalidArgumentError("Must be a rate, such as 500kbit or 10mbit.");
-  return Number(match[1]) * { "": 1, k: 1e3, m: 1e6, g: 1e9 }[(match[2] as string).toLowerCase() as "k"];
+  const bits = readBitsPerSecond(text);
+  if (bits === undefined) throw new InvalidArgumentError("Must be a rate, such as 500kbit or 1.5mbit.");
+  return bits;
 }
 
 /** "8080:30080" or "8080:shop/web:80", gathered from each time that the flag is given. */
@@ -111,8 +151,7 @@ export function parseGroups(text: string, previous: readonly string[] = []): str
 }
 
 export function parseBytes(text: string): number {
-  const match = /^(\d+)(Ki|Mi|Gi|k|M|G)?$/.exec(text);
-  if (match === null) throw new InvalidArgumentError("Must be bytes, such as 536870912, 512Mi or 2Gi.");
-  const factors: Readonly<Record<string, number>> = { Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, k: 1e3, M: 1e6, G: 1e9 };
-  return Number(match[1]) * (match[2] === undefined ? 1 : (factors[match[2]] ?? 1));
+  const bytes = readBytes(text);
+  if (bytes === undefined) throw new InvalidArgumentError("Must be a quantity of bytes, such as 512Mi, 1.5Gi or 500M.");
+  return bytes;
 }

@@ -3,6 +3,7 @@ import { createServer as createHTTPServer, type IncomingMessage, type ServerResp
 import { createServer as createHTTPSServer } from "node:https";
 import type { AddressInfo, Server, Socket } from "node:net";
 import { Counter, Gauge, Registry } from "prom-client";
+import { requestURL } from "./request-url.js";
 
 export type HealthEndpoint = "healthz" | "livez" | "readyz";
 
@@ -88,7 +89,7 @@ export async function answerHealth(
   metrics: Registry,
   more: Readonly<Record<string, Registry>> = {},
 ): Promise<boolean> {
-  const url = new URL(request.url ?? "/", "http://localhost");
+  const url = requestURL(request);
   const registries = new Map(Object.entries({ ...more, "/metrics": metrics, "/metrics/slis": health.results }));
   const registry = registries.get(url.pathname);
   if (registry !== undefined) {

@@ -1,5 +1,5 @@
 // The one place that knows winston. Lines go to standard error, as upstream's components write theirs.
-import { openSync, writeSync } from "node:fs";
+import { fstatSync, openSync, writeSync } from "node:fs";
 import { Writable } from "node:stream";
 import { format as formatText } from "node:util";
 import type { LogFields, Logger } from "@lenj/base";
@@ -42,13 +42,17 @@ export function redirectConsole(logger: Logger): void {
 }
 
 function createTransport(output: string): InstanceType<typeof transports.Stream> {
-  if (output === "stderr") return new transports.Stream({ stream: process.stderr });
-  if (output === "stdout") return new transports.Stream({ stream: process.stdout });
+  const standard = output === "stderr" ? process.stderr : output === "stdout" ? process.stdout : undefined;
+  if (standard !== undefined && !fstatSync(standard.fd).isFile()) return new transports.Stream({ stream: standard });
   // Appended synchronously: the process ends without waiting for streams, and the last lines are those that say why.
-  const file = openSync(output, "a", 0o600);
+  const file = standard?.fd ?? openSync(output, "a", 0o600);
   const stream = new Writable({
     write: (chunk: Buffer, _encoding, done) => {
-      writeSync(file, chunk);
+      try {
+        writeSync(file, chunk);
+      } catch {
+        // The disk is full. Losing the line is better than losing the process, and later lines are tried again.
+      }
       done();
     },
   });

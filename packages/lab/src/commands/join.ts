@@ -1,5 +1,4 @@
 // `lenj join`: a node of this machine for a lab that runs on another one.
-import { existsSync, mkdirSync } from "node:fs";
 import { hostname } from "node:os";
 import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
@@ -7,13 +6,15 @@ import { parseToken } from "../core/machines/discovery.js";
 import { linkDevice } from "../core/machines/link.js";
 import type { LabConfig, Member } from "../core/topology.js";
 import { ControlClient } from "../drivers/control-client.js";
+import { followStart } from "../drivers/follow-start.js";
 import { rememberLab } from "../drivers/known-labs.js";
-import { type Lab, labIdentity, labPaths, readLab, writeLab } from "../drivers/lab-state.js";
+import { findLab, type Lab, labIdentity, labPaths, writeLab } from "../drivers/lab-state.js";
 import { discoverLab } from "../drivers/machines/discover.js";
 import { addressTowards, askForLink, becomeNode, type Enrolment, remainNode, writeIdentity } from "../drivers/machines/enrol.js";
 import { bringLink } from "../drivers/machines/machine-keeper.js";
+import { checkNewStateDirectory, createStateDirectory } from "../drivers/state-directory.js";
 import { enterWorld, isRoot, leaveWorld } from "../drivers/world.js";
-import { checkMachine, followStart } from "./up.js";
+import { checkMachine } from "./up.js";
 
 export interface JoinOptions {
   readonly state: string;
@@ -32,7 +33,8 @@ export async function join(options: JoinOptions): Promise<void> {
     process.stdout.write(`[${((performance.now() - startedMs) / 1000).toFixed(1).padStart(5)} s] ${text}\n`);
   };
   if (!isRoot()) throw new Error("Only root can link this machine with the lab's network");
-  const existing = existsSync(`${options.state}/lab.json`) ? readLab(options.state) : undefined;
+  const existing = findLab(options.state);
+  if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing !== undefined && existing.config.member === undefined)
     throw new Error(`${existing.paths.state} has a lab of this machine's own: choose another folder with --state`);
   if (existing !== undefined && (await new ControlClient(existing).isUp()))
@@ -57,8 +59,11 @@ async function enrol({ state, server = "", hashes, ...options }: JoinOptions, sa
   await checkMachine(say);
   const enrolment = await becomeNode(config, name, new SystemClock());
   say(`known there as ${name}`);
-  mkdirSync(state, { recursive: true, mode: 0o700 });
-  return settle(enrolment, { name, lab: { address, port: Number(port) }, ca: config.caData }, state);
+  const undo = findLab(state) === undefined ? createStateDirectory(labPaths(state).state) : undefined;
+  return settle(enrolment, { name, lab: { address, port: Number(port) }, ca: config.caData }, state).catch((error: unknown) => {
+    undo?.();
+    throw error;
+  });
 }
 
 async function enrolAgain({ config: { member }, paths }: Lab): Promise<Lab> {
@@ -82,9 +87,9 @@ async function settle(
   try {
     const link = await askForLink(client, name, await addressTowards(lab), clock);
     const paths = labPaths(state);
-    await writeIdentity({ client, clock }, { name, link, identity, ca }, paths);
     const made = { config: memberConfig(labIdentity(state), { name, link, lab }), paths };
     writeLab(made);
+    await writeIdentity({ client, clock }, { name, link, identity, ca }, paths);
     return made;
   } finally {
     await client.close();

@@ -1,6 +1,8 @@
 // `lenj kubeconfig merge`: the lab as a context in the user's own kubeconfig, until `remove` or `down --purge`.
+import { randomUUID } from "node:crypto";
 import {
   chmodSync,
+  chownSync,
   closeSync,
   existsSync,
   mkdirSync,
@@ -14,9 +16,10 @@ import {
 } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
-import { currentContext, mergeKubeconfig, unmergeKubeconfig } from "../core/kubeconfig-merge.js";
+import { currentContext, hasForeignEntry, mergeKubeconfig, unmergeKubeconfig } from "../core/kubeconfig-merge.js";
 import { nameOfState } from "../drivers/known-labs.js";
 import { type Lab, readLab, readOwnLab } from "../drivers/lab-state.js";
+import { readUserText } from "../drivers/user-file.js";
 
 /** What was done, to undo it: in the lab's state folder. */
 interface Merged {
@@ -36,7 +39,10 @@ export function mergeIntoKubeconfig(options: { readonly state: string; readonly 
   if (earlier !== undefined && earlier.file !== file) removeFromKubeconfig({ state: options.state });
   let before = earlier?.file === file ? earlier.before : "";
   change(file, (text) => {
-    if (earlier === undefined) before = currentContext(text);
+    if (earlier?.file !== file) {
+      if (hasForeignEntry(text, context)) throw new Error(`it has a cluster, user or context named ${context} that Lenj did not add`);
+      before = currentContext(text);
+    }
     return mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), context, options.switch);
   });
   writeFileSync(recordOf(lab), JSON.stringify({ file, context, before } satisfies Merged));
@@ -77,19 +83,23 @@ function change(path: string, edit: (text: string) => string): void {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
     throw new Error(`Another program is changing ${file}; if none is, remove ${lock}`, { cause: error });
   }
+  const draft = `${file}.lenj-${randomUUID()}`;
   try {
-    const text = existsSync(file) ? readFileSync(file, "utf8") : "";
-    const mode = existsSync(file) ? statSync(file).mode & 0o777 : 0o600;
+    const before = statSync(file, { throwIfNoEntry: false });
+    const text = before === undefined ? "" : readUserText(file);
     let changed: string;
     try {
       changed = edit(text);
     } catch (error) {
       throw new Error(`Cannot change ${file}: ${(error as Error).message}`, { cause: error });
     }
-    writeFileSync(`${file}.lenj`, changed, { mode: 0o600 });
-    chmodSync(`${file}.lenj`, mode);
-    renameSync(`${file}.lenj`, file);
+    writeFileSync(draft, changed, { mode: 0o600, flag: "wx", flush: true });
+    chmodSync(draft, before === undefined ? 0o600 : before.mode & 0o777);
+    // Under sudo the file stays its owner's.
+    if (before !== undefined && process.getuid?.() === 0) chownSync(draft, before.uid, before.gid);
+    renameSync(draft, file);
   } finally {
+    rmSync(draft, { force: true });
     rmSync(lock, { force: true });
   }
 }

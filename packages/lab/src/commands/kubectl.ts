@@ -1,13 +1,14 @@
 // `lenj kubectl` and `lenj env`: other programs pointed at this lab.
 import { spawn } from "node:child_process";
+import { quoteForShell } from "../core/shell.js";
 import { resolveKubectl } from "../drivers/kubectl-program.js";
-import { readOwnLab } from "../drivers/lab-state.js";
+import { kubeconfigVariableOf, readOwnLab } from "../drivers/lab-state.js";
 
 /** Runs kubectl with the lab's kubeconfig; resolves with its exit code. */
 export async function kubectl(args: readonly string[], options: { state: string }): Promise<number> {
   const { paths } = readOwnLab(options.state);
   const program = await resolveKubectl(paths.state);
-  const child = spawn(program, args, { stdio: "inherit", env: { ...process.env, KUBECONFIG: `${paths.state}/kubeconfig` } });
+  const child = spawn(program, args, { stdio: "inherit", env: { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) } });
   return new Promise((resolve, reject) => {
     child.once("error", reject);
     child.once("exit", (code, signal) => resolve(signal === null ? (code ?? 1) : 128));
@@ -18,7 +19,7 @@ export async function kubectl(args: readonly string[], options: { state: string 
 export function formatEnvironment(options: { state: string }): string {
   const { config, paths } = readOwnLab(options.state);
   const variables = {
-    KUBECONFIG: `${paths.state}/kubeconfig`,
+    KUBECONFIG: kubeconfigVariableOf(paths),
     ETCDCTL_API: "3",
     // Without https://: etcdctl 3.4 would send the scheme in HTTP/2's :authority, which is not valid there; the certificates say TLS.
     ETCDCTL_ENDPOINTS: config.ports.stores.map((port) => `127.0.0.1:${port}`).join(","),
@@ -32,6 +33,6 @@ export function formatEnvironment(options: { state: string }): string {
     LENJ_KEY: `${paths.pki}/admin.key`,
   };
   return Object.entries(variables)
-    .map(([name, value]) => `export ${name}='${value.replaceAll("'", "'\\''")}'\n`)
+    .map(([name, value]) => `export ${name}=${quoteForShell(value)}\n`)
     .join("");
 }

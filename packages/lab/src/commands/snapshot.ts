@@ -1,12 +1,12 @@
 // `lenj snapshot`, `lenj rewind` and `lenj fork`: going back in time, and going on from there twice.
-import { existsSync, rmSync } from "node:fs";
 import { SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { formatTable } from "../core/table.js";
 import { ControlClient } from "../drivers/control-client.js";
-import { labIdentity, labPaths, readOwnLab, writeLab } from "../drivers/lab-state.js";
+import { labIdentity, labPaths, readOwnLab, readWorldPid } from "../drivers/lab-state.js";
+import { descendantsOf } from "../drivers/process-tree.js";
 import { run } from "../drivers/run.js";
-import { forkState, listSnapshots, removeSnapshot, rewindHosts, saveSnapshot } from "../drivers/snapshots.js";
+import { forkState, listSnapshots, readFacts, removeSnapshot, rewindState, saveSnapshot } from "../drivers/snapshots.js";
 import { down } from "./down.js";
 import { storeCommand } from "./store.js";
 import { up } from "./up.js";
@@ -19,15 +19,22 @@ const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 export async function save(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
-  await new ControlClient(lab).look();
+  const { processes } = await new ControlClient(lab).status();
   const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock: new SystemClock() });
   const saveStore = async (file: string): Promise<void> => {
-    say("Saving the store and the volumes (some seconds)");
+    say("Saving the store and the volumes; pods are paused meanwhile (some seconds)");
     const [program = "", ...args] = await storeCommand(["snapshot", "save", file], state);
     await run(program, args);
   };
+  // The controller-manager creates and deletes volumes.
+  const controllers = processes.filter(({ kind }) => kind === "controller-manager").map(({ pid }) => pid);
+  const world = readWorldPid(lab);
+  const listWriters = (): number[] =>
+    (world === undefined ? [] : descendantsOf(world))
+      .filter(({ pid, nestedPids }) => nestedPids.length > 1 || controllers.includes(pid))
+      .map(({ pid }) => pid);
   try {
-    await saveSnapshot(name, { lab, client, saveStore });
+    await saveSnapshot(name, { lab, client, saveStore, listWriters });
   } finally {
     await client.close();
   }
@@ -53,22 +60,16 @@ export function remove(name: string, { state }: StateOption): void {
 /** The lab is down in between: what ran in its pods starts anew. */
 export async function rewind(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
-  if (!listSnapshots(lab.paths).some((one) => one.name === name)) removeSnapshot(lab.paths, name); // Says which there are.
+  readFacts(lab.paths, name); // An unknown name leaves the lab running.
   await down({ state, purge: false });
   say(`Going back to ${name}`);
-  writeLab({ config: await rewindHosts(lab, name), paths: lab.paths });
+  await rewindState(lab, name);
   await up({ state });
 }
 
 export async function fork(name: string, { state, target }: StateOption & { readonly target: string }): Promise<void> {
-  const isNew = !existsSync(target);
   const origin = readOwnLab(state);
-  try {
-    say(`Making a lab of ${name} in ${target}`);
-    writeLab(await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) }));
-  } catch (error) {
-    if (isNew) rmSync(target, { recursive: true, force: true });
-    throw error;
-  }
+  say(`Making a lab of ${name} in ${target}`);
+  await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) });
   await up({ state: target });
 }

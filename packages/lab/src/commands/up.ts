@@ -1,6 +1,5 @@
 // `lenj up`: from nothing, or from whatever a crash left, to a lab in which everything is Ready.
 
-import { existsSync, mkdirSync, rmSync } from "node:fs";
 import type { Server } from "node:net";
 import { availableParallelism, totalmem } from "node:os";
 import { SystemClock } from "@lenj/base";
@@ -10,20 +9,22 @@ import { keptNodes, realGroupsOf, realGroupsProblem } from "../core/group-nodes.
 import { type ClockWish, describeClock, isOtherClock, planClock } from "../core/lab-clock.js";
 import { formatPublishedPort, type PublishedPort, publishedListener } from "../core/published-port.js";
 import { describeProblems, requiredPrograms, rootlessLimits } from "../core/requirements.js";
+import { quoteForShell } from "../core/shell.js";
 import type { ContainerRuntime, LabConfig } from "../core/topology.js";
 import { ordinals, planTopology, plural } from "../core/topology.js";
 import { detectCgroups } from "../drivers/cgroups.js";
 import { ControlClient } from "../drivers/control-client.js";
 import { refuseContainers } from "../drivers/control-of.js";
+import { followStart } from "../drivers/follow-start.js";
 import { rememberLab } from "../drivers/known-labs.js";
-import { type Lab, labIdentity, labPaths, readLab, writeLab } from "../drivers/lab-state.js";
-import { lastingProblems } from "../drivers/lasting-problems.js";
+import { findLab, kubeconfigVariableOf, type Lab, labIdentity, labPaths, writeLab } from "../drivers/lab-state.js";
 import { startMachineHelper } from "../drivers/machine-helper.js";
 import { startJoinHelper } from "../drivers/machines/join-helper.js";
 import { closeOutside, openOutside, writeResolvConf } from "../drivers/outside.js";
 import { ensureCredentials } from "../drivers/pki.js";
 import { findProgram, installMissing, missingPrograms } from "../drivers/programs.js";
 import { finishRewind } from "../drivers/snapshots.js";
+import { checkNewStateDirectory, createStateDirectory } from "../drivers/state-directory.js";
 import { enterWorld, isRoot, leaveWorld, listenLocally, probeWorld } from "../drivers/world.js";
 import { ensureOwnImages } from "../images/build.js";
 import { ImageStore } from "../images/image-store.js";
@@ -64,7 +65,8 @@ export async function up(options: UpOptions): Promise<void> {
   const say = (text: string): void => {
     process.stdout.write(`[${((performance.now() - startedMs) / 1000).toFixed(1).padStart(5)} s] ${text}\n`);
   };
-  const existing = existsSync(`${options.state}/lab.json`) ? readLab(options.state) : undefined;
+  const existing = findLab(options.state);
+  if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing !== undefined) refuseContainers(existing, "docker compose up -d");
   if (existing?.config.member !== undefined)
     throw new Error(`${options.state} has a node of another machine's lab: \`lenj join\` starts it`);
@@ -76,7 +78,7 @@ export async function up(options: UpOptions): Promise<void> {
       );
     say("lab is already up");
     await makeOwnImages(existing, say);
-    await followStart(existing, say);
+    await followStart(existing, say, true);
     printNextSteps(existing);
     return;
   }
@@ -89,8 +91,7 @@ export async function up(options: UpOptions): Promise<void> {
 
   const { lab, listeners } = await openListeners(options, existing);
   try {
-    await ensureCredentials(lab.config, lab.paths, new SystemClock().wallMs());
-    writeLab(lab);
+    await writeState(lab, existing === undefined);
     rememberLab(lab.config.id, lab.paths.state);
     refreshKubeconfig(lab);
     say(existing === undefined ? "cluster CA and certificates made" : "state of an earlier start found");
@@ -110,6 +111,17 @@ export async function up(options: UpOptions): Promise<void> {
   await makeOwnImages(lab, say);
   await followStart(lab, say);
   printNextSteps(lab);
+}
+
+async function writeState(lab: Lab, isNew: boolean): Promise<void> {
+  const undo = isNew ? createStateDirectory(lab.paths.state) : undefined;
+  try {
+    writeLab(lab);
+    await ensureCredentials(lab.config, lab.paths, new SystemClock().wallMs());
+  } catch (error) {
+    undo?.();
+    throw error;
+  }
 }
 
 async function makeOwnImages({ paths }: Lab, say: (text: string) => void): Promise<void> {
@@ -174,7 +186,6 @@ async function openListeners(
   options: UpOptions,
   existing: Lab | undefined,
 ): Promise<{ lab: Lab; listeners: { name: string; server: Server }[] }> {
-  mkdirSync(options.state, { recursive: true, mode: 0o700 });
   const last = existing?.config;
   const isCompact = options.compact ?? last?.isCompact ?? false;
   const storeReplicas = last?.storeReplicas ?? options.storeReplicas ?? (isCompact ? 1 : 3);
@@ -248,7 +259,6 @@ async function openListeners(
     return { lab: { config, paths: labPaths(options.state) }, listeners };
   } catch (error) {
     for (const { server } of listeners) server.close();
-    if (existing === undefined) rmSync(options.state, { recursive: true, force: true });
     throw error;
   }
 }
@@ -281,30 +291,13 @@ function nodeDiskOf({ nodeDiskBytes: asked }: UpOptions, last: LabConfig | undef
   return asked;
 }
 
-/** A node may be away for a moment again after its kubelet has first spoken. */
-const settlingMsMax = 15_000;
-
-export async function followStart(lab: Lab, say: (text: string) => void): Promise<void> {
-  for await (const event of new ControlClient(lab).progress()) {
-    if (event.type === "step") say(event.text);
-    else if (event.type === "failed") throw new Error(`The lab did not start: ${event.error}\nLogs: ${lab.paths.logs}`);
-    else {
-      const problems = await lastingProblems(new ControlClient(lab), settlingMsMax);
-      say(
-        problems.length === 0 ? "lab is ready" : `lab works, but not all of it:\n${problems.map((text) => `          ${text}`).join("\n")}`,
-      );
-      return;
-    }
-  }
-  throw new Error(`The supervisor ended while the lab was starting: see ${lab.paths.logs}/supervisor.log`);
-}
-
 function printNextSteps(lab: Lab): void {
   const relative = process.env["INIT_CWD"] ?? process.cwd();
-  const kubeconfig = lab.paths.state.startsWith(`${relative}/`) ? lab.paths.state.slice(relative.length + 1) : lab.paths.state;
+  const absolute = kubeconfigVariableOf(lab.paths);
+  const kubeconfig = absolute.startsWith(`${relative}/`) ? absolute.slice(relative.length + 1) : absolute;
   process.stdout.write(`
 Use it:
-  export KUBECONFIG=${kubeconfig}/kubeconfig
+  export KUBECONFIG=${/^[\w./-]+$/.test(kubeconfig) ? kubeconfig : quoteForShell(kubeconfig)}
   kubectl get nodes${hasExamples(relative) ? "" : "\n  npx lenj examples      puts manifests to try into this folder"}
   kubectl apply -f examples/deployment.yaml
   npx lenj dashboard     see it all in the browser, and break it there

@@ -32,6 +32,8 @@ export interface LabStatus {
   readonly nodes: readonly NodeStatus[];
   /** Whether the api-server answers; while it does not, nobody knows how the nodes are. */
   readonly apiAnswers: boolean;
+  /** Present while the file system of the state directory has no free space. */
+  readonly isDiskFull?: true;
   /** Two hosts that do not hear each other; with "one-way", only the second does not hear the first. */
   readonly cuts: readonly (readonly [string, string, "one-way"?])[];
   /** Hosts whose link was made slow, lossy or narrow. */

@@ -10,19 +10,23 @@ interface Entry {
 }
 interface Kubeconfig {
   readonly clusters: readonly (Entry & { readonly cluster: object })[];
+  readonly contexts: readonly (Entry & { readonly context: object })[];
   readonly users: readonly (Entry & { readonly user: object })[];
 }
 
 const lists = ["clusters", "users", "contexts"] as const;
+const topLevelKeys: readonly string[] = [...lists, "apiVersion", "current-context", "preferences", "extensions"];
 
 /** The text with the lab's cluster, user and context, all called `name`; the context is the current one with `isCurrent`. Throws Error for what is no kubeconfig. */
 export function mergeKubeconfig(text: string, lab: string, name: string, isCurrent: boolean): string {
   const { clusters, users } = parse(lab).toJS() as Kubeconfig;
   const document = readDocument(text);
+  // Such as the namespace that `kubectl config set-context` added.
+  const context = (document.toJS() as Partial<Kubeconfig>).contexts?.find((entry) => entry.name === name)?.context;
   const entries = {
     clusters: { name, cluster: clusters[0]?.cluster },
     users: { name, user: users[0]?.user },
-    contexts: { name, context: { cluster: name, user: name } },
+    contexts: { name, context: { ...context, cluster: name, user: name } },
   };
   for (const list of lists) {
     removeNamed(document, list, name);
@@ -41,13 +45,26 @@ export function unmergeKubeconfig(text: string, name: string, before: string): s
   return document.toString({ lineWidth: 0 });
 }
 
+/** Whether the text has a cluster, user or context called `name` that no lab put there. A lab's cluster has the extension of its gRPC API. */
+export function hasForeignEntry(text: string, name: string): boolean {
+  const config = readDocument(text).toJS() as Partial<Kubeconfig>;
+  const find = (list: (typeof lists)[number]): Entry | undefined => (config[list] as Entry[] | undefined)?.find((one) => one.name === name);
+  return lists.some((list) => find(list) !== undefined) && !JSON.stringify(find("clusters") ?? {}).includes('"lenj.dev/grpc"');
+}
+
 export const currentContext = (text: string): string => String(readDocument(text).get("current-context") ?? "");
 
 function readDocument(text: string): Document.Parsed {
-  const document = parse(text.trim() === "" ? "apiVersion: v1\nkind: Config\n" : text);
+  // A file of comments only keeps them.
+  const document = parse(/^\s*[^\s#]/m.test(text) ? text : `${text}\napiVersion: v1\nkind: Config\n`.trimStart());
   const [problem] = document.errors;
   if (problem !== undefined) throw new Error(problem.message);
-  if (typeof document.toJS() !== "object") throw new Error("it is no kubeconfig");
+  const value = document.toJS() as Record<string, unknown> | null;
+  const isKubeconfig =
+    typeof value === "object" &&
+    value !== null &&
+    (value["kind"] === undefined ? Object.keys(value).every((key) => topLevelKeys.includes(key)) : value["kind"] === "Config");
+  if (!isKubeconfig || Array.isArray(value)) throw new Error("it is no kubeconfig");
   return document;
 }
 

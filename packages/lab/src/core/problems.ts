@@ -2,9 +2,12 @@
 import type { LabStatus, ProcessStatus } from "./control.js";
 
 /** One sentence a problem; empty when all is well. */
-export function problemsOf({ processes, nodes, apiAnswers }: LabStatus): string[] {
+export function problemsOf({ processes, nodes, apiAnswers, isDiskFull }: LabStatus): string[] {
   const off = new Set(nodes.filter(({ power }) => power === "off").map(({ name }) => name));
+  const alarms = new Set(processes.flatMap(({ store }) => store?.alarms ?? []));
   return [
+    ...(isDiskFull === true ? ["the disk that holds the state directory is full: free some space, and the lab recovers by itself"] : []),
+    ...[...alarms].map((alarm) => `the store has raised the alarm ${alarm}`),
     ...processes.filter(({ name }) => !off.has(name.split("/")[0] ?? "")).flatMap((process) => problemOf(process) ?? []),
     ...(apiAnswers ? [] : ["the api-server does not answer"]),
     ...nodes.flatMap(({ name, power, ready }) =>

@@ -1,10 +1,10 @@
 // From started processes to a cluster that is Ready: waits for each part, writes what the lab itself adds to the cluster.
 import { connect } from "node:net";
 import type { Clock } from "@lenj/base";
-import { delay } from "@lenj/base";
+import { delay, FastClock } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
 import { groupLabel } from "@lenj/node-autoscaler/groups";
-import type { corev1 } from "@lenj/proto/k8s";
+import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import { clusterObjects } from "../core/cluster-objects.js";
 import type { ProgressEvent } from "../core/control.js";
 import { ingressObjects } from "../core/ingress-objects.js";
@@ -12,6 +12,7 @@ import { parseStoreStatus, type StoreStatus } from "../core/store-status.js";
 import { type LabConfig, nodesOf, ordinals, plural, storeAddress, storePorts } from "../core/topology.js";
 import { ensureObject } from "./ensure-object.js";
 import { readPage } from "./read-page.js";
+import { recordRevision } from "./store-revision.js";
 import type { Supervisor } from "./supervisor.js";
 
 const pollMs = 50;
@@ -33,11 +34,11 @@ export class Progress {
   }
 
   step(text: string): void {
-    this.#add({ type: "step", text, elapsedMs: this.#elapsedMs() });
+    this.#add({ type: "step", text, elapsedMs: this.elapsedMs() });
   }
 
   ready(): void {
-    this.#add({ type: "ready", elapsedMs: this.#elapsedMs() });
+    this.#add({ type: "ready", elapsedMs: this.elapsedMs() });
   }
 
   failed(error: string): void {
@@ -59,7 +60,7 @@ export class Progress {
     }
   }
 
-  #elapsedMs(): number {
+  elapsedMs(): number {
     return Math.round(this.clock.monotonicMs() - this.#startedMs);
   }
 
@@ -93,8 +94,15 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   options.supervisor.onStoreFounded();
   const all = plural(config.storeReplicas, "replica");
   progress.step(`store: ${count === config.storeReplicas ? all : `${count} of ${all} so far`}, leader ${leader}`);
-  await until(options, () => succeeds(() => client.list(resources.namespaces, { limit: 1, signal: options.signal })));
+  await until(options, () =>
+    succeeds(async () => {
+      const { resourceVersion } = await client.list(resources.namespaces, { limit: 1, signal: options.signal });
+      recordRevision(options.supervisor.paths, Number(resourceVersion));
+    }),
+  );
   progress.step("api-server: answers");
+  // Releases the leases of a crashed start while the nodes come up.
+  await controlPlaneLeads(options);
   await ensureClusterObjects(options);
   progress.step("cluster: DNS service and roles in place");
   const nodes = await until(options, () => readyNodes(options));
@@ -205,10 +213,17 @@ async function routePodNetworks(options: BringUpOptions, nodes: readonly corev1.
   }
 }
 
-async function controlPlaneLeads(options: BringUpOptions): Promise<true | undefined> {
-  return succeeds(async () => {
-    for (const name of ["kube-scheduler", "kube-controller-manager"]) {
-      await options.client.get(resources.leases, { namespace: "kube-system", name }, { signal: options.signal });
-    }
-  });
+/** Only a lease that was renewed during this start shows a leader. The holder of an older one is gone, so it is released at once. */
+async function controlPlaneLeads({ client, clock, config, progress, signal }: BringUpOptions): Promise<true | undefined> {
+  const clusterClock = config.clock === undefined ? clock : new FastClock(clock, config.clock);
+  const startedMs = clusterClock.wallMs() - progress.elapsedMs() * (config.clock?.rate ?? 1);
+  const leads = async (name: string): Promise<boolean> => {
+    const lease = await client.get<coordinationv1.Lease>(resources.leases, { namespace: "kube-system", name }, { signal });
+    if ((lease.spec?.holderIdentity ?? "") === "") return false;
+    if (Date.parse(lease.spec?.renewTime ?? "") >= startedMs) return true;
+    await client.update(resources.leases, { ...lease, spec: { ...lease.spec, holderIdentity: "" } }, { signal });
+    return false;
+  };
+  const found = await Promise.all(["kube-scheduler", "kube-controller-manager"].map((name) => leads(name).catch(() => false)));
+  return found.every(Boolean) ? true : undefined;
 }

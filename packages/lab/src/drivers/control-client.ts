@@ -1,11 +1,11 @@
 // The `lenj` command's side of the supervisor's socket.
 
-import { readdirSync, readFileSync } from "node:fs";
 import { request } from "node:http";
 import { createInterface } from "node:readline";
 import type { LabStatus, ProgressEvent } from "../core/control.js";
 import type { HostFlow } from "../core/host-flows.js";
 import { type Lab, readWorldPid } from "./lab-state.js";
+import { descendantsOf } from "./process-tree.js";
 import type { Entrance } from "./tunnels.js";
 
 /** The supervisor did not answer: the lab is down, or crashed. */
@@ -74,8 +74,9 @@ export class ControlClient {
     await new Promise<void>((resolve) => response.once("close", resolve));
   }
 
-  async *progress(): AsyncIterable<ProgressEvent> {
+  async *progress(signal?: AbortSignal): AsyncIterable<ProgressEvent> {
     const response = await this.#open("GET", "/progress");
+    signal?.addEventListener("abort", () => response.destroy());
     for await (const line of createInterface({ input: response })) yield JSON.parse(line) as ProgressEvent;
   }
 
@@ -112,31 +113,7 @@ export class ControlClient {
 
 /** From pids in the lab's pid namespace to pids in this one: the kernel lists both for every process of the lab. */
 function pidTranslation(lab: Lab): ReadonlyMap<number, number> {
-  const translation = new Map<number, number>();
   const world = readWorldPid(lab);
-  if (world === undefined) return translation;
-  const parents = new Map<number, { parent: number; inside: number | undefined }>();
-  for (const entry of readdirSync("/proc")) {
-    if (!/^\d+$/.test(entry)) continue;
-    try {
-      const status = readFileSync(`/proc/${entry}/status`, "utf8");
-      const inside = /^NSpid:\s+\d+\s+(\d+)/m.exec(status)?.[1];
-      parents.set(Number(entry), {
-        parent: Number(/^PPid:\s+(\d+)/m.exec(status)?.[1] ?? 0),
-        inside: inside === undefined ? undefined : Number(inside),
-      });
-    } catch {
-      // It ended between the listing and the look.
-    }
-  }
-  for (const [pid, { inside }] of parents) {
-    if (inside !== undefined && descendsFrom(pid, world, parents)) translation.set(inside, pid);
-  }
-  return translation;
-}
-
-function descendsFrom(pid: number, ancestor: number, parents: ReadonlyMap<number, { parent: number }>): boolean {
-  for (let current: number | undefined = pid; current !== undefined && current > 0; current = parents.get(current)?.parent)
-    if (current === ancestor) return true;
-  return false;
+  const processes = world === undefined ? [] : descendantsOf(world);
+  return new Map(processes.flatMap(({ pid, nestedPids: [inside] }) => (inside === undefined ? [] : [[inside, pid]])));
 }

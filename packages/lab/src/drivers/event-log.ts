@@ -5,6 +5,8 @@ import type { LabPaths } from "../core/topology.js";
 
 /** Past this size the file is kept once as events.log.1 when the lab starts. */
 const bytesMax = 8 * 1024 * 1024;
+/** While the disk is full, this many of the latest events wait in memory. */
+const unwrittenMax = 1_000;
 
 export const eventFileOf = (paths: LabPaths): string => `${paths.logs}/events.log`;
 
@@ -14,6 +16,7 @@ export const readEvents = (paths: LabPaths, from = 0): string =>
 
 export class EventLog {
   readonly #file: string;
+  #unwritten: string[] = [];
 
   constructor(
     paths: LabPaths,
@@ -24,8 +27,14 @@ export class EventLog {
     if ((statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0) > bytesMax) renameSync(this.#file, `${this.#file}.1`);
   }
 
-  /** `subject`: the process or host that it happened to, or "lab". */
+  /** `subject`: the process or host that it happened to, or "lab". Never throws: a full disk must not stop the caller from repairing the lab. */
   add(subject: string, text: string): void {
-    appendFileSync(this.#file, `${new Date(this.clock.wallMs()).toISOString()}  ${subject.padEnd(20)}  ${text}\n`);
+    this.#unwritten.push(`${new Date(this.clock.wallMs()).toISOString()}  ${subject.padEnd(20)}  ${text}\n`);
+    try {
+      appendFileSync(this.#file, this.#unwritten.join(""));
+      this.#unwritten = [];
+    } catch {
+      this.#unwritten = this.#unwritten.slice(-unwrittenMax);
+    }
   }
 }

@@ -1,8 +1,8 @@
 // The state folder of a lab: where everything is, and the configuration that outlives its processes.
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import type { LabConfig, LabPaths } from "../core/topology.js";
 
 export interface Lab {
@@ -12,12 +12,17 @@ export interface Lab {
 
 /** The lab's identity follows from where its state is, so that every command finds it again, also after a crash. */
 export function labIdentity(state: string): string {
-  const real = existsSync(state) ? realpathSync(state) : resolve(state);
-  return createHash("sha256").update(real).digest("hex").slice(0, 10);
+  return createHash("sha256").update(realPathOf(state)).digest("hex").slice(0, 10);
+}
+
+/** The same before and after the directory is created. */
+function realPathOf(path: string): string {
+  const absolute = resolve(path);
+  return existsSync(absolute) ? realpathSync(absolute) : join(realPathOf(dirname(absolute)), basename(absolute));
 }
 
 export function labPaths(state: string): LabPaths {
-  const real = existsSync(state) ? realpathSync(state) : resolve(state);
+  const real = realPathOf(state);
   return {
     state: real,
     pki: `${real}/pki`,
@@ -29,12 +34,38 @@ export function labPaths(state: string): LabPaths {
   };
 }
 
-/** The lab in a state folder. Throws Error when there is none. */
-export function readLab(state: string): Lab {
+/** The lab in a state directory, if there is one. Throws Error for a lab.json that is not Lenj's. */
+export function findLab(state: string): Lab | undefined {
   const paths = labPaths(state);
   const file = `${paths.state}/lab.json`;
-  if (!existsSync(file)) throw new Error(`No lab in ${paths.state}: start one with \`lenj up\``);
-  return { config: JSON.parse(readFileSync(file, "utf8")) as LabConfig, paths };
+  if (!existsSync(file)) return undefined;
+  const config = parseLabConfig(readFileSync(file, "utf8"));
+  if (config === undefined) throw new Error(`${file} is damaged or was not written by Lenj. Choose another directory with --state.`);
+  return { config, paths };
+}
+
+function parseLabConfig(text: string): LabConfig | undefined {
+  try {
+    const config = JSON.parse(text) as LabConfig;
+    return /^([0-9a-f]{10}|deploy)$/.test(config.id) ? config : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The lab in a state directory. Throws Error when there is none. */
+export function readLab(state: string): Lab {
+  const lab = findLab(state);
+  if (lab === undefined) throw new Error(`No lab in ${labPaths(state).state}: start one with \`lenj up\``);
+  return lab;
+}
+
+/** The value for $KUBECONFIG. That is a list separated by colons, so a path with a colon gets a link, which lasts until `lenj down`. */
+export function kubeconfigVariableOf({ state, sockets }: LabPaths): string {
+  if (!state.includes(":")) return `${state}/kubeconfig`;
+  mkdirSync(sockets, { recursive: true, mode: 0o700 });
+  if (!existsSync(`${sockets}/kubeconfig`)) symlinkSync(`${state}/kubeconfig`, `${sockets}/kubeconfig`);
+  return `${sockets}/kubeconfig`;
 }
 
 /** The same for who needs the whole lab. Throws Error where the folder has a node of another machine's. */

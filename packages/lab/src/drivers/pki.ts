@@ -126,8 +126,8 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
   );
   if (!existsSync(`${paths.pki}/sa.key`)) {
     const keys = createServiceAccountKey();
-    writeFileSync(`${paths.pki}/sa.pub`, keys.publicKey);
-    writeFileSync(`${paths.pki}/sa.key`, keys.privateKey, { mode: 0o600 });
+    write(`${paths.pki}/sa.pub`, keys.publicKey, 0o644);
+    write(`${paths.pki}/sa.key`, keys.privateKey);
   }
   const pretenders = [
     ["pretend-nodes", pretendNodeAddresses(config.pretendNodes ?? 0)],
@@ -180,8 +180,10 @@ function kubeconfigOf(paths: Pick<LabPaths, "pki">, user: string, endpoint: { se
   return formatKubeconfig({ ...endpoint, cluster: "lenj", user, ca: readFileSync(`${paths.pki}/ca.crt`, "utf8"), cert, key });
 }
 
-function write(file: string, text: string): void {
-  writeFileSync(file, text, { mode: 0o600 });
+/** Atomic: a crash or a full disk must not leave a truncated certificate or kubeconfig. */
+function write(file: string, text: string, mode = 0o600): void {
+  writeFileSync(`${file}.tmp`, text, { mode });
+  renameSync(`${file}.tmp`, file);
 }
 
 /** What is there, if it is valid until `validUntilMs` and for these addresses; else what `make` makes. */
@@ -201,8 +203,7 @@ async function ensureKeyed(
     const key = withKeyKind(found.key);
     if (key === found.key) return found;
     // Not every client reads the form of older labs.
-    write(`${base}.key.new`, key);
-    renameSync(`${base}.key.new`, `${base}.key`);
+    write(`${base}.key`, key);
     return { ...found, key };
   }
   const made = await make();
@@ -213,7 +214,7 @@ async function ensureKeyed(
 /** The key first: a certificate without its key is what a crash must not leave. */
 function writeKeyed(base: string, { cert, key }: KeyedCertificate): void {
   write(`${base}.key`, key);
-  writeFileSync(`${base}.crt`, cert);
+  write(`${base}.crt`, cert, 0o644);
 }
 
 function readKeyed(base: string): KeyedCertificate {

@@ -28,7 +28,7 @@ export class StoreReplacement {
 
   /** The replicas have elected a leader: from now on the cluster is not new, whatever becomes of their disks. */
   markFounded(): void {
-    writeFileSync(this.#foundedFile, "");
+    if (!existsSync(this.#foundedFile)) writeFileSync(this.#foundedFile, "");
   }
 
   /** A process's flags; those of a replica that joins, or lost its data (T2), tell it to ask the others who it is. */

@@ -76,7 +76,7 @@ export class SupervisedProcess {
     this.#entersPidNamespace = entersPidNamespace;
     const log = this.#openLog();
     const child = spawn(program, args, { stdio: ["ignore", log, log], env, cwd: "/" });
-    closeSync(log);
+    if (log !== "ignore") closeSync(log);
     this.#child = child;
     this.#record = applyStart(this.#record, performance.now());
     this.options.onEvent("started");
@@ -205,13 +205,19 @@ export class SupervisedProcess {
     return lastWords(isWhole ? text : text.slice(text.indexOf("\n") + 1));
   }
 
-  #openLog(): number {
+  /** A process runs without a log rather than not at all. */
+  #openLog(): number | "ignore" {
     const { logFile, otherLogFiles = [] } = this.options;
-    mkdirSync(dirname(logFile), { recursive: true });
-    for (const file of [logFile, ...otherLogFiles])
-      if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > logBytesMax) renameSync(file, `${file}.1`);
-    this.#logOffset = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
-    return openSync(logFile, "a");
+    try {
+      mkdirSync(dirname(logFile), { recursive: true });
+      for (const file of [logFile, ...otherLogFiles])
+        if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > logBytesMax) renameSync(file, `${file}.1`);
+      this.#logOffset = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
+      return openSync(logFile, "a");
+    } catch (error) {
+      this.options.onEvent(`has no log: ${(error as Error).message}`);
+      return "ignore";
+    }
   }
 }
 

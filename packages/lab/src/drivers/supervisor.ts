@@ -35,6 +35,7 @@ import {
 import { Capsule } from "./capsule.js";
 import { type CgroupLayout, detectCgroups } from "./cgroups.js";
 import { writeContainerdConfig } from "./containerd.js";
+import { isDiskFull } from "./disk-space.js";
 import type { EventLog } from "./event-log.js";
 import { Fabric } from "./fabric.js";
 import { Gateway } from "./gateway.js";
@@ -319,7 +320,8 @@ export class Supervisor {
         }),
       );
     const links = [...(this.#fabric?.links ?? [])].map(([host, quality]) => ({ host, ...quality }));
-    return { id: this.config.id, phase, processes, nodes, apiAnswers: readyNodes !== undefined, cuts: [...this.#cuts.values()], links };
+    const found = { id: this.config.id, phase, processes, nodes, apiAnswers: readyNodes !== undefined };
+    return { ...found, cuts: [...this.#cuts.values()], links, ...(isDiskFull(this.paths) && { isDiskFull: true }) };
   }
 
   /** Ends everything in order: nodes' agents and controllers first, the stores last. */

@@ -1,14 +1,17 @@
 // Commands that make, change and end labs.
 import { importBundled } from "@lenj/base/programs";
-import { Argument, type Command } from "commander";
+import { Argument, type Command, Option } from "commander";
 import {
   parseAPIServers,
   parseBytes,
-  parseCount,
+  parseCPUs,
   parseDNSReplicas,
   parseGroups,
   parseIPFamilies,
-  parseMilliseconds,
+  parseLifetime,
+  parseNodeCount,
+  parseNodeMemory,
+  parsePort,
   parsePretendNodes,
   parsePublished,
   parseRate,
@@ -17,7 +20,7 @@ import {
   parseSeconds,
   parseTimeMs,
 } from "../arguments.js";
-import { readSettings } from "../core/settings-file.js";
+import { readSettings, type Setting } from "../core/settings-file.js";
 import { stateOfName } from "../drivers/known-labs.js";
 import { readUserText } from "../drivers/user-file.js";
 import type { ProgramContext } from "./context.js";
@@ -26,7 +29,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
   program
     .command("up")
     .description("bring the lab up and wait until everything is Ready")
-    .option("--nodes <number>", "nodes (default 3)", parseCount)
+    .option("--nodes <number>", "real nodes, up to 250 (default 3)", parseNodeCount)
     .option("--store-replicas <number>", "store replicas: 1, 3 or 5 (default 3)", parseReplicas)
     .option("--apiservers <number>", "api-servers side by side, up to 5 (default 1)", parseAPIServers)
     .option("--dns-replicas <number>", "cluster DNS servers side by side, up to 3 (default 1)", parseDNSReplicas)
@@ -35,10 +38,10 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
       "less memory: components share processes and fail together, and a new lab has one store replica; kept for later starts",
     )
     .option("--no-compact", "a process for each component (the default)")
-    .option("--port <port>", "port of the api-server on 127.0.0.1 (default: 6443 if free)", parseCount)
+    .option("--port <port>", "port of the api-server on 127.0.0.1 (default: 6443 if free)", parsePort)
     .option("--container-runtime <name>", "embedded or containerd (default embedded)", parseRuntime)
-    .option("--node-memory <bytes>", "memory of each node, such as 2Gi (default: the machine's)", parseBytes)
-    .option("--node-cpus <number>", "processors of each node (default: the machine's)", Number)
+    .option("--node-memory <bytes>", "memory of each node, such as 2Gi (default: the machine's)", parseNodeMemory)
+    .option("--node-cpus <number>", "CPUs of each node, such as 2 or 500m (default: the host's)", parseCPUs)
     .option("--node-disk <bytes>", "disk of each node for what its pods keep there, such as 1Gi (default: the machine's)", parseBytes)
     .option(
       "--publish <port>",
@@ -85,7 +88,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
   program
     .command("down")
     .description("end everything of the lab")
-    .option("--purge", "remove the state folder too", false)
+    .option("--purge", "also delete the lab's state; files that Lenj did not create are kept", false)
     .action(async (options: { purge: boolean }) => {
       const { down } = await import("../commands/down.js");
       await down({ state: context.state(), ...options });
@@ -96,7 +99,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .command("create")
     .description("let another machine add a node to the running lab; prints the command to type there")
     .option("--address <address>", "where that machine finds this one, with a port if it is to be another than the api-server's")
-    .option("--ttl <duration>", "how long it is good for", parseMilliseconds, 86_400_000)
+    .addOption(new Option("--ttl <duration>", "how long the token is valid").argParser(parseLifetime).default(86_400_000, "24h"))
     .action(async (options: { address?: string; ttl: number }) => {
       const { createToken } = await import("../commands/token.js");
       await createToken({
@@ -131,7 +134,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
   program
     .command("scale <what>")
     .description("change a running lab: lenj scale nodes 5. Nodes that go are drained first")
-    .addArgument(new Argument("<number>").argParser(parseCount))
+    .addArgument(new Argument("<number>").argParser(parseNodeCount))
     .action(async (what: string, number: number) => {
       if (what !== "nodes") throw new Error(`Cannot scale ${JSON.stringify(what)}: must be nodes`);
       process.stdout.write("Nodes that come start, nodes that go are drained (some seconds)\n");
@@ -171,6 +174,9 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
 
 const gatherTexts = (text: string, previous: readonly string[] = []): string[] => [...previous, text];
 
+const listSettings: Readonly<Record<string, Setting["list"]>> = { publish: "repeated", "node-group": "repeated", "ip-families": "joined" };
+const settingsBytesMax = 64 * 1024;
+
 /** The options with those of the file that no flag gives. */
 function withSettings(given: Record<string, unknown>, command: Command): Record<string, unknown> {
   const file = given["config"];
@@ -180,9 +186,10 @@ function withSettings(given: Record<string, unknown>, command: Command): Record<
   const settings = options.map((option) => ({
     name: nameOf(option),
     isSwitch: option.isBoolean(),
+    ...(listSettings[nameOf(option)] && { list: listSettings[nameOf(option)] }),
     parse: (text: string, previous: unknown) => (option.parseArg === undefined ? text : option.parseArg(text, previous)),
   }));
-  const values = readSettings(file, readUserText(file), settings);
+  const values = readSettings(file, readUserText(file, settingsBytesMax), settings);
   const added = options.filter(
     (option) => values.has(nameOf(option)) && !["cli", "env"].includes(command.getOptionValueSource(option.attributeName()) ?? ""),
   );

@@ -1,5 +1,5 @@
 // Nodes that are alike, of which there may be more or fewer. Pure.
-import { isLabelValue, isQualifiedName, Quantity } from "@lenj/apimachinery";
+import { isLabelValue, isQualifiedName, parseDurationNs, Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export interface NodeGroup {
@@ -80,8 +80,12 @@ export function parseNodeGroup(text: string): NodeGroup {
 }
 
 function parseIdleMs(text: string): number | undefined {
-  const [, count, unit] = /^([1-9]\d{0,2})(s|m|h)$/.exec(text) ?? [];
-  return count === undefined ? undefined : Number(count) * { s: 1_000, m: 60_000, h: 3_600_000 }[unit as "s"];
+  try {
+    const idleMs = Math.round(Number(parseDurationNs(text)) / 1e6);
+    return idleMs > 0 ? idleMs : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 const amountOf = (quantity = "0"): number => Number(Quantity.parse(quantity).milliValue()) / 1_000;

@@ -1,10 +1,12 @@
 // The dashboard's web server: its page, what the page is told, and what its buttons do. Listens on 127.0.0.1 only.
+
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import type { ApiClient } from "@lenj/client";
+import { requestURL } from "@lenj/component-base";
 import { type AccessFacts, cookieName, decideAccess } from "../../core/dashboard/access.js";
 import { type ActionPath, actionPaths } from "../../core/dashboard/actions.js";
 import type { ControlClient } from "../control-client.js";
@@ -40,7 +42,7 @@ export async function serveDashboard(parts: DashboardParts, port: number): Promi
   let ownPort = port;
   const server = createServer((request, response) => {
     for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
-    const url = new URL(request.url ?? "/", "http://dashboard");
+    const url = requestURL(request);
     const access = decideAccess(factsOf(request, url, ownPort), secret);
     if (access === "enters") {
       const cookie = `${cookieName(ownPort)}=${secret}; HttpOnly; SameSite=Strict; Path=/`;

@@ -1,0 +1,108 @@
+// Which files in a state directory are Lenj's. The directory may be the user's own, with other files in it.
+//
+// D1. A new lab starts only where none of Lenj's names is taken, and writes lab.json first. So beside a lab.json these names are Lenj's.
+// D2. Nothing else is removed or overwritten. lab.json goes last, so an interrupted purge can be repeated.
+import { chmodSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+
+const ownEntry =
+  /^(pki|kubeconfigs|registry|hosts(\.rewound|\.before)?|store-founded|forwarding-was-off|world\.pid|resolv\.conf|(kubeconfig|store-revision|(lab|faults|machines|merged-kubeconfig)\.json)(\.tmp)?)$/;
+const ownLog =
+  /^(supervisor|events|images|machines|ingress|pretend-nodes|node-autoscaler|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|pressure))\.log(\.1)?$/;
+
+/** Projects often have directories of these names, so Lenj owns only certain entries in them. */
+const sharedDirectories: Readonly<Record<string, (name: string, path: string) => boolean>> = {
+  logs: (name) => ownLog.test(name),
+  bin: (name) => /^(kubectl(\.tmp)?|carrier)$/.test(name),
+  snapshots: (name, path) => isSnapshot(path) || isUnfinishedSnapshot(name, path),
+};
+
+export const isSnapshot = (path: string): boolean => ["snapshot.json", "store.db"].every((file) => namesIn(path).includes(file));
+
+/** Where a snapshot is written until it is complete. No snapshot can have this name. */
+export const unfinishedSnapshot = ".lenj-unfinished";
+
+/** Earlier releases wrote to NAME.growing. */
+export const isUnfinishedSnapshot = (name: string, path: string): boolean =>
+  name.startsWith(unfinishedSnapshot) || (name.endsWith(".growing") && !isSnapshot(path));
+
+function ownPaths(state: string): string[] {
+  return [
+    ...Object.entries(sharedDirectories).flatMap(([directory, isOwn]) =>
+      namesIn(`${state}/${directory}`)
+        .filter((name) => isOwn(name, `${state}/${directory}/${name}`))
+        .map((name) => `${directory}/${name}`),
+    ),
+    ...namesIn(state).filter((name) => ownEntry.test(name)),
+  ];
+}
+
+/** Throws Error unless a new lab can be kept in `state`, an absolute path without symbolic links. Writes nothing. */
+export function checkNewStateDirectory(state: string): void {
+  const refuse = (reason: string): never => {
+    throw new Error(`Cannot create a lab in ${state}: ${reason}. Choose another directory with --state.`);
+  };
+  // Nodes mount their own directories over these, and their processes would not find the lab's files.
+  const hidden = /^\/(run|var\/log|sys|proc)(\/|$)/.exec(state)?.[1];
+  if (hidden !== undefined) refuse(`nodes cannot see the host's /${hidden}`);
+  if (/\p{Cc}/u.test(state)) refuse("the path contains a control character");
+  if (lstatSync(state, { throwIfNoEntry: false })?.isDirectory() === false) refuse("it is not a directory");
+  const taken = ownPaths(state);
+  if (taken.length > 0) refuse(`the lab would overwrite ${taken.join(", ")}`);
+}
+
+/** Creates the directory of a new lab. Returns a function that removes whatever this call and the lab have created. */
+export function createStateDirectory(state: string): () => void {
+  checkNewStateDirectory(state);
+  const before = namesIn(state);
+  const first = mkdirSync(state, { recursive: true, mode: 0o700 });
+  return () => {
+    removeOwnPaths(state, before);
+    for (let path = state; first !== undefined && path.startsWith(first); path = dirname(path)) removeIfEmpty(path);
+  };
+}
+
+/** Removes a stopped lab's files, and its directory if nothing else is in it. Returns the names that remain. */
+export function purgeStateDirectory(state: string): string[] {
+  removeOwnPaths(state, []);
+  if (resolve(state) !== process.cwd()) removeIfEmpty(state);
+  return namesIn(state);
+}
+
+function removeOwnPaths(state: string, kept: readonly string[]): void {
+  for (const path of ownPaths(state)) if (path !== "lab.json") removeOwnTree(`${state}/${path}`);
+  for (const directory of Object.keys(sharedDirectories)) if (!kept.includes(directory)) removeIfEmpty(`${state}/${directory}`);
+  rmSync(`${state}/lab.json`, { force: true });
+}
+
+/** Images and overlay work directories contain directories that their owner can neither read nor write. */
+export function removeOwnTree(path: string): void {
+  try {
+    rmSync(path, { recursive: true, force: true });
+  } catch {
+    unlock(Buffer.from(path));
+    rmSync(path, { recursive: true, force: true });
+  }
+}
+
+function unlock(path: Buffer): void {
+  if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return;
+  chmodSync(path, 0o700);
+  for (const name of readdirSync(path, "buffer")) unlock(Buffer.concat([path, Buffer.from("/"), name]));
+}
+
+function removeIfEmpty(directory: string): void {
+  try {
+    rmdirSync(directory);
+  } catch {
+    // It has other files, is a mount point, or is gone.
+  }
+}
+
+export function namesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory).sort();
+  } catch {
+    return [];
+  }
+}
