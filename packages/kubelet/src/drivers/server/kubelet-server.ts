@@ -9,7 +9,7 @@ import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { queryBoolean } from "@lenj/apimachinery";
 import type { Logger } from "@lenj/base";
-import { answerHealth, type HealthChecks } from "@lenj/component-base";
+import { answerHealth, type HealthChecks, requestURL } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { refuseUpgrade, type Upgrade } from "@lenj/streaming";
 import type { Registry } from "prom-client";
@@ -116,7 +116,7 @@ export class KubeletServer {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const url = new URL(request.url ?? "/", "https://kubelet");
+    const url = requestURL(request);
     if (url.pathname === "/healthz") {
       await answerHealth(request, response, this.ports.health, this.ports.metrics);
       return;
@@ -137,7 +137,7 @@ export class KubeletServer {
 
   async #switch(upgrade: Upgrade): Promise<void> {
     const { request, socket } = upgrade;
-    const url = new URL(request.url ?? "/", "https://kubelet");
+    const url = requestURL(request);
     const refusal = await this.ports.gate.refusal(request, url.pathname);
     if (refusal !== undefined) return refuseUpgrade(socket, refusal.code, refusal.text);
     const [, kind, namespace, name, ...rest] = url.pathname.split("/").map(decodeURIComponent);

@@ -1,6 +1,8 @@
 // What is asked over HTTP/1.1 at the addresses for clients, and at those for metrics: the JSON gateway, health, version, metrics.
 // Source: etcd server/embed/serve.go and server/etcdserver/api/etcdhttp.
+
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
+import { requestURL } from "@lenj/component-base";
 import type { Registry } from "prom-client";
 import { storeVersion } from "../../services/context.js";
 import type { Gateway } from "./gateway.js";
@@ -27,7 +29,7 @@ export function clientHTTP(options: ClientHTTPOptions): RequestListener {
 }
 
 async function answer(options: ClientHTTPOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const { pathname, searchParams } = new URL(request.url ?? "/", "http://store");
+  const { pathname, searchParams } = requestURL(request);
   const [, asked = "", name, ...rest] = pathname.split("/");
   // etcd has no /healthz; every process of a cluster answers it, and means what /livez means.
   const endpoint = asked === "healthz" ? "livez" : asked;

@@ -6,9 +6,11 @@
 // G2. JSON is protobuf's mapping with the field names of the .proto files: bytes in base64, 64-bit numbers as strings, enums by name
 //     (or number, in requests), defaults left out, unknown fields ignored.
 // Source: grpc-gateway v2, etcd server/embed/serve.go.
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createFileRegistry, type DescMessage, fromBinary, fromJsonString, toBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
+import { requestURL } from "@lenj/component-base";
 import { etcdDescriptorSet } from "@lenj/proto/etcd";
 import type { DuplexHandler, RpcCall, RpcMethod, RpcStatus, ServerStreamHandler, UnaryHandler } from "@lenj/rpc-server";
 import { grpcStatus } from "../../core/errors.js";
@@ -68,7 +70,7 @@ export class Gateway {
 
   /** Returns false, having written nothing, when the path is none of the gateway's. */
   answer(request: IncomingMessage, response: ServerResponse): boolean {
-    const path = new URL(request.url ?? "/", "http://store").pathname.replace(/^\/v3beta\//, "/v3/");
+    const path = requestURL(request).pathname.replace(/^\/v3beta\//, "/v3/");
     if (!path.startsWith("/v3/")) return false;
     const route = this.#routes.get(path);
     if (route === undefined) this.#fail(response, { code: grpcStatus.NOT_FOUND, details: "Not Found" });
