@@ -41,7 +41,7 @@ export { type EventRecorder, EventSink, type EventType, referenceTo } from "./ev
 // For sibling packages.
 export { Backoff } from "./informer/backoff.js";
 export { deepFreeze } from "./informer/deep-freeze.js";
-export type { Informer, InformerHandler } from "./informer/informer.js";
+export type { FactoryInformer, Informer, InformerHandler } from "./informer/informer.js";
 export { dropManagedFields, InformerFactory, type InformerFactoryOptions, type InformerOptions } from "./informer/informer-factory.js";
 export { type IndexFunction, type Lister, ObjectStore } from "./informer/object-store.js";
 export { apiVersionOf, objectName, parseObjectName, qualifiedResource, resources } from "./resources.js";

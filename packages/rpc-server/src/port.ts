@@ -22,7 +22,7 @@ export interface RpcMetadata {
   /** First value of an ASCII header. `name` in lower case. */
   get(name: string): string | undefined;
   /** All names, in lower case, and values in turn; binary values (names that end in `-bin`) in base64. */
-  readonly fields: readonly string[];
+  readonly fields?: readonly string[];
 }
 
 /** Names in lower case; one that ends in `-bin` has a Buffer. */
@@ -42,7 +42,7 @@ export interface RpcCall {
   /** Aborts when the client cancels, its deadline passes or the connection ends. Made when first asked for. */
   readonly signal: AbortSignal;
   /** Begins the answer with headers of its own; only before its first message. */
-  sendHeaders(fields: RpcFields): void;
+  sendHeaders?(fields: RpcFields): void;
 }
 
 export interface RpcServerStream<Response> extends RpcCall {

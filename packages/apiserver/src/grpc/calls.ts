@@ -131,7 +131,7 @@ function servedOverREST(service: string): StatusError {
 function begin(rpcCall: RpcCall, record: RequestRecord, code: number): void {
   if (record.code !== undefined) return;
   record.answerBegins(code);
-  rpcCall.sendHeaders(fieldsOf(record));
+  rpcCall.sendHeaders?.(fieldsOf(record));
 }
 
 function fieldsOf({ answerHeaders, warnings }: RequestRecord): RpcFields {

@@ -2,7 +2,7 @@
 import { type Clock, type Logger, type Random, silentLogger, TaskGroup } from "@lenj/base";
 import type { ApiClient, GroupVersionResource, KubeObject, SelectOptions } from "../api-client.js";
 import { qualifiedResource } from "../resources.js";
-import { type Informer, SharedInformer } from "./informer.js";
+import { type FactoryInformer, SharedInformer } from "./informer.js";
 import { Reflector } from "./reflector.js";
 
 export interface InformerFactoryOptions {
@@ -48,7 +48,7 @@ export class InformerFactory {
   }
 
   /** The shared informer of a resource; it runs from the next `start()` on. */
-  informer<T extends KubeObject>(resource: GroupVersionResource, options: InformerOptions<T> = {}): Informer<T> {
+  informer<T extends KubeObject>(resource: GroupVersionResource, options: InformerOptions<T> = {}): FactoryInformer<T> {
     const { transform, ...select } = options;
     const id = this.#idOf(resource, options);
     let entry = this.#entries.get(id);
@@ -67,12 +67,12 @@ export class InformerFactory {
       };
       this.#entries.set(id, entry);
     }
-    return entry.informer as unknown as Informer<T>;
+    return entry.informer as unknown as FactoryInformer<T>;
   }
 
   /** The shared informer of all whole objects of a resource, if somebody made one: who needs less of them can do with it. */
-  existing<T extends KubeObject>(resource: GroupVersionResource): Informer<T> | undefined {
-    return this.#entries.get(this.#idOf(resource, {}))?.informer as unknown as Informer<T> | undefined;
+  existing<T extends KubeObject>(resource: GroupVersionResource): FactoryInformer<T> | undefined {
+    return this.#entries.get(this.#idOf(resource, {}))?.informer as unknown as FactoryInformer<T> | undefined;
   }
 
   /** Starts every informer that is not running yet. */

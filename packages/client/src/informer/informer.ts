@@ -26,7 +26,7 @@ export interface Informer<T extends KubeObject> {
   readonly lister: Lister<T>;
   readonly hasSynced: boolean;
   /** The resource version up to which the cache is current; 0 before the first complete state, and for a server whose versions are no numbers. */
-  readonly revision: number;
+  readonly revision?: number;
   /** The handler is told of everything already known before this returns. The result removes it. */
   addHandler(handler: InformerHandler<T>): () => void;
   addIndex(name: string, valuesOf: IndexFunction<T>): void;
@@ -42,6 +42,9 @@ export interface InformerSettings<T extends KubeObject> {
   /** For tests: a write to a cached object throws. */
   readonly freeze?: boolean;
 }
+
+/** The informers of an InformerFactory always know their revision. */
+export type FactoryInformer<T extends KubeObject> = Informer<T> & { readonly revision: number };
 
 export class SharedInformer<T extends KubeObject> implements Informer<T> {
   readonly resource: GroupVersionResource;

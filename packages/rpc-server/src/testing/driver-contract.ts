@@ -87,8 +87,8 @@ export function runRpcServerContract(name: string, factory: DriverFactory): void
         const { client } = await start(
           {
             list: (text, stream) => {
-              asked = stream.metadata.fields;
-              stream.sendHeaders(fields);
+              asked = stream.metadata.fields ?? [];
+              stream.sendHeaders?.(fields);
               if (text === "fail") stream.fail(new TextError(9, "no"));
               else stream.end();
             },

@@ -1,7 +1,9 @@
 import type { PlacedPod } from "./node-snapshot.js";
+import { familyOf } from "./pod-families.js";
 
 /** Pods with the same text ask the same of a node. */
-export function demandOf({ pod: { spec }, family }: PlacedPod): string {
+export function demandOf({ pod, family = familyOf(pod) }: PlacedPod): string {
+  const { spec } = pod;
   const parts = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].map(({ image, resources, ports, restartPolicy }) => [
     ...[image, resources?.requests, restartPolicy],
     ports?.map(({ hostPort, hostIP, protocol }) => (hostPort ? [hostPort, hostIP, protocol] : 0)),

@@ -12,8 +12,8 @@ export interface PlacedPod {
   pod: corev1.Pod;
   readonly requests: PodRequests;
   readonly hostPorts: readonly HostPort[];
-  /** Pods with the same text are alike to their neighbours; see pod-families.ts. */
-  readonly family: string;
+  /** Pods with the same text are alike to their neighbours; see pod-families.ts. Absent: computed when needed. */
+  readonly family?: string;
 }
 
 export interface HostPort {

@@ -56,7 +56,7 @@ export class PodFamilies {
   /** `labelsOf` a node; after they have changed, `forgetDomains` is due. */
   constructor(readonly labelsOf: (node: string) => Labels | undefined) {}
 
-  add({ pod, family }: PlacedPod, node: string): void {
+  add({ pod, family = familyOf(pod) }: PlacedPod, node: string): void {
     let known = this.#families.get(family);
     if (known === undefined) {
       known = new PodFamily(pod, this.labelsOf);
@@ -66,7 +66,7 @@ export class PodFamilies {
     known.add(node, 1);
   }
 
-  remove({ family }: PlacedPod, node: string): void {
+  remove({ pod, family = familyOf(pod) }: PlacedPod, node: string): void {
     const known = this.#families.get(family);
     if (known === undefined) return;
     known.add(node, -1);

@@ -16,7 +16,7 @@ export interface PreemptionPlan {
   readonly node: string;
   readonly victims: readonly corev1.Pod[];
   /** Victims that a disruption budget would have kept. */
-  readonly violations: number;
+  readonly violations?: number;
 }
 
 export const priorityOf = (pod: corev1.Pod): number => pod.spec?.priority ?? 0;
@@ -148,7 +148,7 @@ function comparePlans(a: PreemptionPlan, b: PreemptionPlan): number {
       .reduce((first, start) => (start < first ? start : first));
   const byAge = earliest(a) === earliest(b) ? 0 : earliest(a) > earliest(b) ? -1 : 1;
   return (
-    a.violations - b.violations ||
+    (a.violations ?? 0) - (b.violations ?? 0) ||
     highest(a) - highest(b) ||
     sum(a) - sum(b) ||
     a.victims.length - b.victims.length ||

@@ -23,7 +23,7 @@ export interface QueuedPod {
   rejectedBy: ReadonlySet<string>;
   failedAtMs: number;
   /** Others are evicted for it: it waits for the last of them, or for room that is enough. */
-  isPreempting: boolean;
+  isPreempting?: boolean;
 }
 
 export interface SchedulingQueueOptions {

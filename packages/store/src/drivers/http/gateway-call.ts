@@ -29,7 +29,6 @@ export class GatewayCall implements RpcCall {
   }
 
   /** etcd's gateway passes on none either. */
-  sendHeaders(): void {}
 
   get signal(): AbortSignal {
     if (this.#abort === undefined) {

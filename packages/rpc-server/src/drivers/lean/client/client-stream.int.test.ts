@@ -65,6 +65,17 @@ describe.each(drivers)("ClientStream at the %s server", (_name, factory) => {
     await until(() => stream.unsentBytes === 0);
   });
 
+  it("still takes frames by onFrame()", async () => {
+    const { heard, stream } = await start((call) => {
+      call.onMessage = (text) => call.write(text);
+    });
+    stream.write(Buffer.from("a"));
+    await until(() => heard.length === 1);
+    const data = Buffer.from([0, 0, 0, 0, 1, 98]);
+    expect(stream.onFrame(0, 0, 1, data, 0, data.length)).toBe(true);
+    expect(heard).toEqual(["a", "b"]);
+  });
+
   it("goes on past every window, both ways", async () => {
     let bytes = 0;
     const { heard, stream } = await start((call) => {
