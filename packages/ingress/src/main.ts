@@ -5,7 +5,7 @@ import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { type ComponentContext, type RunningComponent, runComponent, serveHealth } from "@lenj/component-base";
 import { Counter } from "prom-client";
 import { Proxy } from "./drivers/proxy.js";
-import { type IngressOptions, ingressFlags, parseBindAddress, validateIngressOptions } from "./options.js";
+import { type IngressOptions, ingressFlags, listOf, parseBindAddress, validateIngressOptions } from "./options.js";
 
 async function start(options: IngressOptions, { logger, clock, random, metrics, health }: ComponentContext): Promise<RunningComponent> {
   const config = { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("lenj-ingress") };
@@ -20,6 +20,7 @@ async function start(options: IngressOptions, { logger, clock, random, metrics, 
     ...{ client, clock, random, logger },
     bindAddress: options.bindAddress,
     address: options.publishAddress,
+    sourceAddresses: listOf(options.sourceAddresses),
     onAnswer: (code) => answers.inc({ code }),
   });
   health.register("routes", () => {

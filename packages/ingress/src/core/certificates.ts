@@ -1,12 +1,17 @@
 // Which certificate a client is shown. Pure.
 import { isHostMatch } from "./route-table.js";
 
+export interface SecretRef {
+  readonly namespace: string;
+  readonly name: string;
+}
+
 export interface CertificateUse {
   readonly port: number;
   /** As in routes. */
   readonly hostname: string;
   /** Of type kubernetes.io/tls; undefined: our own certificate is shown. */
-  readonly secret?: { readonly namespace: string; readonly name: string };
+  readonly secret?: SecretRef;
 }
 
 /** The most specific use for a name; undefined: nobody has one for it. */

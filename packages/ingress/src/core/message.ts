@@ -2,6 +2,14 @@
 // Source: RFC 9110 section 7.6.1.
 import type { Headers } from "./actions.js";
 
+/** Limits on the headers of one request or response. An HTTP/1.1 request with more bytes gets 431. */
+export const headerBytesMax = 65_536;
+export const headerCountMax = 2_000;
+
+/** Whether an Upgrade header asks for a tunnel. An offer of h2c does not: a proxy may ignore it (RFC 9110 section 7.8). */
+export const isTunnelRequest = ({ upgrade = "" }: { readonly upgrade?: string | undefined }): boolean =>
+  upgrade !== "" && !/(^|,)\s*h2c\s*(,|$)/i.test(upgrade);
+
 const ofOneConnection: ReadonlySet<string> = new Set([
   "connection",
   "expect",

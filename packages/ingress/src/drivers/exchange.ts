@@ -4,7 +4,7 @@ import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
 import type { Duplex } from "node:stream";
 import type { Logger, Random } from "@lenj/base";
 import { type Action, type Backend, changeHeaders, changePath, chooseBackend, type Headers, redirectTarget } from "../core/actions.js";
-import { hostnameOf, introduce, passOn } from "../core/message.js";
+import { hostnameOf, introduce, isTunnelRequest, passOn } from "../core/message.js";
 import type { Route, RouteTable } from "../core/route-table.js";
 import { type Answer, type Call, type Forwarder, NoAnswerError } from "./forwarder.js";
 
@@ -139,7 +139,7 @@ function ask(
   if (backend?.target === undefined) throw new OwnAnswer(500, "the rule for this host and path has no Service that it may use");
   const own = introduce(passOn(request.rawHeaders), { address: request.socket.remoteAddress ?? "", ...asked, port });
   const { headers } = request;
-  const protocol: Headers = headers.upgrade === undefined ? {} : { connection: "Upgrade", upgrade: headers.upgrade };
+  const protocol: Headers = isTunnelRequest(headers) ? { connection: "Upgrade", upgrade: headers.upgrade ?? "" } : {};
   const { hostname } = action.rewrite ?? {};
   const call: Call = {
     method: request.method ?? "GET",

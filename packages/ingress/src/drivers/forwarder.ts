@@ -52,6 +52,7 @@ class BrokenCall extends Error {
 
 export interface ForwarderOptions {
   readonly random: Random;
+  readonly sourceAddresses?: readonly string[];
   readonly endpointsOf: (target: ServicePortRef) => readonly Address[];
 }
 
@@ -95,7 +96,8 @@ export class Forwarder {
   #askOne(address: Address, { method, path, headers, body, signal }: Call): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const isHarmless = body === undefined && harmless.has(method) && headers["upgrade"] === undefined;
-      const outgoing = send({ ...address, method, path, headers, setHost: false, agent: isHarmless ? this.#pool : false });
+      const localAddress = this.#options.sourceAddresses?.find((own) => own.includes(":") === address.host.includes(":"));
+      const outgoing = send({ ...address, localAddress, method, path, headers, setHost: false, agent: isHarmless ? this.#pool : false });
       let isConnected = false;
       // Until the answer is whole: after that its connection may be another request's.
       const onAbort = (): void => void outgoing.destroy(signal.reason as Error);

@@ -1,10 +1,10 @@
 // The side that clients see: ports and certificates as the plan has them, each request by the routes of its moment.
-import { createSecureContext, type SecureContext } from "node:tls";
 import type { Clock, Logger } from "@lenj/base";
-import { createSelfSigned, type KeyedCertificate } from "@lenj/component-base/pki";
+import { createSelfSigned } from "@lenj/component-base/pki";
 import { type CertificateUse, findCertificate } from "../core/certificates.js";
 import type { ProxyPlan } from "../core/plan.js";
 import { RouteTable } from "../core/route-table.js";
+import { type CertificateStore, Terminator } from "./certificate-store.js";
 import { answer, type Entrance, type ExchangeOptions, upgrade } from "./exchange.js";
 import { OpenPort, type PortHandlers } from "./open-port.js";
 
@@ -14,20 +14,17 @@ export interface FrontOptions extends ExchangeOptions {
   readonly bindAddress: string;
   /** The real port for one of a rule; 0: a free one. */
   readonly listenOn: (port: number) => number;
-  readonly certificate: (
-    secret: NonNullable<CertificateUse["secret"]>,
-  ) => { readonly cert: string; readonly key: string; readonly version: string } | undefined;
+  readonly certificates: CertificateStore;
 }
 
 export class Front {
   readonly #options: FrontOptions;
   readonly #ports = new Map<number, { readonly protocol: "HTTP" | "HTTPS"; readonly open: OpenPort }>();
   readonly #problems = new Map<number, string>();
-  readonly #contexts = new Map<string, SecureContext | undefined>();
   #routes = new RouteTable([]);
   #certificates: readonly CertificateUse[] = [];
   /** Shown where nobody gave one. */
-  #own: KeyedCertificate | undefined;
+  #own: Terminator | undefined;
 
   constructor(options: FrontOptions) {
     this.#options = options;
@@ -68,11 +65,9 @@ export class Front {
       onUpgrade: (request, socket, head) => upgrade(request, socket, head, entrance(), this.#options),
     };
     try {
-      const tls =
-        protocol === "HTTPS"
-          ? { ...(await this.#ownCertificate()), contextFor: (name: string) => this.#contextFor(port, name) }
-          : undefined;
-      this.#ports.set(port, { protocol, open: await OpenPort.listen(listenOn(port), bindAddress, handlers, tls) });
+      const own = protocol === "HTTPS" ? await this.#ownCertificate() : undefined;
+      const tls = own && { terminatorFor: (name: string) => this.#terminatorFor(port, name) ?? own };
+      this.#ports.set(port, { protocol, open: await OpenPort.listen(listenOn(port), bindAddress, { ...handlers, ...tls }) });
       this.#problems.delete(port);
       logger.info("Listening", { port, protocol });
     } catch (error) {
@@ -82,30 +77,14 @@ export class Front {
     }
   }
 
-  #contextFor(port: number, hostname: string): SecureContext | undefined {
+  #terminatorFor(port: number, hostname: string): Terminator | undefined {
     const secret = findCertificate(this.#certificates, port, hostname)?.secret;
-    const found = secret === undefined ? undefined : this.#options.certificate(secret);
-    if (found === undefined) return undefined;
-    if (!this.#contexts.has(found.version)) this.#contexts.set(found.version, this.#createContext(hostname, found));
-    return this.#contexts.get(found.version);
+    const found = secret === undefined ? undefined : this.#options.certificates.load([secret]);
+    return typeof found === "string" ? undefined : found;
   }
 
-  #createContext(hostname: string, { cert, key }: KeyedCertificate): SecureContext | undefined {
-    try {
-      return createSecureContext({ cert, key });
-    } catch (error) {
-      this.#options.logger.error("Certificate cannot be used", { hostname, error: (error as Error).message });
-      return undefined;
-    }
-  }
-
-  async #ownCertificate(): Promise<KeyedCertificate> {
-    const nowMs = this.#options.clock.wallMs();
-    return (this.#own ??= await createSelfSigned({
-      organization: "Lenj ingress",
-      hosts: ["localhost", "127.0.0.1"],
-      validDays: 365,
-      nowMs,
-    }));
+  async #ownCertificate(): Promise<Terminator> {
+    const request = { organization: "Lenj ingress", hosts: ["localhost", "127.0.0.1"], validDays: 365 };
+    return (this.#own ??= new Terminator([await createSelfSigned({ ...request, nowMs: this.#options.clock.wallMs() })]));
   }
 }

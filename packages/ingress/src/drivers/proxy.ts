@@ -8,6 +8,7 @@ import { isSameStatus } from "@lenj/controller-runtime";
 import type { Address } from "../core/endpoints.js";
 import { gatewayResources } from "../core/gateway/types.js";
 import { gatewayController, planProxy, type StatusWrite } from "../core/plan.js";
+import { CertificateStore } from "./certificate-store.js";
 import { ClusterView } from "./cluster-view.js";
 import { Forwarder } from "./forwarder.js";
 import { Front } from "./front.js";
@@ -26,6 +27,8 @@ export interface ProxyOptions {
   readonly bindAddress: string;
   /** Where clients reach it, for the status of objects. */
   readonly address: string;
+  /** Source addresses of connections to backends, at most one for each IP family. Default: the kernel chooses. */
+  readonly sourceAddresses?: readonly string[];
   /** For a proxy outside the cluster's network. */
   readonly detour?: Detour;
   /** Told of each answer. */
@@ -59,7 +62,7 @@ export class Proxy {
       ...options,
       listenOn,
       forwarder: this.#forwarder,
-      certificate: ({ namespace, name }) => this.#view.certificate(namespace, name),
+      certificates: new CertificateStore(({ namespace, name }) => this.#view.certificate(namespace, name)),
     });
   }
 
