@@ -11,6 +11,7 @@ export const dnsFlags = {
     "",
   ),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:8181"),
+  "metrics-bind-address": stringFlag("Address and port of a second metrics server; empty for none", ""),
 } as const;
 
 export type DNSOptions = FlagValues<typeof dnsFlags>;
@@ -27,8 +28,12 @@ export function validateDNSOptions(options: DNSOptions): string[] {
     if (typeof upstreams === "string") problems.push(`--forward ${upstreams}`);
     else problems.push(...describeLoops(upstreams, options.listenAddress));
   }
-  if (options.healthzBindAddress !== "" && parseBindAddress(options.healthzBindAddress) === undefined) {
-    problems.push(`--healthz-bind-address must be an address and a port, got ${JSON.stringify(options.healthzBindAddress)}`);
+  for (const [flag, value] of [
+    ["healthz-bind-address", options.healthzBindAddress],
+    ["metrics-bind-address", options.metricsBindAddress],
+  ] as const) {
+    if (value !== "" && parseBindAddress(value) === undefined)
+      problems.push(`--${flag} must be an address and a port, got ${JSON.stringify(value)}`);
   }
   return problems;
 }

@@ -80,8 +80,8 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   health.register("informer-sync", () => {
     if (!informers.hasSynced) throw new Error(`Not synced: ${informers.unsynced().join(", ")}`);
   }, ["readyz"]);
-  const bind = parseBindAddress(options.healthzBindAddress);
-  const healthServer = bind === undefined ? undefined : await serveHealth({ ...bind, health, metrics });
+  const binds = [options.healthzBindAddress, options.metricsBindAddress].flatMap((text) => parseBindAddress(text) ?? []);
+  const healthServers = await Promise.all(binds.map((bind) => serveHealth({ ...bind, health, metrics })));
   informers.start();
   return {
     failed: Promise.race([informers.failed, server.failed]),
@@ -90,7 +90,7 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
       await server.close();
       await informers.close();
       await client.close();
-      await healthServer?.close();
+      await Promise.all(healthServers.map((one) => one.close()));
     },
   };
 }
