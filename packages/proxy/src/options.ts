@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { boolFlag, durationFlag, type FlagValues, stringFlag } from "@lenj/component-base";
 import { familyOf } from "./core/ip-family.js";
 import { isRange } from "./core/ip-ranges.js";
@@ -11,6 +12,8 @@ export const proxyFlags = {
     "nftables: rules for Services and the pods' network; routes: the pods' network alone, beside another proxy",
     "nftables",
   ),
+  "dns-addresses": stringFlag("Addresses or ranges, separated by commas, that network policies select as the cluster DNS pods"),
+  "ingress-addresses": stringFlag("Addresses or ranges, separated by commas, that network policies select as the ingress-nginx pods"),
   cleanup: boolFlag("Remove the rules for Services from the kernel and exit"),
   "nftables-min-sync-period": durationFlag("Least time between two changes of the kernel's rules", 100),
   "conntrack-tcp-timeout-close-wait": durationFlag(
@@ -37,6 +40,13 @@ export function validateProxyOptions(options: ProxyOptions): string[] {
       `--cluster-cidr must be a range of addresses, or one of IPv4 and one of IPv6, got ${JSON.stringify(options.clusterCidr)}`,
     );
   for (const [flag, value] of [
+    ["dns-addresses", options.dnsAddresses],
+    ["ingress-addresses", options.ingressAddresses],
+  ] as const) {
+    if (!listOf(value).every((entry) => isIP(entry) !== 0 || isRange(entry)))
+      problems.push(`--${flag} must be addresses or ranges separated by commas, got ${JSON.stringify(value)}`);
+  }
+  for (const [flag, value] of [
     ["healthz-bind-address", options.healthzBindAddress],
     ["metrics-bind-address", options.metricsBindAddress],
   ] as const) {
@@ -45,6 +55,8 @@ export function validateProxyOptions(options: ProxyOptions): string[] {
   }
   return problems;
 }
+
+export const listOf = (text: string): string[] => (text === "" ? [] : text.split(",").map((entry) => entry.trim()));
 
 /** "127.0.0.1:10256" → its parts; undefined when it is not of that form. */
 export function parseBindAddress(text: string): { address: string; port: number } | undefined {

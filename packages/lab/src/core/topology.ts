@@ -132,6 +132,8 @@ export const fabric = {
   bridge: "br0",
   registryPort: 5000,
   ingressAddress: "10.200.0.80",
+  /** The ingress proxy gives each Gateway one of these addresses. */
+  gatewayRange: "10.200.8.0/22",
   podCIDR: "10.244.0.0/16",
   /** Room for 1,024 nodes; that of a smaller cluster is the first part of it. */
   widePodCIDR: "10.244.0.0/14",
@@ -165,6 +167,9 @@ const schedulerAddress = "10.200.0.31";
 const controllerManagerAddress = "10.200.0.41";
 export const dnsAddress = (ordinal: number): string => `10.200.0.${52 + ordinal}`;
 export const dnsHealthPort = 8181;
+export const dnsMetricsPort = 9153;
+/** Addresses reserved for DNS replicas. A node on another host does not know how many there are. */
+const dnsAddressCount = 3;
 const pretendAddress = "10.200.0.61";
 /** Of the pretend nodes themselves; their pods have addresses of the cluster's range, where nobody answers. */
 const pretendRange = "10.200.128.0/18";
@@ -196,6 +201,12 @@ export const podRangesOf = (config: Parameters<typeof podCIDROf>[0] & Pick<LabCo
 
 /** A host's second address: "10.200.1.2" is fd00:10:200::1:2, too. */
 export const addressIPv6Of = (address: string): string => `${fabric.prefixIPv6}${address.split(".").slice(2).join(":")}`;
+
+/** The addresses from which the ingress proxy connects to pods. */
+export const ingressAddressesOf = ({ hasIPv6 }: Pick<LabConfig, "hasIPv6">): string[] => [
+  fabric.ingressAddress,
+  ...(hasIPv6 === true ? [addressIPv6Of(fabric.ingressAddress)] : []),
+];
 
 export const nodeName = (ordinal: number): string => `node-${ordinal}`;
 
@@ -419,6 +430,7 @@ function dnsProcess(ordinal: number, config: LabConfig, paths: LabPaths): Proces
       `--listen-address=${address}:53`,
       `--cluster-domain=${fabric.clusterDomain}`,
       `--healthz-bind-address=${address}:${dnsHealthPort}`,
+      `--metrics-bind-address=${address}:${dnsMetricsPort}`,
       ...(config.hasOutside === true ? [`--forward=${resolvConfOf(paths)}`] : []),
     ],
   };
@@ -523,6 +535,8 @@ function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, pat
       `--kubeconfig=${paths.kubeconfigs}/${name}-proxy`,
       `--hostname-override=${name}`,
       `--cluster-cidr=${podRangesOf(config)}`,
+      `--dns-addresses=${ordinals(dnsAddressCount).map(dnsAddress).join()}`,
+      `--ingress-addresses=${[...ingressAddressesOf(config), fabric.gatewayRange].join()}`,
       "--healthz-bind-address=127.0.0.1:10256",
     ],
   };

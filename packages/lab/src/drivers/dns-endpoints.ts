@@ -1,8 +1,10 @@
 // Sends questions of pods only to the replicas of cluster DNS that answer.
 import { type Clock, delay, type Logger } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
+import type { discoveryv1 } from "@lenj/proto/k8s";
 import { dnsEndpoints, dnsSlice } from "../core/cluster-objects.js";
 import { dnsAddress, dnsHealthPort, ordinals } from "../core/topology.js";
+import { ensureObject } from "./ensure-object.js";
 import { readPage } from "./read-page.js";
 
 const lookMs = 1_000;
@@ -20,6 +22,7 @@ export async function keepDNSEndpoints(
     if (wanted !== told) {
       try {
         await client.patch(resources.endpointSlices, dnsSlice, { type: "merge", body: { endpoints } }, { signal });
+        await applyEndpoints(client, endpoints, signal);
         told = wanted;
         if (replicas === 1) return;
       } catch (error) {
@@ -28,6 +31,17 @@ export async function keepDNSEndpoints(
     }
     await delay(clock, lookMs, signal).catch(() => undefined);
   }
+}
+
+/** For clients that still read Endpoints, as Prometheus does by default for a ServiceMonitor. */
+async function applyEndpoints(client: ApiClient, endpoints: readonly discoveryv1.Endpoint[], signal: AbortSignal): Promise<void> {
+  const name = { namespace: dnsSlice.namespace, name: "kube-dns" };
+  const { ports } = await client.get<discoveryv1.EndpointSlice>(resources.endpointSlices, dnsSlice, { signal });
+  const addresses = endpoints.filter(({ conditions }) => conditions?.ready === true).map(({ addresses }) => ({ ip: addresses?.[0] }));
+  const labels = { "k8s-app": "kube-dns", "endpointslice.kubernetes.io/skip-mirror": "true" };
+  const object = { apiVersion: "v1", kind: "Endpoints", metadata: { ...name, labels }, subsets: [{ addresses, ports }] };
+  await ensureObject(client, { resource: resources.endpoints, object }, { signal });
+  await client.patch(resources.endpoints, name, { type: "merge", body: { subsets: object.subsets } }, { signal });
 }
 
 async function isReady(ordinal: number): Promise<boolean> {

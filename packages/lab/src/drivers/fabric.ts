@@ -54,11 +54,14 @@ export class Fabric {
       `addr add ${fabric.address}/${fabric.prefixLength} dev ${fabric.bridge}`,
       `addr add ${fabric.ingressAddress}/32 dev ${fabric.bridge}`,
       `link set ${fabric.bridge} up`,
+      `route add local ${fabric.gatewayRange} dev lo`,
       // For the gateway: packets need a route before its rules rewrite their destination.
       `route add ${fabric.serviceCIDR} dev ${fabric.bridge} src ${fabric.address}`,
       ...(hasIPv6
         ? [
             `addr add ${address}/${length} dev ${fabric.bridge} nodad`,
+            // Marked as deprecated, so that it is the source address only of connections that ask for it.
+            `addr add ${addressIPv6Of(fabric.ingressAddress)}/128 dev ${fabric.bridge} nodad preferred_lft 0`,
             `route add ${fabric.serviceCIDRIPv6} dev ${fabric.bridge} src ${address}`,
           ]
         : []),

@@ -93,7 +93,7 @@ export class Supervisor {
       logFileOf: (name) => logFileOf(paths, name),
     });
     this.gateway = new Gateway(this.#fabricProcess("gateway/proxy", "proxy", Gateway.argsOf(paths, config)));
-    this.ingress = new Gateway(this.#fabricProcess("ingress", "ingress", ingressArgs(paths)), ingressProcess);
+    this.ingress = new Gateway(this.#fabricProcess("ingress", "ingress", ingressArgs(paths, config)), ingressProcess);
   }
 
   get config(): LabConfig {

@@ -2,7 +2,8 @@
 import { componentAgent, TaskGroup } from "@lenj/base";
 import { createApiClient, InformerFactory, loadKubeconfig } from "@lenj/client";
 import { type ComponentContext, type ComponentDefinition, type RunningComponent, serveHealth } from "@lenj/component-base";
-import { type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "../options.js";
+import { systemPeersOf } from "../core/policy/system-peers.js";
+import { listOf, type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "../options.js";
 import { removeServiceRules } from "./kernel-rules.js";
 import { PolicyKeeper } from "./policy-keeper.js";
 import { SyncLoop } from "./sync-loop.js";
@@ -34,6 +35,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     ...{ client, clock, random, logger },
     nodeName: options.hostnameOverride,
     minSyncPeriodMs: options.nftablesMinSyncPeriod,
+    systemPeers: systemPeersOf({ dns: listOf(options.dnsAddresses), ingress: listOf(options.ingressAddresses) }),
   });
   health.register("rules-synced", () => {
     if (!loop.hasSynced) throw new Error("The kernel's rules were not written yet");

@@ -12,6 +12,7 @@ import type { TableContent } from "../core/nft-table.js";
 import { isEmptyPlan, planPolicies } from "../core/policy/policy-plan.js";
 import { keepPolicyPartOfPod } from "../core/policy/policy-pods.js";
 import { formatNoPolicies, formatPolicies, formatPolicyChange } from "../core/policy/policy-table.js";
+import type { SystemPeer } from "../core/policy/system-peers.js";
 import { ClusterPolicies } from "./cluster-policies.js";
 import { feed } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
@@ -27,6 +28,7 @@ export interface PolicyKeeperOptions {
   readonly logger: Logger;
   readonly nodeName: string;
   readonly minSyncPeriodMs: number;
+  readonly systemPeers?: readonly SystemPeer[];
 }
 
 export class PolicyKeeper {
@@ -96,9 +98,10 @@ export class PolicyKeeper {
     const input = { policies, clusterPolicies, pods: this.#pods?.lister.list() ?? [], namespaces: this.#namespaces?.lister.list() ?? [] };
     const { podCIDRs = [], podCIDR = "" } = this.#node?.lister.list()[0]?.spec ?? {};
     const podRanges = podCIDRs.length > 0 || podCIDR === "" ? podCIDRs : [podCIDR];
+    const { nodeName, systemPeers = [] } = this.options;
     const desired = new Map(
       kernelFamilies.map((family): [IPFamily, Installed] => {
-        const content = planPolicies({ ...input, nodeName: this.options.nodeName, podRanges, family });
+        const content = planPolicies({ ...input, nodeName, systemPeers, podRanges, family });
         return [family, isEmptyPlan(content) ? "no table" : content];
       }),
     );

@@ -12,6 +12,7 @@ import { familyOf, type IPFamily, nameOfAddress, wordsOf } from "../ip-family.js
 import type { TableContent } from "../nft-table.js";
 import { type ClusterNetworkPolicy, policiesOf, type Tier, type TierRule, tierRules } from "./cluster-policy.js";
 import { addressOf, hasOwnAddress, portNamed } from "./policy-pods.js";
+import type { SystemPeer } from "./system-peers.js";
 
 export type Direction = "ingress" | "egress";
 export const directions: readonly Direction[] = ["ingress", "egress"];
@@ -22,6 +23,7 @@ export interface PolicyInput {
   readonly namespaces: readonly corev1.Namespace[];
   /** Of the whole cluster. */
   readonly pods: readonly corev1.Pod[];
+  readonly systemPeers?: readonly SystemPeer[];
   readonly nodeName: string;
   /** From which the node's pods have their addresses. */
   readonly podRanges?: readonly string[];
@@ -159,6 +161,9 @@ class PeerMatcher {
   readonly #family: IPFamily;
   /** The header with the peer's address. */
   readonly #match: string;
+  readonly #systemPeers: readonly SystemPeer[];
+  /** Pods and system peers. */
+  readonly #everyone: readonly corev1.Pod[];
 
   constructor(
     readonly direction: Direction,
@@ -167,11 +172,13 @@ class PeerMatcher {
   ) {
     this.#family = input.family ?? "IPv4";
     this.#match = `${wordsOf[this.#family].ip} ${direction === "ingress" ? "saddr" : "daddr"}`;
+    this.#systemPeers = (input.systemPeers ?? []).filter(({ pod }) => hasOwnAddress(pod, this.#family));
+    this.#everyone = [...input.pods, ...this.#systemPeers.map(({ pod }) => pod)];
   }
 
   /** One rule of the kernel for each pair of a peer and a port: what one allows needs both. */
   accepting({ peers, ports }: Rule, selected: readonly corev1.Pod[], verdict = "accept"): string[] {
-    const peerMatches = peers.length === 0 ? [{ match: "", pods: this.input.pods }] : peers.flatMap((peer) => this.#peer(peer));
+    const peerMatches = peers.length === 0 ? [{ match: "", pods: this.#everyone }] : peers.flatMap((peer) => this.#peer(peer));
     return peerMatches.flatMap(({ match, pods }) => {
       // A port's name means the number that it has in the pod that is connected to.
       const targets = this.direction === "ingress" ? selected : pods;
@@ -185,14 +192,23 @@ class PeerMatcher {
       const { cidr = "", except = [] } = ipBlock;
       if (familyOf(cidr) !== this.#family) return [];
       const not = except.length === 0 ? "" : ` ${this.#match} != { ${except.join(", ")} }`;
-      return [{ match: `${this.#match} ${cidr}${not}`, pods: this.input.pods }];
+      return [{ match: `${this.#match} ${cidr}${not}`, pods: this.#everyone }];
     }
     const namespaces = this.#namespaces(namespaceSelector);
     const selector = compileLabelSelector(podSelector ?? {});
-    const pods = this.input.pods.filter(({ metadata }) => namespaces.has(metadata?.namespace ?? "") && selector.matches(metadata?.labels));
+    const pods = [
+      ...this.input.pods.filter(({ metadata }) => namespaces.has(metadata?.namespace ?? "")),
+      ...this.#systemPeers.filter((peer) => this.#isInNamespaces(peer, namespaceSelector)).map(({ pod }) => pod),
+    ].filter(({ metadata }) => selector.matches(metadata?.labels));
     if (pods.length === 0) return [];
     const addresses = pods.map((pod) => addressOf(pod, this.#family)).sort();
     return [{ match: `${this.#match} { ${addresses.join(", ")} }`, pods }];
+  }
+
+  #isInNamespaces({ pod, namespaceLabels }: SystemPeer, selector: networkingv1.NetworkPolicyPeer["namespaceSelector"]): boolean {
+    if (selector === undefined) return pod.metadata?.namespace === this.namespace;
+    const namespace = this.input.namespaces.find(({ metadata }) => metadata?.name === pod.metadata?.namespace);
+    return compileLabelSelector(selector).matches({ ...namespaceLabels, ...namespace?.metadata?.labels });
   }
 
   #namespaces(selector: networkingv1.NetworkPolicyPeer["namespaceSelector"]): ReadonlySet<string> {
@@ -210,9 +226,16 @@ function portMatch(
   const name = protocol.toLowerCase();
   if (port === undefined) return [`meta l4proto ${name}`];
   if (typeof port === "number") return [`${name} dport ${endPort === undefined ? port : `${port}-${endPort}`}`];
+  const { ip } = wordsOf[family];
   const found = targets.flatMap((pod) => {
     const number = portNamed(pod, port, protocol);
-    return number === undefined ? [] : [`${addressOf(pod, family)} . ${number}`];
+    return number === undefined ? [] : [{ address: addressOf(pod, family), number }];
   });
-  return found.length === 0 ? [] : [`${wordsOf[family].ip} daddr . ${name} dport { ${found.sort().join(", ")} }`];
+  // Older kernels take no ranges in a set of pairs.
+  const ranges = found.filter(({ address }) => address.includes("/"));
+  const pairs = found.filter(({ address }) => !address.includes("/")).map(({ address, number }) => `${address} . ${number}`);
+  return [
+    ...(pairs.length === 0 ? [] : [`${ip} daddr . ${name} dport { ${pairs.sort().join(", ")} }`]),
+    ...ranges.map(({ address, number }) => `${ip} daddr ${address} ${name} dport ${number}`),
+  ];
 }
