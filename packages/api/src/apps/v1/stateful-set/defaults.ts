@@ -5,12 +5,13 @@ import { setPodTemplateDefaults } from "../../../core/v1/pod-spec/defaults.js";
 export function setStatefulSetDefaults({ spec }: appsv1.StatefulSet): void {
   if (spec === undefined) return;
   spec.podManagementPolicy ||= "OrderedReady";
-  spec.updateStrategy ??= {};
-  spec.updateStrategy.type ||= "RollingUpdate";
-  if (spec.updateStrategy.type === "RollingUpdate") {
-    spec.updateStrategy.rollingUpdate ??= {};
-    spec.updateStrategy.rollingUpdate.partition ??= 0;
+  const strategy = (spec.updateStrategy ??= {});
+  // A manifest that names the type gets no rollingUpdate, so it can later change to OnDelete.
+  if (!strategy.type) {
+    strategy.type = "RollingUpdate";
+    strategy.rollingUpdate ??= {};
   }
+  if (strategy.type === "RollingUpdate" && strategy.rollingUpdate !== undefined) strategy.rollingUpdate.partition ??= 0;
   spec.persistentVolumeClaimRetentionPolicy ??= {};
   spec.persistentVolumeClaimRetentionPolicy.whenDeleted ||= "Retain";
   spec.persistentVolumeClaimRetentionPolicy.whenScaled ||= "Retain";
