@@ -59,6 +59,7 @@ export {
 } from "./resource/delete.js";
 export { beforeUpdate } from "./resource/update.js";
 export { defineVersion } from "./resource/version.js";
+export { stringifyExactJSON } from "./schema/exact-json.js";
 export { parseDurationNs } from "./schema/scalar-text.js";
 export {
   escapeFieldValue,

@@ -1,4 +1,5 @@
 // A short account of what differs between two values, for messages that say what may not change.
+import { stringifyExactJSON } from "@lenj/apimachinery";
 
 const linesMax = 20;
 
@@ -20,8 +21,8 @@ function collect(before: unknown, after: unknown, to: { path: string; lines: str
     }
     return;
   }
-  if (before !== undefined) to.lines.push(`  - ${to.path}: ${JSON.stringify(before)}`);
-  if (after !== undefined) to.lines.push(`  + ${to.path}: ${JSON.stringify(after)}`);
+  if (before !== undefined) to.lines.push(`  - ${to.path}: ${stringifyExactJSON(before)}`);
+  if (after !== undefined) to.lines.push(`  + ${to.path}: ${stringifyExactJSON(after)}`);
 }
 
 function isContainer(value: unknown): value is object {

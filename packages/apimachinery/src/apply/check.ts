@@ -1,6 +1,8 @@
 // Whether a configuration fits its type, in upstream's words.
 // Source: sigs.k8s.io/structured-merge-diff typed/validate.go.
+
 import type { JSONValue } from "../meta/json.js";
+import { stringifyExactJSON } from "../schema/exact-json.js";
 import { showElement } from "./path-element.js";
 import type { ListShape, MapShape, ScalarShape, Shape } from "./shape.js";
 import { asList, asMap, elementOf, settled, type Typed, TypeMismatch } from "./values.js";
@@ -110,7 +112,7 @@ function goText(value: JSONValue): string {
 function goSyntax(value: JSONValue): string {
   if (value === null) return "interface {}(nil)";
   if (Array.isArray(value)) return `[]interface {}{${value.map(goSyntax).join(", ")}}`;
-  if (typeof value !== "object") return JSON.stringify(value);
+  if (typeof value !== "object") return stringifyExactJSON(value);
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
   return `map[string]interface {}{${entries.map(([name, child]) => `${JSON.stringify(name)}:${goSyntax(child)}`).join(", ")}}`;
 }

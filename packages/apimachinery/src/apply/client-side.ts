@@ -1,8 +1,11 @@
 // From kubectl's client-side apply to server-side apply, and back. kubectl keeps its last configuration in an annotation; whoever applies
 // as "kubectl" takes over what that annotation names, and keeps it true for those who go on by the old way.
 // Source: k8s.io/apimachinery pkg/util/managedfields/internal/lastapplied{manager,updater}.go.
+
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { isJSONObject } from "../meta/json.js";
+import { parseExactJSON, stringifyExactJSON } from "../schema/exact-json.js";
+import { sortedKeys } from "../schema/values.js";
 import { checkType } from "./check.js";
 import { compare } from "./compare.js";
 import { difference, type FieldSet, isEmptySet, leaf } from "./field-set.js";
@@ -24,7 +27,7 @@ export function conflictsBesideLastApplied(conflicts: readonly Conflict[], live:
 /** Fields of the annotation's configuration that nobody changed since. None when there is no usable annotation. */
 function lastAppliedFields(live: Typed): FieldSet {
   try {
-    const value = JSON.parse(annotationOf(live.value)) as unknown;
+    const value = parseExactJSON(annotationOf(live.value)) as unknown;
     if (!isJSONObject(value) || value["apiVersion"] !== live.value["apiVersion"]) return leaf;
     const last: Typed = { shape: live.shape, value };
     checkType(last);
@@ -64,8 +67,12 @@ function withoutAnnotation(config: JSONObject): JSONObject {
 
 /** JSON as Go writes maps: by key, and safe within HTML. */
 function sortedJSON(value: JSONValue): string {
-  const text = JSON.stringify(value, (_name, child: unknown) =>
-    isJSONObject(child) ? Object.fromEntries(Object.entries(child).sort(([a], [b]) => (a < b ? -1 : 1))) : child,
-  );
+  const text = stringifyExactJSON(withSortedKeys(value));
   return text.replace(/[<>&\u2028\u2029]/g, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
+function withSortedKeys(value: JSONValue): JSONValue {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  if (!isJSONObject(value)) return value;
+  return Object.fromEntries(sortedKeys(value).map((key) => [key, withSortedKeys(value[key] as JSONValue)]));
 }

@@ -5,6 +5,7 @@
 
 import { quantityText } from "../schema/decode.js";
 import { SchemaError } from "../schema/errors.js";
+import { parseExactJSON } from "../schema/exact-json.js";
 import { formatDurationNs, formatMicros, formatSeconds } from "../schema/scalar-text.js";
 import type { FieldSchema, ListSchema, MapSchema, ScalarSchema, Schema, StructSchema, WireField } from "../schema/types.js";
 import { isZero, setKey, sortedKeys, zeroOf } from "../schema/values.js";
@@ -130,7 +131,7 @@ class MessagePass {
       case "int32":
         return reader.int32();
       case "int64":
-        return reader.int64();
+        return reader.exactInt64();
       case "double":
         return reader.double();
       case "bytes":
@@ -215,7 +216,7 @@ class MessagePass {
     if (bytes === undefined || bytes.length === 0) return schema.type === "fields" ? {} : null;
     if (this.embedded !== undefined && isEnvelope(bytes)) return this.embedded(bytes);
     try {
-      return JSON.parse(bytes.toString("utf8"));
+      return parseExactJSON(bytes.toString("utf8"));
     } catch (error) {
       throw new SchemaError("MALFORMED_JSON", `${schema.goType} holds bytes that are not JSON`, { cause: error });
     }

@@ -4,7 +4,9 @@
 // P2. What upstream holds by value is written even when zero; what it holds by pointer only when present.
 // P3. The input is in normal form (decode.ts); anything else fails loudly or encodes what is there.
 // Source: generated.pb.go of k8s.io/api; gogo/protobuf.
+
 import { SchemaError } from "../schema/errors.js";
+import { stringifyExactJSON } from "../schema/exact-json.js";
 import { parseDurationNs, parseMicroTime, parseTime } from "../schema/scalar-text.js";
 import type { FieldSchema, ListSchema, MapSchema, ScalarSchema, Schema, StructSchema } from "../schema/types.js";
 import { sortedKeys } from "../schema/values.js";
@@ -147,7 +149,7 @@ function writeValue(writer: WireWriter, number: number, schema: Schema, value: u
       return writer.tag(number, 0);
     case "int32":
     case "int64":
-      writer.int64((value ?? 0) as number);
+      writer.int64((value ?? 0) as number | bigint);
       return writer.tag(number, 0);
     case "double":
       writer.double((value ?? 0) as number);
@@ -202,7 +204,7 @@ function writeForm(writer: WireWriter, schema: ScalarSchema, value: unknown): vo
     case "json":
     case "fields":
       if (value === undefined || (value === null && schema.type !== "json")) return;
-      return writeText(writer, 1, JSON.stringify(value));
+      return writeText(writer, 1, stringifyExactJSON(value));
     default:
       return writeSchemaForm(writer, schema, value);
   }

@@ -71,6 +71,15 @@ export class WireReader {
     return Number(this.bigint());
   }
 
+  /** As int64, with a bigint where a double cannot hold the value. */
+  exactInt64(): number | bigint {
+    const start = this.#at;
+    const near = this.int64();
+    if (Number.isSafeInteger(near)) return near;
+    this.#at = start;
+    return this.bigint();
+  }
+
   bigint(): bigint {
     let result = 0n;
     for (let shift = 0n; shift < 70n; shift += 7n) {

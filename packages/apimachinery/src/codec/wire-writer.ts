@@ -47,8 +47,8 @@ export class WireWriter {
   }
 
   /** Negative numbers take ten bytes, as protobuf has it. */
-  int64(value: number): void {
-    if (value >= 0 && value <= Number.MAX_SAFE_INTEGER) {
+  int64(value: number | bigint): void {
+    if (typeof value === "number" && value >= 0 && value <= Number.MAX_SAFE_INTEGER) {
       this.varint(value);
       return;
     }

@@ -125,6 +125,9 @@ function shouldCarry(
   return finalizer === "orphan" && byDefault === "Orphan";
 }
 
+/** A grace period is any int64, a bigint among them, but RFC 3339 ends with the year 9999. */
+const latestTimeMs = Date.UTC(9999, 11, 31, 23, 59, 59);
+
 function applyGracePeriod<T extends KubernetesObject>(
   declaration: ResourceDeclaration<T>,
   object: T,
@@ -144,7 +147,7 @@ function applyGracePeriod<T extends KubernetesObject>(
   if (meta.deletionTimestamp) return shortenGracePeriod(meta, requested, context);
   const period = graceful.gracePeriodSeconds(object, requested, context);
   if (period === 0) return "remove";
-  meta.deletionTimestamp = formatTime(context.clock.wallMs() + period * 1000);
+  meta.deletionTimestamp = formatTime(Math.min(context.clock.wallMs() + Number(period) * 1000, latestTimeMs));
   meta.deletionGracePeriodSeconds = period;
   if (meta.generation) meta.generation += 1;
   return "update";
@@ -155,7 +158,7 @@ function shortenGracePeriod(meta: ObjectMeta, requested: number | undefined, con
   if (current === 0) return "remove";
   if (requested === undefined || requested >= current) return "pending";
   let period = requested;
-  let deadlineMs = Date.parse(meta.deletionTimestamp ?? "") + (requested - current) * 1000;
+  let deadlineMs = Date.parse(meta.deletionTimestamp ?? "") + (Number(requested) - Number(current)) * 1000;
   if (deadlineMs < context.clock.wallMs()) {
     deadlineMs = context.clock.wallMs();
     // Whoever runs the object still has to confirm its end, so a graceful request stays graceful.

@@ -1,18 +1,19 @@
 import { type Decoded, type DecodeOptions, strictPath } from "./decode.js";
 import { parseExactJSON } from "./exact-json.js";
-import { findDuplicateKeys, type JSONPath, parseJSON } from "./json-text.js";
+import { findDuplicateKeys, type JSONPath } from "./json-text.js";
 import { decode } from "./normal-form.js";
 import type { Schema, StructSchema } from "./types.js";
 
 /**
  * Reads JSON text as `schema`. With `unknownFields`, strictErrors also holds `duplicate field "…"` for keys named twice where the
- * schema knows them. Throws SchemaError MALFORMED_JSON, TYPE_MISMATCH.
+ * schema knows them. Throws SchemaError MALFORMED_JSON, TYPE_MISMATCH, TOO_DEEP.
  */
 export function decodeJSON(schema: StructSchema, text: string, options: DecodeOptions = {}): Decoded {
   const isCustom = schema.custom !== undefined;
-  const decoded = decode(schema, isCustom ? parseExactJSON(text) : parseJSON(text), options);
-  if (options.unknownFields !== true) return decoded;
-  const duplicates = duplicateFieldErrors(schema, findDuplicateKeys(text));
+  const data = parseExactJSON(text);
+  // The scan also refuses nesting that would overflow the stack, so it runs first.
+  const duplicates = options.unknownFields === true ? duplicateFieldErrors(schema, findDuplicateKeys(text)) : [];
+  const decoded = decode(schema, data, options);
   if (duplicates.length === 0) return decoded;
   const { object, strictErrors } = decoded;
   // Custom resources are read first and held against their schema afterwards.

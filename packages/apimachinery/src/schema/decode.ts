@@ -168,14 +168,17 @@ class DecodePass {
       case "int32":
         return this.#integer(schema, value, -0x80000000, 0x7fffffff);
       case "int64":
-        return this.#integer(schema, value, -(2 ** 63), 2 ** 63 - 1024);
+        // Only integers that a double cannot hold are bigints, and the parsers have checked their range.
+        return typeof value === "bigint" ? value : this.#integer(schema, value, -(2 ** 63), 2 ** 63 - 1024);
       case "double":
+        if (typeof value === "bigint") return Number(value);
         if (typeof value !== "number") throw this.#mismatch(schema, value);
         return value;
       case "int-or-string":
         if (typeof value === "string") return value;
         return this.#integer(int32Schema, value, -0x80000000, 0x7fffffff);
       case "quantity":
+        if (typeof value === "bigint") return quantityText(String(value));
         if (typeof value !== "string" && typeof value !== "number") throw new SchemaError("TYPE_MISMATCH", quantityFormat);
         return quantityText(value);
       case "bytes":
@@ -214,8 +217,9 @@ class DecodePass {
   }
 
   #integer(schema: ScalarSchema, value: unknown, min: number, max: number): number {
-    if (typeof value !== "number") throw this.#mismatch(schema, value);
-    if (!Number.isInteger(value) || value < min || value > max) throw this.#mismatchOf(schema.goType, value, `number ${value}`);
+    if (typeof value !== "number" && typeof value !== "bigint") throw this.#mismatch(schema, value);
+    if (typeof value === "bigint" || !Number.isInteger(value) || value < min || value > max)
+      throw this.#mismatchOf(schema.goType, value, `number ${value}`);
     return value === 0 ? 0 : value; // no -0
   }
 
@@ -268,6 +272,7 @@ export function strictPath(path: readonly (string | number)[]): string {
 function jsonTypeName(value: unknown): string {
   if (Array.isArray(value)) return "array";
   if (typeof value === "boolean") return "bool";
+  if (typeof value === "bigint") return "number";
   return typeof value === "object" ? "object" : typeof value;
 }
 

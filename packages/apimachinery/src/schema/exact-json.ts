@@ -1,12 +1,12 @@
-// JSON whose integers stay exact: those that a double cannot hold, up to 64 bits, are bigints in memory. Custom resources carry such
-// numbers through the server untouched. The engine's own parser and printer do the work whenever no number is that long.
+// JSON whose integers stay exact: those that a double cannot hold, up to 64 bits, are bigints in memory. The api-server carries such
+// numbers through untouched. The engine's own parser and printer do the work whenever no number is that long.
 
 import { SchemaError } from "./errors.js";
 import { describeSyntaxError } from "./json-syntax.js";
 import { setKey } from "./values.js";
 
-/** The shortest integer beyond 2^53 has as many digits. */
-const longNumber = /\d{16}/;
+/** The shortest integer beyond 2^53 has 16 digits. Digits inside names, uids and digests rarely match. */
+const longNumber = /(?:^|[\s:,[])-?\d{16,}(?:$|[\s,}\]])/;
 const int64Min = -(2n ** 63n);
 const int64Max = 2n ** 63n - 1n;
 
@@ -69,6 +69,11 @@ class ExactReader {
     }
     return /^-?\d+$/.test(first) ? exactInteger(first) : JSON.parse(first);
   }
+}
+
+/** `value` with each bigint replaced by the nearest double. */
+export function withoutBigints<T>(value: T): T {
+  return JSON.parse(stringifyExactJSON(value)) as T;
 }
 
 function exactInteger(text: string): number | bigint {

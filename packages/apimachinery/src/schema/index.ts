@@ -21,7 +21,7 @@ export { type StructuralOptions, structuralSchema } from "./custom/struct-view.j
 export type { Decoded, DecodeOptions } from "./decode.js";
 export { decodeJSON, duplicateFieldErrors } from "./decode-json.js";
 export { isSchemaError, SchemaError, type SchemaErrorCode } from "./errors.js";
-export { parseExactJSON, stringifyExactJSON } from "./exact-json.js";
+export { parseExactJSON, stringifyExactJSON, withoutBigints } from "./exact-json.js";
 export { findDuplicateKeys, type JSONPath, parseJSON } from "./json-text.js";
 export { fieldAtPath, patchSchemaOf } from "./lookup.js";
 export { decode } from "./normal-form.js";

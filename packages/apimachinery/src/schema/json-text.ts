@@ -17,7 +17,7 @@ export type JSONPath = readonly (string | number)[];
 
 /**
  * Paths of keys that their object held before, in text order. `text` must be valid JSON.
- * One pass without building values: about as fast as the engine's parser.
+ * One pass without building values: about as fast as the engine's parser. Throws SchemaError TOO_DEEP.
  */
 export function findDuplicateKeys(text: string): JSONPath[] {
   return new DuplicateScan(text).run();
@@ -28,6 +28,9 @@ interface Container {
   readonly keys: Set<string> | undefined;
   step: string | number;
 }
+
+/** Lower than upstream's 10,000: the code that walks objects is recursive, and has to fit on the stack. */
+const depthMax = 1_000;
 
 const quote = 0x22;
 const backslash = 0x5c;
@@ -57,11 +60,11 @@ class DuplicateScan {
           break;
         }
         case 0x7b: // {
-          stack.push({ keys: new Set(), step: "" });
+          this.#enter({ keys: new Set(), step: "" });
           expectKey = true;
           break;
         case 0x5b: // [
-          stack.push({ keys: undefined, step: 0 });
+          this.#enter({ keys: undefined, step: 0 });
           break;
         case 0x7d: // }
         case 0x5d: // ]
@@ -78,6 +81,10 @@ class DuplicateScan {
       }
     }
     return this.#found;
+  }
+
+  #enter(container: Container): void {
+    if (this.#stack.push(container) > depthMax) throw new SchemaError("TOO_DEEP", `exceeded max depth of ${depthMax}`);
   }
 
   #stringEnd(open: number): number {

@@ -4,8 +4,11 @@
 // R1. The result is JSON data: own objects and arrays, no shared nodes, no dates.
 // R2. Aliases may not make a small text large (see aliasedShareMax); nesting ends at depthMax.
 // Source: go-yaml v2 (decode.go), sigs.k8s.io/yaml.
+
 import { createRequire } from "node:module";
 import type { Alias, Document, Node, Pair, Scalar, YAMLMap } from "yaml";
+import { isSchemaError } from "../schema/errors.js";
+import { parseExactJSON } from "../schema/exact-json.js";
 import { findDuplicateKeys } from "../schema/json-text.js";
 import { setKey } from "../schema/values.js";
 import { decodeText, lineAt } from "./decode-text.js";
@@ -21,6 +24,11 @@ export interface YAMLDocument {
   readonly line: number;
 }
 
+export interface YAMLOptions {
+  /** Integers beyond 2^53 that fit 64 bits become bigints. Default false: they become the nearest double. */
+  readonly exactIntegers?: boolean;
+}
+
 /** Nesting beyond this is refused. */
 const depthMax = 10_000;
 
@@ -34,20 +42,20 @@ const requireNow = createRequire(import.meta.url);
  * The one document of a file or request; null for a text without any. Throws YAMLError for what is no YAML, and for a second document:
  * a reader of one object would lose the rest silently.
  */
-export function parseYAML(input: Uint8Array | string): YAMLDocument {
-  const [first, second] = parseYAMLDocuments(input);
+export function parseYAML(input: Uint8Array | string, options: YAMLOptions = {}): YAMLDocument {
+  const [first, second] = parseYAMLDocuments(input, options);
   if (second !== undefined)
     throw new YAMLError("a second document begins here, and only one is read: send or save each by itself", second.line);
   return first ?? { value: null, duplicates: [], line: 1 };
 }
 
 /** All documents of the text that hold something, in order. Throws YAMLError. */
-export function parseYAMLDocuments(input: Uint8Array | string): YAMLDocument[] {
+export function parseYAMLDocuments(input: Uint8Array | string, { exactIntegers = false }: YAMLOptions = {}): YAMLDocument[] {
   const decoded = typeof input === "string" ? input.replace(/^\ufeff/, "") : decodeText(input);
   // All three ends of lines are one to YAML 1.1; the library knows two.
   const text = decoded.includes("\r") ? decoded.replace(/\r\n?/g, "\n") : decoded;
   // JSON is YAML; its own parser is quicker and spares a process the YAML library.
-  const json = readJSON(text);
+  const json = readJSON(text, exactIntegers);
   if (json !== undefined) return [json];
   const library = requireNow("yaml") as Library;
   try {
@@ -61,7 +69,7 @@ export function parseYAMLDocuments(input: Uint8Array | string): YAMLDocument[] {
       if (document.directives.yaml.explicit === true && document.directives.yaml.version !== "1.1") {
         throw new YAMLError("found incompatible YAML document");
       }
-      const read = new DocumentReader(text, library).read(document.contents);
+      const read = new DocumentReader(text, library, exactIntegers).read(document.contents);
       return read === undefined || read.value === null ? [] : [read];
     });
   } catch (error) {
@@ -80,12 +88,13 @@ const syntaxOnly = {
   logLevel: "silent",
 } as const;
 
-function readJSON(text: string): YAMLDocument | undefined {
+function readJSON(text: string, exactIntegers: boolean): YAMLDocument | undefined {
   if (!/^\s*[{[]/.test(text)) return undefined;
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = exactIntegers ? parseExactJSON(text) : JSON.parse(text);
     return findDuplicateKeys(text).length > 0 ? undefined : { value, duplicates: [], line: 1 };
-  } catch {
+  } catch (error) {
+    if (isSchemaError(error, "TOO_DEEP")) throw new YAMLError(error.message, undefined, { cause: error });
     // A flow mapping, or broken: the YAML parser says which.
     return undefined;
   }
@@ -101,7 +110,11 @@ class DocumentReader {
   #aliased = 0;
   #depth = 0;
 
-  constructor(text: string, library: Library) {
+  constructor(
+    text: string,
+    library: Library,
+    private readonly exactIntegers: boolean,
+  ) {
     this.#text = text;
     this.#library = library;
   }
@@ -191,7 +204,7 @@ class DocumentReader {
     if (tag === undefined) return node.type === "PLAIN" ? this.#plain(text, node) : text;
     if (tag === "!!binary") return Buffer.from(text, "base64").toString("utf8");
     if (!knownTags.has(tag) || tag === "!!str") return text;
-    const resolved = resolvePlain(text);
+    const resolved = resolvePlain(text, this.exactIntegers);
     const isWider = tag === "!!float" && resolved.tag === "!!int";
     if (resolved.tag !== tag && !isWider) throw new YAMLError(`cannot decode ${resolved.tag} \`${text}\` as a ${tag}`, this.#lineOf(node));
     return resolved.value;
@@ -205,7 +218,7 @@ class DocumentReader {
   }
 
   #plain(text: string, node: Scalar): unknown {
-    const { value } = resolvePlain(text);
+    const { value } = resolvePlain(text, this.exactIntegers);
     if (typeof value === "number" && !Number.isFinite(value)) {
       throw new YAMLError(`unsupported value: ${Number.isNaN(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf"}`, this.#lineOf(node));
     }

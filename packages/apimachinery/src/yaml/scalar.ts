@@ -4,7 +4,7 @@
 /** The tags that scalars can have, and what their text stands for. */
 export interface Resolved {
   readonly tag: "!!str" | "!!bool" | "!!int" | "!!float" | "!!null" | "!!merge";
-  readonly value: string | number | boolean | null;
+  readonly value: string | number | bigint | boolean | null;
 }
 
 const words: ReadonlyMap<string, Resolved> = new Map<string, Resolved>([
@@ -30,15 +30,15 @@ function entries(names: readonly string[], tag: Resolved["tag"], value: Resolved
 const integer = /^[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9][0-9]*)$/;
 const float = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
 
-/** Dates stay text, as upstream hands them on. Integers are exact to 2^53, beyond that the nearest number. */
-export function resolvePlain(text: string): Resolved {
+/** Dates stay text, as upstream hands them on. Integers beyond 2^53 become the nearest double, or with `exactIntegers` a bigint. */
+export function resolvePlain(text: string, exactIntegers = false): Resolved {
   const word = words.get(text);
   if (word !== undefined) return word;
   if (/^[-+.0-9]/.test(text)) {
     // A number that begins with a point has no underscores.
     const plain = text.startsWith(".") ? text : text.replaceAll("_", "");
     if (integer.test(plain)) {
-      const value = parseInteger(plain);
+      const value = parseInteger(plain, exactIntegers);
       if (value !== undefined) return { tag: "!!int", value };
     }
     if (float.test(plain) && Number.isFinite(Number(plain))) return { tag: "!!float", value: Number(plain) };
@@ -46,11 +46,12 @@ export function resolvePlain(text: string): Resolved {
   return { tag: "!!str", value: text };
 }
 
-function parseInteger(text: string): number | undefined {
+function parseInteger(text: string, exact: boolean): number | bigint | undefined {
   const isNegative = text.startsWith("-");
   const digits = text.replace(/^[-+]/, "").replace(/^0[oO]?(?=[0-7])/, "0o");
   const magnitude = BigInt(digits);
   // Larger ones are floats to upstream, signed ones already from 64 bits on.
   if (magnitude > (isNegative ? 1n << 63n : (1n << 64n) - 1n)) return undefined;
-  return isNegative && magnitude !== 0n ? -Number(magnitude) : Number(magnitude);
+  const value = isNegative ? -magnitude : magnitude;
+  return exact && !Number.isSafeInteger(Number(value)) && value < 1n << 63n ? value : Number(value);
 }

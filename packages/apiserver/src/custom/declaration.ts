@@ -18,7 +18,7 @@ import {
   statusSubresource,
   withStatus,
 } from "@lenj/apimachinery";
-import { type CustomResourceRules, finalizerWarnings, stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { type CustomResourceRules, finalizerWarnings, stringifyExactJSON, withoutBigints } from "@lenj/apimachinery/schema";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import { printerTable } from "./columns.js";
 
@@ -67,7 +67,8 @@ export function declareVersion(definition: Definition, version: DefinitionVersio
     unknownFieldLabel: coreUnknownFieldLabel,
     table: printerTable(version.additionalPrinterColumns),
     deprecationWarning: version.deprecated === true ? (version.deprecationWarning ?? deprecationOf(definition, version)) : undefined,
-    definition: (version.schema?.openAPIV3Schema ?? {}) as Readonly<Record<string, unknown>>,
+    // Published in OpenAPI documents, whose numbers are doubles.
+    definition: withoutBigints(version.schema?.openAPIV3Schema ?? {}) as Readonly<Record<string, unknown>>,
   });
 }
 

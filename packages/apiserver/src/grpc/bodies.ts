@@ -1,6 +1,6 @@
 // Objects in messages: JSON, the Kubernetes envelope, or the kind's message alone.
 import { type GroupVersionKind, type KubernetesObject, newBadRequest, newRequestEntityTooLarge } from "@lenj/apimachinery";
-import { envelopeAround } from "@lenj/apimachinery/schema";
+import { envelopeAround, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { ContentType, type Object as WireObject } from "@lenj/proto/lenj";
 import type { CachedObject } from "../core/cached-object.js";
 import type { WatchItem } from "../core/watch-cache.js";
@@ -48,7 +48,7 @@ function encodeDocument(machine: Machine, document: object, kind: GroupVersionKi
   const object = document as KubernetesObject;
   if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBuffer(machine.codec.encodeProtobuf(object, kind));
   if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBuffer(machine.codec.encodeMessage(object, kind));
-  return Buffer.from(JSON.stringify(document));
+  return Buffer.from(stringifyExactJSON(document));
 }
 
 /** Throws StatusError. */

@@ -1,13 +1,5 @@
 // lenj.api.v1.ResourceService on the handlers that REST uses too: the same identity, rights, admission and rules.
-import {
-  type DeleteOptions,
-  isJSONObject,
-  type JSONValue,
-  newBadRequest,
-  newDeleteSuccess,
-  newMethodNotSupported,
-  type Verb,
-} from "@lenj/apimachinery";
+import { type DeleteOptions, isJSONObject, newBadRequest, newDeleteSuccess, newMethodNotSupported, type Verb } from "@lenj/apimachinery";
 import {
   ContentType,
   type CreateRequest,
@@ -35,7 +27,7 @@ import { deleteCollection, deleteObject } from "../handlers/delete.js";
 import { getObject } from "../handlers/get.js";
 import { listObjects } from "../handlers/list.js";
 import type { Machine } from "../handlers/machine.js";
-import { type PatchType, patchObject } from "../handlers/patch.js";
+import { type PatchType, parsePatch, patchObject } from "../handlers/patch.js";
 import { getScale, patchScale, updateScale } from "../handlers/scale.js";
 import { replaceObject } from "../handlers/update.js";
 import { watchObjects } from "../handlers/watch.js";
@@ -190,14 +182,6 @@ async function applyPatch(
   const { subresource } = call.endpoint;
   if (subresource?.scale !== undefined) return { document: await patchScale(machine, call, request), kind: subresource.gvk };
   return { state: (await patchObject(machine, call, request)).state };
-}
-
-function parsePatch(text: string): JSONValue {
-  try {
-    return JSON.parse(text) as JSONValue;
-  } catch (error) {
-    throw newBadRequest(`error decoding patch: ${(error as Error).message}`);
-  }
 }
 
 async function remove(machine: Machine, call: Call, options: DeleteOptions): Promise<Outcome> {

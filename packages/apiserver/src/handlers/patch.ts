@@ -1,5 +1,6 @@
 // Patches: applied to the present state, then written like an update. Lost races are run again on the newer state.
 // Source: k8s.io/apiserver pkg/endpoints/handlers/patch.go.
+
 import {
   applyJSONPatch,
   applyMergePatch,
@@ -14,6 +15,7 @@ import {
   PatchError,
   patchErrorToStatus,
 } from "@lenj/apimachinery";
+import { findDuplicateKeys, parseExactJSON } from "@lenj/apimachinery/schema";
 import { applyObject } from "./apply.js";
 import { apiVersionOf, normalizePatched } from "./body.js";
 import type { Call, WriteOptions } from "./call.js";
@@ -32,6 +34,18 @@ export interface PatchRequest {
   readonly strictProblems?: readonly string[];
   readonly force: boolean;
   readonly options: WriteOptions;
+}
+
+/** A JSON, merge or strategic merge patch. Throws StatusError BadRequest. */
+export function parsePatch(text: string): JSONValue {
+  try {
+    const patch = parseExactJSON(text) as JSONValue;
+    // Called for its limit on nesting.
+    findDuplicateKeys(text);
+    return patch;
+  } catch (error) {
+    throw newBadRequest(`error decoding patch: ${(error as Error).message}`);
+  }
 }
 
 export async function patchObject(machine: Machine, call: Call, request: PatchRequest): Promise<UpdateResult> {

@@ -203,7 +203,7 @@ function cannotBeHandled(found: GroupVersionKind, expected: GroupVersionKind, wh
 
 function readYAML(bytes: Uint8Array, kind: GroupVersionKind): { value: unknown; problems: readonly string[] } {
   try {
-    const { value, duplicates } = parseYAML(bytes);
+    const { value, duplicates } = parseYAML(bytes, { exactIntegers: true });
     return { value, problems: duplicates.length === 0 ? [] : [`yaml: unmarshal errors:\n  ${duplicates.join("\n  ")}`] };
   } catch (error) {
     if (!(error instanceof YAMLError)) throw error;

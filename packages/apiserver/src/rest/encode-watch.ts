@@ -1,5 +1,7 @@
 // Watch events as bytes. The JSON frame of a live event is made once, however many watchers get it.
+
 import { formatAPIVersion, type KubernetesObject, type ResourceDeclaration, type Status } from "@lenj/apimachinery";
+import { stringifyExactJSON } from "@lenj/apimachinery/schema";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ObjectCodec } from "../core/codec.js";
 import type { Representation } from "../core/media-type.js";
@@ -30,7 +32,7 @@ export function createWatchEncoder(encoding: WatchEncoding): WatchEncoder {
     lengthBytes: 0,
     event: (item) => {
       if (encoding.representation.transform.as === "object") return jsonFrame(encoding.declaration, item);
-      return frameOf(item.type, JSON.stringify(toDocument(item)));
+      return frameOf(item.type, stringifyExactJSON(toDocument(item)));
     },
     error: (status) => frameOf("ERROR", JSON.stringify(status)),
   };

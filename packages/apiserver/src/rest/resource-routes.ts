@@ -25,7 +25,7 @@ import { deleteCollection, deleteObject } from "../handlers/delete.js";
 import { getObject } from "../handlers/get.js";
 import { listObjects } from "../handlers/list.js";
 import type { Machine } from "../handlers/machine.js";
-import { type PatchRequest, type PatchType, patchObject } from "../handlers/patch.js";
+import { type PatchRequest, type PatchType, parsePatch, patchObject } from "../handlers/patch.js";
 import { replaceObject } from "../handlers/update.js";
 import { checkWriteOptions, rawWriteOptions, type WriteOptionsKind } from "../handlers/write-options.js";
 import type { Exchange } from "./exchange.js";
@@ -169,11 +169,7 @@ export async function readPatch(exchange: Exchange): Promise<ReadPatch> {
   const body = await exchange.readBody(bodyLimitBytes);
   const text = body.toString("utf8");
   if (type === "apply") return { type, text, ...parseConfiguration(body) };
-  try {
-    return { type, text, patch: JSON.parse(text) as JSONValue };
-  } catch (error) {
-    throw newBadRequest(`error decoding patch: ${(error as Error).message}`);
-  }
+  return { type, text, patch: parsePatch(text) };
 }
 
 /** A configuration to apply: YAML, of which JSON is a part. Throws StatusError BadRequest. */
@@ -182,7 +178,7 @@ export function parseConfiguration(body: Buffer): { patch: JSONValue; strictProb
   const patch = body[0] === openingBrace ? plainJSON(body.toString("utf8")) : undefined;
   if (patch !== undefined) return { patch, strictProblems: [] };
   try {
-    const { value, duplicates } = parseYAML(body);
+    const { value, duplicates } = parseYAML(body, { exactIntegers: true });
     return { patch: value as JSONValue, strictProblems: duplicates };
   } catch (error) {
     throw newBadRequest(`error decoding YAML: ${(error as Error).message}`);

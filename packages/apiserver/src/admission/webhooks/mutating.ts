@@ -1,6 +1,8 @@
 // Lets mutating webhooks change the object, one after the other.
 // Source: k8s.io/apiserver pkg/admission/plugin/webhook/mutating.
+
 import { applyJSONPatch, cloneJSON, newInternalError, semanticEqual } from "@lenj/apimachinery";
+import { stringifyExactJSON } from "@lenj/apimachinery/schema";
 import type { KubeObject } from "../../auth/ports.js";
 import { Rounds } from "../matching/rounds.js";
 import { convertTo } from "../matching/versioned.js";
@@ -34,7 +36,7 @@ export function mutatingWebhooks(tools: AdmissionDependencies & AdmissionTools):
     const isChanged = patch.length > 0 && before !== undefined && (await patched(invocation, patch, write));
     note(isChanged);
     if (patch.length > 0)
-      write.addAuditAnnotation(`patch.${place}`, JSON.stringify({ configuration, webhook: name, patch, patchType: "JSONPatch" }));
+      write.addAuditAnnotation(`patch.${place}`, stringifyExactJSON({ configuration, webhook: name, patch, patchType: "JSONPatch" }));
     return isChanged;
   };
 

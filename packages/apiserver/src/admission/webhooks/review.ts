@@ -1,5 +1,7 @@
 // What webhooks are asked and what they answer. Pure. Source: k8s.io/apiserver pkg/admission/plugin/webhook/request/admissionreview.go.
+
 import { isJSONObject, newPlainError, StatusError } from "@lenj/apimachinery";
+import { parseExactJSON } from "@lenj/apimachinery/schema";
 import type { metav1 } from "@lenj/proto/k8s";
 import { requestData } from "../expressions/request-data.js";
 import type { Target } from "../matching/matcher.js";
@@ -68,7 +70,7 @@ export function readResponse(answer: unknown, review: Review, isMutating: boolea
 
 function decodePatch(text: string): object[] {
   try {
-    const patch = JSON.parse(Buffer.from(text, "base64").toString("utf8")) as unknown;
+    const patch = parseExactJSON(Buffer.from(text, "base64").toString("utf8"));
     if (Array.isArray(patch) || patch === null) return patch ?? [];
     throw new Error("json: cannot unmarshal object into Go value of type jsonpatch.Patch");
   } catch (error) {

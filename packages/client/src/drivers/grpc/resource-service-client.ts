@@ -3,6 +3,7 @@
 // Not:   retrying (callers and informers decide) beyond one case, caching.
 // A read whose server went away is asked once more: behind the same address there may be others.
 // Bodies are JSON: parsing it is native, and one representation serves both transports.
+
 import { type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
 import {
   ContentType,
@@ -30,6 +31,7 @@ import type {
 } from "../../api-client.js";
 import { isApiError, NO_ANSWER_CODE } from "../../errors.js";
 import { encodeDeleteOptions } from "../delete-options.js";
+import { encodeBody } from "../encode-body.js";
 
 /** Carries calls of ResourceService. Errors are ApiErrors, or the reason of an aborted signal. */
 export interface ResourceTransport {
@@ -136,7 +138,7 @@ export class ResourceServiceClient implements ApiClient {
     const request = {
       ref: refOf(gvr, { ...key, subresource: options.subresource }),
       type: patchTypes[patch.type],
-      patch: Buffer.from(JSON.stringify(patch.body)),
+      patch: Buffer.from(encodeBody(patch.body)),
       options: this.#writeOptions(options),
       force: patch.force ?? false,
       accept: ContentType.CONTENT_TYPE_JSON,
@@ -201,7 +203,7 @@ function selectorsOf(select: SelectOptions): { labelSelector: string; fieldSelec
 }
 
 function encode(object: KubeObject): WireObject {
-  return { contentType: ContentType.CONTENT_TYPE_JSON, data: Buffer.from(JSON.stringify(object)), warnings: [] };
+  return { contentType: ContentType.CONTENT_TYPE_JSON, data: Buffer.from(encodeBody(object)), warnings: [] };
 }
 
 function decode<T>(object: WireObject): T {

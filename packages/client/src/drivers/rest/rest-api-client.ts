@@ -1,4 +1,5 @@
 // ApiClient over the Kubernetes REST API in JSON: works against any conforming api-server.
+
 import type { Clock } from "@lenj/base";
 import type { metav1 } from "@lenj/proto/k8s";
 import type {
@@ -22,6 +23,7 @@ import type { ClientConfig } from "../../config/client-config.js";
 import { type Discovery, type DiscoveryClient, type GroupDiscoveryList, parseDiscovery } from "../../discovery/discovery.js";
 import { ApiError, apiErrorFromBody, unavailableError } from "../../errors.js";
 import { encodeDeleteOptions } from "../delete-options.js";
+import { encodeBody } from "../encode-body.js";
 import { type Credentials, ExecCredentials } from "../exec-credentials.js";
 import { authorizationBy, createAuthorization, type TokenSource } from "../token-source.js";
 import { HttpConnection, type HttpResponse } from "./http-connection.js";
@@ -123,13 +125,13 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
   create<T extends KubeObject, R extends KubeObject = T>(gvr: GroupVersionResource, object: T, options: CreateOptions = {}): Promise<R> {
     const namespace = options.namespace ?? object.metadata?.namespace;
     const path = resourcePath(gvr, { namespace, name: options.name, subresource: options.subresource, query: queryOf(options) });
-    return this.#json<R>({ method: "POST", path, body: JSON.stringify(object), signal: options.signal });
+    return this.#json<R>({ method: "POST", path, body: encodeBody(object), signal: options.signal });
   }
 
   update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options: WriteOptions = {}): Promise<T> {
     const { namespace, name } = object.metadata ?? {};
     const path = resourcePath(gvr, { namespace, name, subresource: options.subresource, query: queryOf(options) });
-    return this.#json<T>({ method: "PUT", path, body: JSON.stringify(object), signal: options.signal });
+    return this.#json<T>({ method: "PUT", path, body: encodeBody(object), signal: options.signal });
   }
 
   patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options: WriteOptions = {}): Promise<T> {
@@ -138,7 +140,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     return this.#json<T>({
       method: "PATCH",
       path,
-      body: JSON.stringify(patch.body),
+      body: encodeBody(patch.body),
       contentType: patchContentTypes[patch.type],
       signal: options.signal,
     });
