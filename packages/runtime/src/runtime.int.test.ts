@@ -16,10 +16,12 @@ import { Launcher } from "./drivers/launcher.js";
 import { observeNodeRights } from "./drivers/node-facts.js";
 import { busyboxLayer, busyboxPath } from "./testing/busybox-image.js";
 import { type CRIClient, call, connectCRI } from "./testing/cri-client.js";
-import { createTestNode, eventually, type TestNode } from "./testing/node-harness.js";
+import { createTestNode, eventually, startLenjRuntime, type TestNode } from "./testing/node-harness.js";
 import { TestRegistry } from "./testing/test-registry.js";
 
 const tellProgram = `const socket = require("dgram").createSocket("udp4"); socket.bind(40053, () => socket.send("?", 5353, "127.0.0.1", () => socket.close()))`;
+/** Has every character that is special in the mount options of overlayfs. */
+const rootName = "Example, Inc: a\\b";
 const isRoot = process.geteuid?.() === 0;
 const describeNode = isRoot && busyboxPath !== undefined ? describe : describe.skip;
 
@@ -82,9 +84,9 @@ describeNode("runtime on a node of namespaces", () => {
       config: { Env: ["FROM_IMAGE=yes"], Cmd: ["sh"] },
     });
     // The node has no network of the machine's: the image is pulled outside of it, into the same directories.
-    node = await createTestNode();
+    node = await createTestNode((test) => startLenjRuntime(`--root=${join(test.directory, rootName)}`)(test));
     const rights = observeNodeRights();
-    const root = join(node.directory, "root");
+    const root = join(node.directory, rootName);
     const launcher = new Launcher(join(node.directory, "outside"), rights.architecture);
     // As the runtime itself will: the same index and store.
     const userName = createHash("sha256").update(root).digest("hex").slice(0, 16);
@@ -140,7 +142,7 @@ describeNode("runtime on a node of namespaces", () => {
     });
     await exited(id);
     expect(textOf(await logOf(id))).toMatch(/^pod-\d+\n1$/);
-    expect(readdirSync(join(node.directory, "root", "containers", id, "upper"))).toEqual([]);
+    expect(readdirSync(join(node.directory, rootName, "containers", id, "upper"))).toEqual([]);
   }, 30_000);
 
   it("execs with exit codes, timeouts and missing programs", async () => {

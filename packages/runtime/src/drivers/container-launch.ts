@@ -135,11 +135,17 @@ export function describeLaunch(
     oomScoreAdj: Number(config.linux?.resources?.oomScoreAdj ?? 0n),
     rootfs,
     users: users && { ...users, image: image.rootfs, lower },
-    overlayOptions: `lowerdir=${below === undefined ? lower : `${lower}:${below}`},upperdir=${directory}/upper,workdir=${directory}/work`,
+    overlayOptions: formatOverlayOptions(below === undefined ? [lower] : [lower, below], directory),
     mounts,
     readonlyRootfs: context?.readonlyRootfs ?? false,
     process: describeProcess(environment, config, sandbox, image),
   };
+}
+
+/** overlayfs splits options at commas and lower layers at colons. A backslash escapes both, and itself. */
+function formatOverlayOptions(lowers: readonly string[], directory: string): string {
+  const quote = (path: string): string => path.replace(/[\\,:]/g, "\\$&");
+  return `lowerdir=${lowers.map(quote).join(":")},upperdir=${quote(directory)}/upper,workdir=${quote(directory)}/work`;
 }
 
 function planNamespaces(
