@@ -98,7 +98,7 @@ export interface ContainerLaunch {
   readonly rootfs: string;
   readonly overlayOptions: string;
   /** Undefined: the node's users. Else `image` is shown at `lower`, of which the overlay is made. */
-  readonly users: (OwnUsers & { readonly image: string; readonly lower: string }) | undefined;
+  readonly users?: (OwnUsers & { readonly image: string; readonly lower: string }) | undefined;
   readonly mounts: readonly MountStep[];
   readonly readonlyRootfs: boolean;
   readonly process: ProcessSpec;

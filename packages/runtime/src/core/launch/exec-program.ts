@@ -58,7 +58,7 @@ export interface ExecLaunch {
   readonly stdin: boolean;
   readonly process: ProcessSpec;
   /** Undefined: the node's users. */
-  readonly users: OwnUsers | undefined;
+  readonly users?: OwnUsers | undefined;
 }
 
 /** Compiles an exec. The process joins every namespace of the container's first process. */

@@ -88,7 +88,7 @@ export interface SandboxLaunch {
   readonly newIpcNamespace: boolean;
   readonly newPidNamespace: boolean;
   /** Users of the pod's own; its namespaces are there already, with process `holder`. Undefined: the node's users. */
-  readonly users: { readonly holder: number; readonly pin: string } | undefined;
+  readonly users?: { readonly holder: number; readonly pin: string } | undefined;
   readonly hostname: string;
   /** Directory to mount the pod's /dev/shm on; undefined with the node's IPC namespace. */
   readonly sharedMemory: { readonly directory: string; readonly sizeBytes: number } | undefined;
