@@ -83,6 +83,11 @@ describeNode("runtime on a node of namespaces", () => {
       layers: [busyboxLayer(), [{ header: { name: "tmp/.wh.nothing" } }]],
       config: { Env: ["FROM_IMAGE=yes"], Cmd: ["sh"] },
     });
+    await registry.add({
+      name: "library/no-interpreter:latest",
+      layers: [[{ header: { name: "usr/bin/app", mode: 0o755 }, content: "#!/bin/absent\n" }]],
+      config: { Entrypoint: ["app"] },
+    });
     // The node has no network of the machine's: the image is pulled outside of it, into the same directories.
     node = await createTestNode((test) => startLenjRuntime(`--root=${join(test.directory, rootName)}`)(test));
     const rights = observeNodeRights();
@@ -99,7 +104,7 @@ describeNode("runtime on a node of namespaces", () => {
       launcher,
       logger: silentLogger,
     });
-    await images.pull("busybox", undefined, new AbortController().signal);
+    for (const name of ["busybox", "no-interpreter"]) await images.pull(name, undefined, new AbortController().signal);
     await registry.close();
     await node.startRuntime();
     client = connectCRI(node.socket);
@@ -167,6 +172,16 @@ describeNode("runtime on a node of namespaces", () => {
       filter: { id: "", state: undefined, podSandboxId: sandbox.id, labelSelector: {} },
     });
     expect(await status(containers[0]?.id ?? "")).toMatchObject({ exitCode: 128, reason: "StartError", startedAt: 0n });
+  }, 30_000);
+
+  it("names the image's entrypoint, not the first argument, when it cannot be executed", async () => {
+    await expect(start(await run(), [], { image: { image: "no-interpreter" }, args: ["--verbose"] })).rejects.toMatchObject({
+      details:
+        "unable to start container process: exec /usr/bin/app: no such file or directory (the file exists, but its interpreter or dynamic loader is not in the image)",
+    });
+    await expect(start(await run(), ["absent"], { args: ["--verbose"] })).rejects.toMatchObject({
+      details: 'unable to start container process: exec: "absent": executable file not found in $PATH',
+    });
   }, 30_000);
 
   it("stops with the signal, and with SIGKILL after the grace", async () => {

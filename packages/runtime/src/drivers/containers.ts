@@ -36,10 +36,10 @@ import { describeLaunch, describeProcess, observeDevices } from "./container-lau
 import { ContainerOutput } from "./container-output.js";
 import { type ContainerEventKind, type Environment, nowNanoseconds } from "./environment.js";
 import type { ObservedExit, WatchedShim } from "./exit-watch.js";
-import { LaunchError } from "./launcher.js";
 import { outputJournal, pidFile, pipe, runDirectory } from "./layout.js";
 import { settlesWithin } from "./settles-within.js";
 import { endShim, findShimmed, signalShimmed } from "./shim-processes.js";
+import { describeStartError } from "./start-errors.js";
 
 interface Running {
   readonly output: ContainerOutput;
@@ -166,6 +166,7 @@ export class Containers {
     if (sandbox.state.name !== "ready") throw new RuntimeError("UNKNOWN", `sandbox container "${sandbox.id}" is not running`);
     const image = environment.images.find(record.imageID);
     if (image === undefined) throw new RuntimeError("NOT_FOUND", `failed to get image "${record.imageID}": not found`);
+    let spec: ProcessSpec | undefined;
     try {
       mkdirSync(runDirectory(environment.layout, record.id), { recursive: true, mode: 0o711 });
       environment.cgroups.create(record.cgroupPath);
@@ -174,6 +175,7 @@ export class Containers {
         targetPID: this.#targetPID(record),
         layerWith: (points) => this.#layerWith(record, points),
       });
+      spec = launch.process;
       const program = assembleContainer({ ...launch, deviceFilter: this.#limitDevices(record) });
       const startedAt = nowNanoseconds(environment);
       const shim = await environment.launcher.startShim(program);
@@ -182,7 +184,7 @@ export class Containers {
       this.#follow(started, shim);
       this.#emit("started", record.id, record.sandboxID);
     } catch (error) {
-      const message = describeStartError(error, record.config);
+      const message = describeStartError(error, spec, image.rootfs);
       this.#save(containerStartFailed(record, nowNanoseconds(environment), message));
       await this.#cleanUp(record);
       this.#emit("stopped", record.id, record.sandboxID);
@@ -367,26 +369,6 @@ async function isDrained(output: ContainerOutput): Promise<boolean> {
     const hasEnded = await settlesWithin(output.drained, drainTimeoutMs);
     if (hasEnded || output.takenBytes === before) return hasEnded;
   }
-}
-
-/** In the words that kubectl users know from containerd and runc. */
-function describeStartError(error: unknown, config: ContainerConfig): string {
-  const prefix =
-    "failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process";
-  if (error instanceof LaunchError && error.call.startsWith("execve")) {
-    const command = config.command[0] ?? config.args[0] ?? error.call.slice("execve ".length);
-    return `${prefix}: ${describeExecError(command, error)}: unknown`;
-  }
-  if (error instanceof LaunchError && error.call.startsWith("chdir"))
-    return `${prefix}: error during container init: ${error.message}: unknown`;
-  return error instanceof LaunchError ? `${prefix}: error during container init: ${error.message}: unknown` : (error as Error).message;
-}
-
-/** Text for an execve that failed. Upstream: Go's os/exec errors as runc shows them. */
-export function describeExecError(command: string, error: LaunchError): string {
-  const reason = error.message.slice(error.message.lastIndexOf(": ") + 2);
-  if (error.errno === 2 && !command.includes("/")) return `exec: ${JSON.stringify(command)}: executable file not found in $PATH`;
-  return error.errno === 8 ? `exec ${command}: ${reason}` : `exec: ${JSON.stringify(command)}: stat ${command}: ${reason}`;
 }
 
 function mergeResources(current: LinuxContainerResources | undefined, update: LinuxContainerResources): LinuxContainerResources {

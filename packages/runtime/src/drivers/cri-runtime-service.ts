@@ -16,13 +16,13 @@ import { RuntimeError } from "../core/errors.js";
 import { exitCodeOf } from "../core/launch/reports.js";
 import { describeLimits } from "../core/node-limits.js";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
-import { describeExecError } from "./containers.js";
 import type { PodEvent } from "./cri-encoding.js";
 import { type UnaryHandlers, unary } from "./cri-handlers.js";
 import { containerState, describeContainerStatus, describeSandboxStatus, sandboxState } from "./cri-messages.js";
 import type { ContainerEvent } from "./environment.js";
 import { type ForegroundProgram, LaunchError } from "./launcher.js";
 import type { Runtime } from "./runtime.js";
+import { describeExecError } from "./start-errors.js";
 import { Stats } from "./stats.js";
 import type { StreamingServer } from "./streaming/streaming-server.js";
 
