@@ -1,7 +1,7 @@
 // The CRI's gRPC server on its unix socket.
 //
 // C1. The socket belongs to whoever listens: one that a killed process left is replaced, one that answers is not.
-import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -29,6 +29,7 @@ const runtimeService = {
 export async function serveCRI(path: string, runtime: Runtime, streaming: StreamingServer): Promise<() => Promise<void>> {
   mkdirSync(dirname(path), { recursive: true });
   if (existsSync(path)) {
+    if (!statSync(path).isSocket()) throw new Error(`Cannot listen on ${path}: the file exists and is not a socket`);
     if (await isAnswered(path)) throw new Error(`listen unix ${path}: bind: address already in use`);
     rmSync(path, { force: true });
   }

@@ -6,10 +6,10 @@
 // L2. A program file is removed as soon as its process has mapped it.
 
 import { type ChildProcess, spawn } from "node:child_process";
-import { chmodSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Duplex, Readable, Writable } from "node:stream";
-import { removeFile, removeTree } from "@lenj/component-base";
+import { removeFile } from "@lenj/component-base";
 import { type Architecture, type AssembledProgram, encodeLauncher, formatErrno } from "@lenj/syscalls";
 import { RuntimeError } from "../core/errors.js";
 import { decodeReport, type Report, reportBytes } from "../core/launch/reports.js";
@@ -64,8 +64,8 @@ export class Launcher {
   ) {
     this.#programs = join(directory, "programs");
     this.#executable = join(directory, "shim");
-    removeTree(this.#programs);
     mkdirSync(this.#programs, { recursive: true, mode: 0o700 });
+    for (const name of readdirSync(this.#programs)) if (/^\d+-\d+$/.test(name)) removeFile(join(this.#programs, name));
     // By rename: an executable that a shim of an earlier run uses cannot be written to.
     const draft = `${this.#executable}.${process.pid}`;
     writeFileSync(draft, encodeLauncher(architecture));

@@ -21,10 +21,11 @@ it("makes one layer for equal mount points, also after a start that found half o
 });
 
 it("keeps those in use and a few of the latest", () => {
+  mkdirSync(`${folder}/not-a-layer`);
   const layers = new MountPointLayers(folder);
   const used = layers.provide([at("/used")], none);
   const names = Array.from({ length: 50 }, (_, count) => layers.provide([at(`/${count}`)], () => new Set([used])));
-  expect(new Set(readdirSync(folder))).toEqual(new Set([used, ...names.slice(-33)]));
+  expect(new Set(readdirSync(folder))).toEqual(new Set(["not-a-layer", used, ...names.slice(-33)]));
 });
 
 it("has no layer for mount points that contradict each other", () => {

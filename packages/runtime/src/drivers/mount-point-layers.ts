@@ -22,7 +22,7 @@ export class MountPointLayers {
   constructor(readonly directory: string) {
     mkdirSync(directory, { recursive: true, mode: 0o711 });
     removeTree(this.pathOf(draftName));
-    this.#names = new Set(readdirSync(directory));
+    this.#names = new Set(readdirSync(directory).filter((name) => /^[0-9a-f]{32}$/.test(name)));
   }
 
   pathOf(name: string): string {

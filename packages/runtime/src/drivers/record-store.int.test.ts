@@ -38,3 +38,12 @@ it("removes all files of a record, whatever their names, and nothing that a link
   store.remove("a");
   expect([readdirSync(`${folder}/all`), existsSync(`${folder}/other/kept`)]).toEqual([[], true]);
 });
+
+it("removes what an interrupted write or removal left, and nothing that it did not create", () => {
+  for (const name of ["interrupted", "other"]) mkdirSync(`${folder}/all/${name}/data`, { recursive: true });
+  writeFileSync(`${folder}/all/interrupted/record.draft`, "");
+  writeFileSync(`${folder}/all/notes.txt`, "");
+  const swept: string[] = [];
+  expect(open().load((id) => swept.push(id))).toEqual([]);
+  expect([swept, readdirSync(`${folder}/all`).sort()]).toEqual([["interrupted"], ["notes.txt", "other"]]);
+});

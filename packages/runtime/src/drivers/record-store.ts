@@ -3,9 +3,10 @@
 // D1. The last complete line counts. A file begins as a draft that is renamed, and is then added to: replacing it each time would make
 //     the file system write it out each time.
 // D2. CRI messages are kept in their wire form, so that fields unknown to this version survive.
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+// D3. Only a directory with a record or its draft is removed at startup: --root may name a directory that holds other files.
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { removeFile, removeTree } from "@lenj/component-base";
+import { removeTree } from "@lenj/component-base";
 import { ContainerConfig, PodSandboxConfig } from "@lenj/proto/cri";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
 
@@ -50,17 +51,23 @@ export class RecordStore<T extends { readonly id: string }> {
 
   remove(id: string): void {
     this.#lines.delete(id);
-    // The record first: a directory without one is swept at the next start.
-    removeFile(join(this.directoryOf(id), this.fileName));
-    removeTree(this.directoryOf(id));
+    const directory = this.directoryOf(id);
+    if (!existsSync(directory)) return;
+    // D3: the draft is removed last, so the next start finishes an interrupted removal.
+    const draft = `${this.fileName}.draft`;
+    if (existsSync(join(directory, this.fileName))) renameSync(join(directory, this.fileName), join(directory, draft));
+    for (const name of readdirSync(directory)) if (name !== draft) removeTree(join(directory, name));
+    removeTree(directory);
   }
 
-  /** All records; directories without one, and unreadable ones, are removed and named in `onSwept`. */
+  /** All records. Directories with only a draft or an unreadable record are removed and passed to `onSwept`. */
   load(onSwept: (id: string) => void): T[] {
     const records: T[] = [];
     for (const id of readdirSync(this.directory)) {
+      const file = join(this.directoryOf(id), this.fileName);
+      if (!existsSync(file) && !existsSync(`${file}.draft`)) continue;
       try {
-        records.push(this.codec.decode(lastComplete(readFileSync(join(this.directoryOf(id), this.fileName), "utf8")) as never));
+        records.push(this.codec.decode(lastComplete(readFileSync(file, "utf8")) as never));
       } catch {
         onSwept(id);
         removeTree(this.directoryOf(id));
