@@ -2,6 +2,7 @@
 //
 // Owns:  every part it creates; close() ends them all.
 // Not:   listeners (see server.ts), flags and files (see main.ts).
+
 import { setMaxListeners } from "node:events";
 import type { ResourceDeclaration } from "@lenj/apimachinery";
 import { generateUID } from "@lenj/apimachinery";
@@ -13,6 +14,7 @@ import { AdmissionChain } from "./admission/chain.js";
 import { createAdmission } from "./admission/index.js";
 import type { AdmissionDependencies, AdmissionPlugin, PluginRules } from "./admission/ports.js";
 import { Aggregator } from "./aggregation/aggregator.js";
+import { registerAvailabilityMetrics } from "./aggregation/availability-metrics.js";
 import { type Auditor, noAuditor } from "./audit/auditor.js";
 import type { AuthModule, ObjectReader } from "./auth/ports.js";
 import { startBackground } from "./background.js";
@@ -42,6 +44,7 @@ import { fairFlowControl } from "./request/fairness/fair-flow-control.js";
 import { type FlowControl, maxInFlight } from "./request/flow-control.js";
 import { Pipeline } from "./request/pipeline.js";
 import { createRequestMetrics } from "./request/request-metrics.js";
+import { timeWebhooks } from "./request/webhook-time.js";
 import { CacheReader } from "./resources/cache-reader.js";
 import { LiveResources } from "./resources/live-resources.js";
 import { createObjectChanger } from "./resources/object-changer.js";
@@ -162,13 +165,14 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   const reader = new CacheReader(resources);
   const webhooks = settings.createWebhooks?.(reader) ?? noWebhooks;
   const auth = await settings.createAuth({ reader });
+  const timedWebhooks = timeWebhooks(webhooks, clock);
   const admission = createAdmission({
     reader,
     clock,
     random,
     changer: createObjectChanger(resources),
     resources,
-    webhooks,
+    webhooks: timedWebhooks,
     authorizer: auth.authorizer,
     create: (resource, object, signal) => writer.create(resource, undefined, object, signal),
     ...settings.admission,
@@ -255,8 +259,9 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   // One listener a background loop is no leak.
   setMaxListeners(0, tasks.signal);
   const newUID = (): string => generateUID(random);
-  new CustomResources({ live, reader, writer, clock, logger, schemas, webhooks, newUID }).start(tasks);
+  new CustomResources({ live, reader, writer, clock, logger, schemas, webhooks: timedWebhooks, newUID }).start(tasks);
   aggregator.start(tasks);
+  tasks.signal.addEventListener("abort", registerAvailabilityMetrics(metrics, reader));
   followDefinitions(tasks, { live, reader, writer, clock, logger, warm: feed.warm });
   feed.start();
   let background: ReturnType<typeof startBackground> | undefined;

@@ -3,7 +3,7 @@
 import { networkInterfaces } from "node:os";
 import { builtinResources } from "@lenj/api";
 import type { ComponentContext } from "@lenj/component-base";
-import { type RunningComponent, readTLSFiles, runComponent, watchTLSFiles } from "@lenj/component-base";
+import { createClientMetrics, type RunningComponent, readTLSFiles, runComponent, watchTLSFiles } from "@lenj/component-base";
 import { createEtcdClient } from "@lenj/etcd-client";
 import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { createAuth } from "./auth/index.js";
@@ -68,7 +68,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       grpcPort: options.grpcPort === 0 ? undefined : options.grpcPort,
       kubelets: kubeletAccess(options),
       proxyClient: proxyClient(options),
-      createWebhooks: (reader) => new WebhookClient(reader),
+      createWebhooks: (reader) => new WebhookClient(reader, createClientMetrics(context.metrics)),
       components: componentChecks(options.componentHealthUrls, options.etcdServers, client),
       clusterAuthentication: clusterAuthentication(options),
       serviceRanges: options.serviceClusterIpRange.split(",").map((range) => parseIPRange(range)),

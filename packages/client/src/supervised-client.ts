@@ -34,6 +34,8 @@ export interface SupervisedClientOptions {
   readonly server: string;
   readonly clock: Clock;
   readonly logger?: Logger;
+  /** Called when a request other than a watch has finished. `code` is undefined if there was no response. */
+  readonly onRequest?: ((request: { method: string; host: string; code: number | undefined; seconds: number }) => void) | undefined;
 }
 
 const reportEveryMs = 60_000;
@@ -61,25 +63,25 @@ export class SupervisedApiClient implements ApiClient {
   }
 
   get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, options?: GetOptions): Promise<T> {
-    return this.#call((client) => client.get<T>(gvr, key, options), options);
+    return this.#call("GET", (client) => client.get<T>(gvr, key, options), options);
   }
   list<T extends KubeObject>(gvr: GroupVersionResource, options?: ListOptions): Promise<ListResult<T>> {
-    return this.#call((client) => client.list<T>(gvr, options), options);
+    return this.#call("GET", (client) => client.list<T>(gvr, options), options);
   }
   create<T extends KubeObject, R extends KubeObject = T>(gvr: GroupVersionResource, object: T, options?: CreateOptions): Promise<R> {
-    return this.#call((client) => client.create<T, R>(gvr, object, options), options);
+    return this.#call("POST", (client) => client.create<T, R>(gvr, object, options), options);
   }
   update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options?: WriteOptions): Promise<T> {
-    return this.#call((client) => client.update<T>(gvr, object, options), options);
+    return this.#call("PUT", (client) => client.update<T>(gvr, object, options), options);
   }
   patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options?: WriteOptions): Promise<T> {
-    return this.#call((client) => client.patch<T>(gvr, key, patch, options), options);
+    return this.#call("PATCH", (client) => client.patch<T>(gvr, key, patch, options), options);
   }
   delete(gvr: GroupVersionResource, key: ObjectKey, options?: DeleteOptions): Promise<void> {
-    return this.#call((client) => client.delete(gvr, key, options), options);
+    return this.#call("DELETE", (client) => client.delete(gvr, key, options), options);
   }
   deleteCollection(gvr: GroupVersionResource, select: SelectOptions, options?: DeleteOptions): Promise<void> {
-    return this.#call((client) => client.deleteCollection(gvr, select, options), options);
+    return this.#call("DELETE", (client) => client.deleteCollection(gvr, select, options), options);
   }
 
   async *watch<T extends KubeObject>(gvr: GroupVersionResource, options?: WatchOptions): AsyncGenerator<WatchEvent<T>, void> {
@@ -113,7 +115,21 @@ export class SupervisedApiClient implements ApiClient {
     return (this.#options.transports[position] as SupervisedClientOptions["transports"][number]).client;
   }
 
-  async #call<R>(run: (client: ApiClient) => Promise<R>, options: CallOptions | undefined): Promise<R> {
+  #call<R>(method: string, run: (client: ApiClient) => Promise<R>, options: CallOptions | undefined): Promise<R> {
+    const { onRequest, clock, server } = this.#options;
+    const sent = this.#send(run, options);
+    if (onRequest === undefined) return sent;
+    const startMs = clock.monotonicMs();
+    const count = (code: number | undefined): void =>
+      onRequest({ method, host: server.replace(/^\w+:\/\/|\/.*/g, ""), code, seconds: (clock.monotonicMs() - startMs) / 1_000 });
+    sent.then(
+      () => count(method === "POST" ? 201 : 200),
+      (error: unknown) => count(isApiError(error) && error.code !== NO_ANSWER_CODE ? error.code : undefined),
+    );
+    return sent;
+  }
+
+  async #send<R>(run: (client: ApiClient) => Promise<R>, options: CallOptions | undefined): Promise<R> {
     const used = this.#chosen;
     try {
       const result = await run(this.#clientAt(used));

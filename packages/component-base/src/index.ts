@@ -1,4 +1,5 @@
 export { handControllersDown } from "./drivers/cgroup-controllers.js";
+export { type ClientRequest, createClientMetrics } from "./drivers/client-metrics.js";
 export {
   type ComponentContext,
   type ComponentDefinition,

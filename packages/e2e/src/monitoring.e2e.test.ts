@@ -1,5 +1,5 @@
 // A collector in a pod reads the nodes as Prometheus and metrics-server do: by its service account's token, at the kubelet's port.
-import { describeLab, Lab } from "./lab.js";
+import { describeLab, eventually, Lab } from "./lab.js";
 
 const namespace = "monitoring";
 
@@ -54,4 +54,35 @@ describeLab("the kubelet's port", () => {
     ]);
     expect(found["nobody"]).toEqual([401, "Unauthorized"]);
   }, 60_000);
+
+  it("has the series that kube-prometheus reads from a node", async () => {
+    const node = await lab.must(["-n", namespace, "get", "pod", "scraper", "-o", "jsonpath={.spec.nodeName}"]);
+    const text = await lab.must(["get", "--raw", `/api/v1/nodes/${node}/proxy/metrics`]);
+    expect(text).toMatch(/^kubelet_pod_start_duration_seconds_count [1-9]/m);
+    expect(text).toMatch(/^storage_operation_duration_seconds_count\{.*kubernetes.io\/projected.*"success".*\} [1-9]/m);
+    expect(text).toMatch(/^volume_manager_total_volumes\{plugin_name="kubernetes.io\/projected",state="actual_state_of_world"\} [1-9]/m);
+    expect(text).toMatch(/^rest_client_requests_total\{code="200",method="PATCH",host="10.200.0.21:6443"\} [1-9]/m);
+  }, 60_000);
+
+  it("has the series that kube-prometheus reads from the api-server", async () => {
+    const name = "v1.monitoring.lenj.dev";
+    const spec = { group: "monitoring.lenj.dev", version: "v1", groupPriorityMinimum: 1, versionPriority: 1, insecureSkipTLSVerify: true };
+    const service = { namespace, name: "absent" };
+    await lab.apply(
+      JSON.stringify({ apiVersion: "apiregistration.k8s.io/v1", kind: "APIService", metadata: { name }, spec: { ...spec, service } }),
+    );
+    const scrape = (): Promise<string> => lab.must(["get", "--raw", "/metrics"]);
+    try {
+      await eventually("the gauge", async () => (await scrape()).includes(`aggregator_unavailable_apiservice{name="${name}"} 1`));
+    } finally {
+      await lab.must(["delete", "apiservice", name]);
+    }
+    const text = await scrape();
+    expect(text).toContain(`aggregator_unavailable_apiservice_total{name="${name}",reason="ServiceNotFound"} 1`);
+    expect(text).toContain('aggregator_unavailable_apiservice{name="v1.apps"} 0');
+    expect(text).toMatch(/^apiserver_request_sli_duration_seconds_bucket\{le="1",verb="POST".*resource="pods".*\} \d/m);
+    // The lab's certificates last a year.
+    expect(text).toMatch(/^apiserver_client_certificate_expiration_seconds_bucket\{le="604800"\} 0$/m);
+    expect(text).toMatch(/^apiserver_client_certificate_expiration_seconds_count [1-9]/m);
+  }, 90_000);
 });

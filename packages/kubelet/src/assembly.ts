@@ -17,7 +17,7 @@ import { ImageList } from "./images/image-list.js";
 import { ImagePuller, type PullRecords } from "./images/image-puller.js";
 import type { MemoryManager } from "./memory/memory-manager.js";
 import type { NodeMeter } from "./node/node-meter.js";
-import { NodePressure } from "./node/node-pressure.js";
+import { NodePressure, type NodePressureOptions } from "./node/node-pressure.js";
 import { NodeReporter } from "./node/node-reporter.js";
 import { NodeShutdown } from "./node/node-shutdown.js";
 import { RuntimeHealth } from "./node/runtime-health.js";
@@ -36,7 +36,10 @@ export { kubeletVersion };
 
 type Shared = Pick<PodPorts, "volumes" | "devices" | "files" | "tokens" | "cgroups" | "users" | "getHTTP" | "nodeDNS" | "onSynced">;
 
-export interface KubeletPorts extends Shared, Pick<StatusReporterOptions, "onContainerEnded"> {
+export interface KubeletPorts
+  extends Shared,
+    Pick<StatusReporterOptions, "onContainerEnded" | "onPodStarted">,
+    Pick<NodePressureOptions, "onEvicted"> {
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly random: Random;
@@ -137,6 +140,7 @@ export class Kubelet {
       logger,
       lookup: (pod) => this.#lookup(pod),
       onContainerEnded: ports.onContainerEnded,
+      onPodStarted: ports.onPodStarted,
     });
     this.#nodeReporter = new NodeReporter({
       client,
@@ -167,6 +171,7 @@ export class Kubelet {
       ...{ clock, logger, warnNode, meter: ports.meter },
       thresholds: config.eviction,
       soft: config.softEviction,
+      onEvicted: ports.onEvicted,
       transitionMs: config.pressureTransitionMs,
       intervalMs: config.checks.pressureMs,
       pods: () => this.workers.all(),

@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { componentAgent, TaskGroup } from "@lenj/base";
 import { type ApiClient, createApiClient, loadKubeconfig } from "@lenj/client";
 import type { ComponentContext, RunningComponent } from "@lenj/component-base";
-import { readTLSFiles, serveHealth, serverIdentity, watchTLSFiles } from "@lenj/component-base";
+import { createClientMetrics, readTLSFiles, serveHealth, serverIdentity, watchTLSFiles } from "@lenj/component-base";
 import { decideConfig } from "./config.js";
 import { configDocument } from "./config-document.js";
 import { isIdle, splitThresholds } from "./core/eviction/thresholds.js";
@@ -27,15 +27,17 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
     if (isIdle(signal, amount)) logger.warn("Nobody watches this eviction threshold", { signal, amount });
   const config = decideConfig(options);
   await bootstrapIdentity(options, context);
+  const { metrics } = context;
+  const onRequest = createClientMetrics(metrics);
   const first = await createApiClient(
     { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kubelet") },
-    { clock, logger },
+    { clock, logger, onRequest },
   );
   const client = new ReplaceableClient(first, clock);
   const tasks = new TaskGroup();
   if (options.rotateCertificates)
-    tasks.run("client certificate", (signal) => keepIdentity(options, { client, clock, random, logger }, signal));
-  const machine = await startKubelet(config, { client, clock, random, logger, metrics: context.metrics });
+    tasks.run("client certificate", (signal) => keepIdentity(options, { client, clock, random, logger, metrics, onRequest }, signal));
+  const machine = await startKubelet(config, { client, clock, random, logger, metrics });
   context.health.register("syncloop", () => {
     const problems = machine.kubelet.health.problems().filter((problem) => problem.startsWith("PLEG"));
     if (problems.length > 0) throw new Error(problems.join(", "));
@@ -45,7 +47,7 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
     const show = ({ cert, key }: { cert: string; key: string }): void =>
       server.replaceTLS({ cert, key, ca: readTLSFiles({ caFile: options.clientCaFile }).ca });
     tasks.run("serving certificate", (signal) =>
-      keepServingCertificate(options, { client, clock, random, logger, addresses: config.nodeIPs, show }, signal),
+      keepServingCertificate(options, { client, clock, random, logger, metrics, addresses: config.nodeIPs, show }, signal),
     );
   }
   const files = { certFile: options.tlsCertFile, keyFile: options.tlsPrivateKeyFile, caFile: options.clientCaFile };

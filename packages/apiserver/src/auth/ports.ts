@@ -16,6 +16,8 @@ export interface ClientCertificate {
   readonly commonName: string;
   readonly organizations: readonly string[];
   readonly raw: Uint8Array;
+  /** In milliseconds since 1970. */
+  readonly expiresMs?: number;
 }
 
 /** What a request carries to prove who sent it. The same for REST and gRPC. */

@@ -18,7 +18,12 @@ export function certificateOf(socket: unknown): ClientCertificate | undefined {
 function readCertificate(socket: TLSSocket): ClientCertificate | undefined {
   const certificate = socket.getPeerCertificate();
   if (certificate?.raw === undefined) return undefined;
-  return { verified: socket.authorized, ...namesOf(certificate.subject), raw: certificate.raw };
+  return {
+    verified: socket.authorized,
+    ...namesOf(certificate.subject),
+    raw: certificate.raw,
+    expiresMs: Date.parse(certificate.valid_to),
+  };
 }
 
 export function namesOf(subject: object): Pick<ClientCertificate, "commonName" | "organizations"> {

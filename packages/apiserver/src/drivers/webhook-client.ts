@@ -2,10 +2,12 @@
 //
 // Owns:  the connections, which are kept for the next call.
 // Source: k8s.io/apiserver pkg/util/webhook.
+
 import { Agent, request as httpsRequest } from "node:https";
 import { posix } from "node:path";
 import { newGenericServerResponse } from "@lenj/apimachinery";
 import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
+import type { ClientRequest } from "@lenj/component-base";
 import type { ObjectReader } from "../auth/ports.js";
 import type { WebhookCaller, WebhookTarget } from "../core/webhook.js";
 import { endpointOfService } from "../proxy/service-location.js";
@@ -28,7 +30,10 @@ export class WebhookClient implements WebhookCaller {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: connectionsPerHostMax });
 
   /** Without a reader it finds URLs, but no services. */
-  constructor(reader?: ObjectReader) {
+  constructor(
+    reader?: ObjectReader,
+    private readonly onRequest?: (request: ClientRequest) => void,
+  ) {
     this.#reader = reader;
   }
 
@@ -43,6 +48,9 @@ export class WebhookClient implements WebhookCaller {
     const ca = Buffer.from(target.caBundle ?? "", "base64")
       .toString("utf8")
       .trim();
+    const startMs = performance.now();
+    const count = (code: number | undefined): void =>
+      this.onRequest?.({ method: "POST", host: new URL(address.url).host, code, seconds: (performance.now() - startMs) / 1_000 });
     let answer: { code: number; text: string };
     try {
       answer = await this.#post(address, typeof body === "string" ? body : stringifyExactJSON(body), {
@@ -51,11 +59,13 @@ export class WebhookClient implements WebhookCaller {
         target,
       });
     } catch (error) {
+      count(undefined);
       options.signal?.throwIfAborted();
       const why = timeout.aborted ? "context deadline exceeded" : (error as Error).message;
       throw new Error(`Post ${JSON.stringify(address.url)}: ${why}`, { cause: error });
     }
     const { code, text } = answer;
+    count(code);
     if (code < 200 || code > 299)
       throw newGenericServerResponse({
         code,

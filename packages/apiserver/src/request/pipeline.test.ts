@@ -11,6 +11,7 @@ import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 import { Overloaded } from "./flow-control.js";
 import type { PipelineOptions } from "./pipeline.js";
 import type { RequestRecord } from "./record.js";
+import { timeWebhooks } from "./webhook-time.js";
 
 const configMap = (name: string): FrontRequest => ({
   verb: "create",
@@ -188,6 +189,35 @@ describe.each(Object.entries(fronts))("a request over %s", (_, clientOf) => {
       ["GET", "configmaps", "404", 1],
       ["GET", "", "404", 1],
     ]);
+  });
+
+  it("counts neither queues nor webhooks against the latency objective, and counts throttling as a termination", async () => {
+    let isFull = false;
+    const slow = timeWebhooks({ call: async () => test.clock.advance(3_000) }, test.clock);
+    const front = frontWith({
+      flowControl: {
+        admit: () => {
+          if (isFull) throw new Overloaded(1);
+          test.clock.advance(2_000);
+          return { headers: {}, release: () => {} };
+        },
+      },
+      authorizer: {
+        authorize: async (_, signal) => {
+          await slow.call({}, "", { timeoutMs: 10_000, signal });
+          test.clock.advance(500);
+          return { decision: "allow", reason: "" };
+        },
+      },
+    });
+    await clientOf(front)({ ...read, headers: asAlice });
+    isFull = true;
+    await clientOf(front)({ ...read, headers: asAlice });
+    await new Promise<void>((resolve) => setImmediate(resolve));
+    const text = await front.metrics.metrics();
+    expect(text).toMatch(/^apiserver_request_duration_seconds_sum\{.*configmaps.*\} 5\.5$/m);
+    expect(text).toMatch(/^apiserver_request_sli_duration_seconds_sum\{.*configmaps.*\} 0\.5$/m);
+    expect(text.match(/^apiserver_request_terminations_total.*/gm)).toEqual([expect.stringMatching(/code="429"\} 1$/)]);
   });
 
   it("ends at its deadline", async () => {

@@ -6,15 +6,17 @@
 // R2. Every request ends with exactly one answer, and its record has the code of that answer.
 // R3. Long-running requests (watch, log, exec, proxy) have no deadline, and the server's end does not wait for them.
 // Source: k8s.io/apiserver pkg/server/config.go DefaultBuildHandlerChain.
+
 import { newBadRequest, newInternalError, newUnauthorized } from "@lenj/apimachinery";
 import { type Clock, startDeadline, timeoutReason } from "@lenj/base";
 import type { Auditor, AuditTrail } from "../audit/auditor.js";
 import type { Authenticator, Authorizer, AuthorizerAttributes, UserInfo } from "../auth/ports.js";
-import type { FlowControl } from "./flow-control.js";
+import { type FlowControl, Overloaded } from "./flow-control.js";
 import { forbidden } from "./forbidden.js";
 import { impersonate, wantedUserOf } from "./impersonation.js";
 import { type Arrival, RequestRecord } from "./record.js";
 import type { RequestMetrics } from "./request-metrics.js";
+import { webhookMsOf } from "./webhook-time.js";
 
 export interface PipelineOptions {
   readonly authenticator: Authenticator;
@@ -74,6 +76,7 @@ export class Pipeline {
     } catch (error) {
       problem = error;
       await service.refuse(record, error);
+      record.isTerminated = error instanceof Overloaded || record.code === 504;
     } finally {
       openTrail().complete(problem);
       record.seat?.release();
@@ -84,7 +87,7 @@ export class Pipeline {
 
   async #pass(record: RequestRecord, service: Service, openTrail: () => void): Promise<void> {
     const { arrival } = record;
-    const { flowControl } = this.options;
+    const { flowControl, clock } = this.options;
     const deadline = record.isLongRunning ? undefined : this.#startDeadline(arrival);
     const signal = deadline?.signal ?? arrival.signal;
     try {
@@ -93,11 +96,17 @@ export class Pipeline {
       record.actor = user;
       openTrail();
       await this.#impersonate(record, user, signal);
-      record.seat = await flowControl.admit(record, signal);
+      const queuedMs = clock.monotonicMs();
+      try {
+        record.seat = await flowControl.admit(record, signal);
+      } finally {
+        record.waitedMs += clock.monotonicMs() - queuedMs;
+      }
       await this.#authorize(record, signal);
       await service.dispatch(record, signal);
     } finally {
       deadline?.cancel();
+      record.waitedMs += webhookMsOf(signal);
     }
   }
 

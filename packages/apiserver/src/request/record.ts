@@ -50,6 +50,10 @@ export class RequestRecord {
   hasEndpoint = false;
   /** Of the answer, once it has begun. */
   code: number | undefined;
+  /** Time in queues and webhooks. */
+  waitedMs = 0;
+  /** The server refused or ended the request to protect itself. */
+  isTerminated = false;
   #onAnswer: (() => void) | undefined;
 
   constructor(

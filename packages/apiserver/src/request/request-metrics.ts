@@ -25,6 +25,25 @@ export function createRequestMetrics(registry: Registry): RequestMetrics {
     buckets: [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60],
     registers: [registry],
   });
+  const sliDuration = new Histogram({
+    name: "apiserver_request_sli_duration_seconds",
+    help: "Response latency in seconds, without the time spent in webhooks and in the queues of priority and fairness.",
+    labelNames: subjectLabels,
+    buckets: [0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60],
+    registers: [registry],
+  });
+  const terminations = new Counter({
+    name: "apiserver_request_terminations_total",
+    help: "Requests that were throttled or timed out.",
+    labelNames: [...subjectLabels, "code"],
+    registers: [registry],
+  });
+  const certificateLifetime = new Histogram({
+    name: "apiserver_client_certificate_expiration_seconds",
+    help: "Remaining lifetime of the client certificates with which requests authenticated.",
+    buckets: [0, 0.5, 1, 2, 6, 12, 24, 48, 96, 168, 720, 2_160, 4_320, 8_640].map((hours) => hours * 3_600),
+    registers: [registry],
+  });
   const longRunning = new Gauge({
     name: "apiserver_longrunning_requests",
     help: "Gauge of all active long-running apiserver requests broken out by verb, group, version, resource, scope and component. Not all requests are tracked this way.",
@@ -50,9 +69,15 @@ export function createRequestMetrics(registry: Registry): RequestMetrics {
     onRequestEnd: (record, seconds) => {
       if (!record.isLongRunning) inFlight[kindOf(record)] -= 1;
       else longRunning.dec(longRunningLabels(record));
-      const labels = { ...subjectOf(record), dry_run: record.arrival.dryRun };
+      const subject = subjectOf(record);
+      const labels = { ...subject, dry_run: record.arrival.dryRun };
       total.inc({ ...labels, code: String(record.code ?? 0) });
       if (labels.verb !== "WATCH") duration.observe(labels, seconds);
+      if (labels.verb !== "WATCH" && labels.dry_run === "") sliDuration.observe(subject, Math.max(0, seconds - record.waitedMs / 1_000));
+      if (record.isTerminated) terminations.inc({ ...subject, code: String(record.code ?? 0) });
+      const certificate = record.arrival.credentials.clientCertificate;
+      if (certificate?.verified === true && certificate.expiresMs !== undefined)
+        certificateLifetime.observe((certificate.expiresMs - record.receivedWallMs) / 1_000);
     },
   };
 }

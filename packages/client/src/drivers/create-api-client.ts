@@ -1,4 +1,4 @@
-import { type Clock, type Logger, SystemClock } from "@lenj/base";
+import { type Clock, SystemClock } from "@lenj/base";
 import type { ApiClient, TypedApiClient } from "../api-client.js";
 import type { ClientConfig } from "../config/client-config.js";
 import type { DiscoveryClient } from "../discovery/discovery.js";
@@ -13,9 +13,9 @@ import type { TokenSource } from "./token-source.js";
  */
 export async function createApiClient(
   config: ClientConfig,
-  options: { readonly clock?: Clock; readonly logger?: Logger } = {},
+  options: Partial<Pick<SupervisedClientOptions, "clock" | "logger" | "onRequest">> = {},
 ): Promise<TypedApiClient> {
-  const { clock = new SystemClock(), logger } = options;
+  const { clock = new SystemClock(), logger, onRequest } = options;
   const { grpcServer, server } = config;
   const transports: SupervisedClientOptions["transports"][number][] = [];
   // A credential plugin may change certificates, which only the REST client takes up.
@@ -25,7 +25,7 @@ export async function createApiClient(
   }
   const { RestApiClient } = await import("./rest/rest-api-client.js");
   transports.push({ name: "REST", client: new RestApiClient(config, clock) });
-  return new SupervisedApiClient({ transports, server, clock, ...(logger !== undefined && { logger }) });
+  return new SupervisedApiClient({ transports, server, clock, onRequest, ...(logger !== undefined && { logger }) });
 }
 
 /** Discovery documents come over REST, whatever carries the objects. Connects lazily; the caller closes it. */
@@ -55,9 +55,9 @@ export async function createActingClients(
  */
 export async function createTokenClients(
   config: ClientConfig,
-  options: { readonly clock?: Clock } = {},
+  options: Partial<Pick<SupervisedClientOptions, "clock" | "onRequest">> = {},
 ): Promise<{ clientOf(tokens: RenewedToken): ApiClient; close(): Promise<void> }> {
-  const { clock = new SystemClock() } = options;
+  const { clock = new SystemClock(), onRequest } = options;
   const anybody = anybodyAt(config);
   const { grpcServer, server } = anybody;
   const { RestApiClient } = await import("./rest/rest-api-client.js");
@@ -72,7 +72,7 @@ export async function createTokenClients(
     clientOf: (tokens) => {
       const client = new TokenClient(tokens, (token) => {
         const transports = shared.map(({ name, client }) => ({ name, client: client.showing(token) }));
-        return new SupervisedApiClient({ transports, server, clock });
+        return new SupervisedApiClient({ transports, server, clock, onRequest });
       });
       made.push(client);
       return client;

@@ -5,6 +5,7 @@ import { createApiClient, createDiscoveryClient, createTokenClients, loadKubecon
 import {
   type ComponentContext,
   type ComponentDefinition,
+  createClientMetrics,
   type RunningComponent,
   readTLSFiles,
   registerBuildInfo,
@@ -20,10 +21,11 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
   const { logger, clock, random, metrics, health } = component;
   const clientConfig = { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kube-controller-manager") };
   registerBuildInfo(metrics, kubernetesVersion);
-  const client = await createApiClient(clientConfig, { clock, logger });
+  const onRequest = createClientMetrics(metrics);
+  const client = await createApiClient(clientConfig, { clock, logger, onRequest });
   const discovery = await createDiscoveryClient(clientConfig, { clock });
   const leader = new LeadersClient(client, clock);
-  const accounts = options.useServiceAccountCredentials ? await createTokenClients(clientConfig, { clock }) : undefined;
+  const accounts = options.useServiceAccountCredentials ? await createTokenClients(clientConfig, { clock, onRequest }) : undefined;
   const own = options.leaderElect ? leader : client;
   const manager = createControllerManager(
     {

@@ -1,16 +1,20 @@
 // A kubelet that has no name yet gets one: with the token of --bootstrap-kubeconfig it asks for a certificate, and writes down its kubeconfig.
 // Source: pkg/kubelet/certificate/bootstrap.
+
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
 import { componentAgent } from "@lenj/base";
 import { type ClientConfig, createApiClient, formatKubeconfig, loadKubeconfig } from "@lenj/client";
+import type { ClientRequest } from "@lenj/component-base";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
+import type { Registry } from "prom-client";
 import { type RenewalPorts, renewCertificates, type Validity } from "../identity/certificate-renewal.js";
 import type { ReplaceableClient } from "../identity/replaceable-client.js";
 import { clientCertificateOf, requestCertificate, servingCertificateOf } from "../identity/request-certificate.js";
 import { type KubeletOptions, nodeName } from "../options.js";
+import { withCertificateMetrics } from "./metrics/certificate-metrics.js";
 
 /** Does nothing where there is a kubeconfig. Resolves when the certificate was issued, which may be for people to decide. */
 export async function bootstrapIdentity(
@@ -35,22 +39,33 @@ export async function bootstrapIdentity(
 /** Keeps the client certificate of `--kubeconfig` one that counts, for `client`, which uses it. */
 export async function keepIdentity(
   options: KubeletOptions,
-  { client, ...context }: { readonly client: ReplaceableClient } & Pick<RenewalPorts, "clock" | "random" | "logger">,
+  {
+    client,
+    metrics,
+    ...context
+  }: Pick<RenewalPorts, "clock" | "random" | "logger"> & {
+    readonly client: ReplaceableClient;
+    readonly metrics?: Registry;
+    readonly onRequest?: (request: ClientRequest) => void;
+  },
   signal: AbortSignal,
 ): Promise<void> {
   const file = options.kubeconfig;
   const user = nodeName(options);
   let config = await loadKubeconfig(file);
   await renewCertificates(
-    {
-      ...{ ...context, client, kind: "client", wish: clientCertificateOf(user) },
-      validity: () => (config.clientCertificateData === undefined ? undefined : validityOf(config.clientCertificateData)),
-      use: async (identity) => {
-        writeIdentity(file, { user, config, identity });
-        config = await loadKubeconfig(file);
-        client.replace(await createApiClient({ ...config, userAgent: componentAgent("kubelet") }, context));
+    withCertificateMetrics(
+      {
+        ...{ ...context, client, kind: "client" as const, wish: clientCertificateOf(user) },
+        validity: () => (config.clientCertificateData === undefined ? undefined : validityOf(config.clientCertificateData)),
+        use: async (identity) => {
+          writeIdentity(file, { user, config, identity });
+          config = await loadKubeconfig(file);
+          client.replace(await createApiClient({ ...config, userAgent: componentAgent("kubelet") }, context));
+        },
       },
-    },
+      metrics,
+    ),
     signal,
   );
 }
@@ -61,9 +76,11 @@ export async function keepServingCertificate(
   {
     addresses,
     show,
+    metrics,
     ...context
   }: Pick<RenewalPorts, "client" | "clock" | "random" | "logger"> & {
     readonly addresses: readonly string[];
+    readonly metrics?: Registry;
     readonly show: (identity: KeyedCertificate) => void;
   },
   signal: AbortSignal,
@@ -74,18 +91,21 @@ export async function keepServingCertificate(
   let current = existsSync(file) ? readFileSync(file, "utf8") : undefined;
   if (current !== undefined) show({ cert: current, key: current });
   await renewCertificates(
-    {
-      ...{ ...context, kind: "serving", wish: servingCertificateOf(nodeName(options), addresses) },
-      validity: () => (current === undefined ? { fromMs: 0, untilMs: 0 } : validityOf(current)),
-      use: async (identity) => {
-        current = `${identity.cert.trimEnd()}\n${identity.key}`;
-        mkdirSync(folder, { recursive: true });
-        writeFileSync(`${file}.new`, current, { mode: 0o600 });
-        renameSync(`${file}.new`, file);
-        show(identity);
-        await Promise.resolve();
+    withCertificateMetrics(
+      {
+        ...{ ...context, kind: "serving" as const, wish: servingCertificateOf(nodeName(options), addresses) },
+        validity: () => (current === undefined ? { fromMs: 0, untilMs: 0 } : validityOf(current)),
+        use: async (identity) => {
+          current = `${identity.cert.trimEnd()}\n${identity.key}`;
+          mkdirSync(folder, { recursive: true });
+          writeFileSync(`${file}.new`, current, { mode: 0o600 });
+          renameSync(`${file}.new`, file);
+          show(identity);
+          await Promise.resolve();
+        },
       },
-    },
+      metrics,
+    ),
     signal,
   );
 }

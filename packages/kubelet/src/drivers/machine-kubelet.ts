@@ -1,4 +1,5 @@
 // The kubelet on this machine: its disk, its control groups, and a container runtime behind a socket.
+
 import { mkdir, readFile } from "node:fs/promises";
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
@@ -9,6 +10,7 @@ import { type ClusterView, watchCluster } from "../cluster-view.js";
 import type { KubeletConfig } from "../config.js";
 import { allocatableAmounts } from "../core/node/node-status.js";
 import type { VolumeUsage } from "../core/usage/usage.js";
+import { volumePlugin } from "../core/volumes/plan.js";
 import { CPUManager } from "../cpus/cpu-manager.js";
 import { DeviceDrivers } from "../devices/device-drivers.js";
 import { DeviceSlices } from "../devices/device-slices.js";
@@ -106,7 +108,9 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     kinds: { CSIPlugin: storageDrivers, DRAPlugin: deviceDrivers },
     ...{ clock, logger },
   });
-  const volumes = new PodVolumes(openVolumeDisk(rootDirectory, { objects, tokens, client, csi }));
+  const volumes = new PodVolumes(openVolumeDisk(rootDirectory, { objects, tokens, client, csi }), (plugin) =>
+    metrics.onVolumeSetUp(plugin),
+  );
   const claimUsage = (pod: corev1.Pod): Promise<readonly VolumeUsage[]> =>
     readClaimUsage({ volumes, csi, wallMs: () => clock.wallMs() }, pod);
   const programs = config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger });
@@ -151,6 +155,8 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     devices: new PodDevices({ client, drivers: deviceDrivers, store: openClaimStore(`${rootDirectory}/claims`) }),
     nodeDNS: () => readNodeDNS(config.resolvConf),
     onContainerEnded: (container) => metrics.onContainerEnded(container),
+    onPodStarted: (seconds) => metrics.onPodStarted(seconds),
+    onEvicted: (signal) => metrics.onEvicted(signal),
     onSynced: (...synced) => metrics.onPodSynced(...synced),
   });
   metrics.show({
@@ -158,6 +164,13 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     version: kubeletVersion,
     pods: () => observer.all(),
     desiredPods: () => kubelet.workers.all().length,
+    volumes: () =>
+      kubelet.workers.all().flatMap(({ pod, stage }) =>
+        (stage === "stopped" ? [] : (pod.spec?.volumes ?? [])).map((volume) => ({
+          plugin: volumePlugin(volume) ?? "unknown",
+          isReady: volumes.isReady(pod.metadata?.uid ?? "", volume.name),
+        })),
+      ),
     lastListSeconds: () => {
       const { lastListMs } = observer;
       return lastListMs === undefined ? undefined : (clock.wallMs() - clock.monotonicMs() + lastListMs) / 1000;

@@ -24,6 +24,7 @@ export interface RenewalPorts {
   readonly validity: () => Validity | undefined;
   /** Writes the new one down and goes on with it. */
   readonly use: (identity: KeyedCertificate) => Promise<void>;
+  readonly onFailure?: () => void;
 }
 
 const retryMs = 60_000;
@@ -50,13 +51,18 @@ export async function renewCertificates(ports: RenewalPorts, signal: AbortSignal
 }
 
 /** Resolves with whether there is a new one. */
-async function renew({ kind, wish, client, clock, logger, use }: RenewalPorts, old: Validity, signal: AbortSignal): Promise<boolean> {
+async function renew(
+  { kind, wish, client, clock, logger, use, onFailure }: RenewalPorts,
+  old: Validity,
+  signal: AbortSignal,
+): Promise<boolean> {
   try {
     await use(await requestCertificate({ client, clock }, wish, signal));
     logger.info(`Got a new ${kind} certificate`);
     return true;
   } catch (error) {
     signal.throwIfAborted();
+    onFailure?.();
     const validUntil = new Date(old.untilMs).toISOString();
     logger.warn(`The ${kind} certificate could not be renewed, will retry`, { error: (error as Error).message, validUntil });
     return false;

@@ -10,6 +10,7 @@ const mebibyte = 2 ** 20;
 function start(availableMebibytes: number): {
   clock: ManualClock;
   stops: number[];
+  signals: string[];
   pass(ms: number): Promise<void>;
   has(): boolean;
   close(): Promise<void>;
@@ -17,6 +18,7 @@ function start(availableMebibytes: number): {
   const clock = new ManualClock();
   const tasks = new TaskGroup();
   const stops: number[] = [];
+  const signals: string[] = [];
   let supply: NodeSupply = {
     ...{ memoryAvailableBytes: availableMebibytes * mebibyte, nodefsAvailableBytes: 9, nodefsCapacityBytes: 10 },
     ...{ memoryCapacityBytes: 2 ** 31, nodefsInodesFree: 9, nodefsInodes: 10 },
@@ -36,6 +38,7 @@ function start(availableMebibytes: number): {
   const pressure = new NodePressure({
     meter: { supply: async () => supply, pods: async () => new Map([["u1", used]]) } as never,
     thresholds: { memory: "100Mi" },
+    onEvicted: (signal) => void signals.push(signal),
     soft: {
       thresholds: { memory: "300Mi" },
       graceMs: { memory: 60_000, "ephemeral-storage": 0, inodes: 0, pids: 0 },
@@ -46,7 +49,7 @@ function start(availableMebibytes: number): {
   });
   pressure.start(tasks);
   return {
-    ...{ clock, stops, has: () => pressure.has("MemoryPressure"), close: () => tasks.close() },
+    ...{ clock, stops, signals, has: () => pressure.has("MemoryPressure"), close: () => tasks.close() },
     async pass(ms) {
       for (let left = ms; left >= 0; left -= 10_000) {
         for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
@@ -68,6 +71,6 @@ it("ends a pod below a soft threshold only when that lasts, and gives it time to
 it("ends a pod below a hard threshold at once", async () => {
   const node = start(50);
   await node.pass(0);
-  expect(node.stops).toEqual([1]);
+  expect([node.stops, node.signals]).toEqual([[1], ["memory.available"]]);
   await node.close();
 });

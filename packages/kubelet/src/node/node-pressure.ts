@@ -49,7 +49,23 @@ export interface NodePressureOptions {
   readonly onChange: () => void;
   readonly warnNode: (reason: string, message: string) => void;
   readonly warnPod: (pod: corev1.Pod, reason: string, message: string) => void;
+  /** With upstream's name of the eviction signal. */
+  readonly onEvicted?: ((signal: string) => void) | undefined;
 }
+
+const evictionSignals: Readonly<Record<Shortage["resource"], string>> = {
+  memory: "memory.available",
+  "ephemeral-storage": "nodefs.available",
+  inodes: "nodefs.inodesFree",
+  pids: "pid.available",
+};
+
+const limitSignalOf = (message: string): string =>
+  message.startsWith("Pod ")
+    ? "ephemeralpodfs.limit"
+    : message.startsWith("Container ")
+      ? "ephemeralcontainerfs.limit"
+      : "emptydirfs.limit";
 
 const busyIntervalMs = 10_000;
 /** Hard thresholds leave no time. Upstream: immediateEvictionGracePeriodSeconds. */
@@ -113,6 +129,7 @@ export class NodePressure {
       const used = uses.get(podUID(worker.pod));
       const message = used === undefined ? undefined : brokenStorageLimit(worker.pod, used);
       if (message === undefined) continue;
+      this.options.onEvicted?.(limitSignalOf(message));
       await this.#end(worker, { reason: "Evicted", message }, signal);
       return true;
     }
@@ -154,6 +171,7 @@ export class NodePressure {
     const message = evictionMessage(shortage, victim);
     const graceSeconds = Math.min(soft.podGraceSecondsMax, worker.pod.spec?.terminationGracePeriodSeconds ?? 30);
     const verdict = { reason: "Evicted", message, isDisruption: true };
+    this.options.onEvicted?.(evictionSignals[shortage.resource]);
     await this.#end(worker, verdict, signal, isSoft ? Math.max(graceSeconds, hardGraceSeconds) : hardGraceSeconds);
     return true;
   }

@@ -23,11 +23,15 @@ export interface StatusReporterOptions {
   /** The pod as the api-server last showed it (for a static pod: its mirror), or undefined. */
   readonly lookup: (pod: corev1.Pod) => corev1.Pod | undefined;
   readonly onContainerEnded?: ((container: EndedContainer) => void) | undefined;
+  /** With the time from a pod's first status until it was Running. */
+  readonly onPodStarted?: ((seconds: number) => void) | undefined;
 }
 
 interface Entry {
   pod: corev1.Pod;
   status: corev1.PodStatus;
+  /** Monotonic. */
+  readonly firstSeenMs: number;
   /** Newer than what was last written. */
   dirty: boolean;
   /** Nothing of the pod is left on this node. */
@@ -77,13 +81,24 @@ export class StatusReporter implements PodStatuses {
     const entry = this.#entries.get(uid);
     for (const container of endedContainers(entry?.status ?? pod.status, status)) this.options.onContainerEnded?.(container);
     if (entry === undefined) {
-      const fresh: Entry = { pod, status, dirty: true, cleaned: false, writing: false, deleted: false, written: undefined };
+      const fresh: Entry = {
+        pod,
+        status,
+        firstSeenMs: this.options.clock.monotonicMs(),
+        dirty: true,
+        cleaned: false,
+        writing: false,
+        deleted: false,
+        written: undefined,
+      };
       this.#entries.set(uid, fresh);
       this.#kick(fresh);
       return;
     }
     entry.pod = pod;
     if (sameJSON(entry.status, status)) return;
+    if (entry.status.phase === "Pending" && status.phase === "Running")
+      this.options.onPodStarted?.((this.options.clock.monotonicMs() - entry.firstSeenMs) / 1_000);
     entry.status = status;
     entry.dirty = true;
     this.#kick(entry);

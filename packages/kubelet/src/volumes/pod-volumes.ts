@@ -19,7 +19,15 @@ export class PodVolumes implements PodVolumesPort {
   /** Pod UID → volume name → volume. */
   readonly #ready = new Map<string, Map<string, ReadyVolume>>();
 
-  constructor(readonly place: VolumePlace) {}
+  /** `onSetUp` is called when a volume's setup begins, and returns a function to call when it ends. */
+  constructor(
+    readonly place: VolumePlace,
+    private readonly onSetUp?: (plugin: VolumePluginName) => (isSuccess: boolean) => void,
+  ) {}
+
+  isReady(uid: string, volume: string): boolean {
+    return this.#ready.get(uid)?.has(volume) === true;
+  }
 
   /** Rejects with the error of the first volume that is not there, after having tried all. */
   async prepare(facts: DownwardFacts, signal: AbortSignal): Promise<PreparedVolumes> {
@@ -85,8 +93,16 @@ export class PodVolumes implements PodVolumesPort {
       throw new Error(`failed to get Plugin from volumeSpec for volume ${JSON.stringify(volume.name)}: no volume plugin matched`);
     const plugin = this.place.plugins[name];
     const request = this.#request(volume, name, facts, signal);
-    await this.place.makeParent(request.folder);
-    return plugin.setUp(request);
+    const onEnd = this.onSetUp?.(name);
+    try {
+      await this.place.makeParent(request.folder);
+      const ready = await plugin.setUp(request);
+      onEnd?.(true);
+      return ready;
+    } catch (error) {
+      onEnd?.(false);
+      throw error;
+    }
   }
 
   #request(volume: corev1.Volume, plugin: VolumePluginName, facts: DownwardFacts, signal: AbortSignal): VolumeRequest {

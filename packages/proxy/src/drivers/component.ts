@@ -1,7 +1,13 @@
 // The proxy on a machine: from its flags to its parts at work.
 import { componentAgent, TaskGroup } from "@lenj/base";
 import { createApiClient, InformerFactory, loadKubeconfig } from "@lenj/client";
-import { type ComponentContext, type ComponentDefinition, type RunningComponent, serveHealth } from "@lenj/component-base";
+import {
+  type ComponentContext,
+  type ComponentDefinition,
+  createClientMetrics,
+  type RunningComponent,
+  serveHealth,
+} from "@lenj/component-base";
 import { systemPeersOf } from "../core/policy/system-peers.js";
 import { listOf, type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "../options.js";
 import { removeServiceRules } from "./kernel-rules.js";
@@ -17,7 +23,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
   }
   const client = await createApiClient(
     { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kube-proxy") },
-    { clock, logger },
+    { clock, logger, onRequest: createClientMetrics(metrics) },
   );
   const informers = new InformerFactory({ client, clock, random, logger });
   const loop = new SyncLoop({

@@ -6,6 +6,7 @@ import { createApiClient, loadKubeconfig } from "@lenj/client";
 import {
   type ComponentContext,
   type ComponentDefinition,
+  createClientMetrics,
   type RunningComponent,
   registerBuildInfo,
   serveHealth,
@@ -24,7 +25,7 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
   registerBuildInfo(metrics, kubernetesVersion);
   const client = await createApiClient(
     { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kube-scheduler") },
-    { clock, logger },
+    { clock, logger, onRequest: createClientMetrics(metrics) },
   );
   const leader = new LeadersClient(client, clock);
   const scheduler = createScheduler(

@@ -12,6 +12,8 @@ export interface PresentState {
   readonly pods: () => readonly PodRuntimeState[];
   /** Pods this node is to run. */
   readonly desiredPods: () => number;
+  /** The volumes of those pods. */
+  readonly volumes?: () => readonly { readonly plugin: string; readonly isReady: boolean }[];
   /** Wall time of the last complete listing of the runtime, in seconds. */
   readonly lastListSeconds: () => number | undefined;
 }
@@ -38,6 +40,9 @@ export class KubeletMetrics {
   readonly #listSeconds: Histogram;
   readonly #listIntervals: Histogram;
   readonly #syncSeconds: Histogram<"operation_type">;
+  readonly #startSeconds: Histogram;
+  readonly #evictions: Counter<"eviction_signal">;
+  readonly #storageSeconds: Histogram<"volume_plugin" | "operation_name" | "status" | "migrated">;
   #lastListMs: number | undefined;
 
   constructor(readonly registry: Registry) {
@@ -91,6 +96,25 @@ export class KubeletMetrics {
       labelNames,
       registers,
     });
+    this.#startSeconds = new Histogram({
+      name: "kubelet_pod_start_duration_seconds",
+      help: "Seconds from first seeing a pod until it was running.",
+      buckets: [0.5, 1, 2, 3, 4, 5, 6, 8, 10, 20, 30, 45, 60, 120, 180, 240, 300, 360, 480, 600, 900, 1_200, 1_800, 2_700, 3_600],
+      registers,
+    });
+    this.#evictions = new Counter({
+      name: "kubelet_evictions",
+      help: "Evicted pods, by eviction signal.",
+      labelNames: ["eviction_signal"],
+      registers,
+    });
+    this.#storageSeconds = new Histogram({
+      name: "storage_operation_duration_seconds",
+      help: "Duration in seconds of setting up a volume.",
+      labelNames: ["volume_plugin", "operation_name", "status", "migrated"],
+      buckets: [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 15, 25, 50, 120, 300, 600],
+      registers,
+    });
   }
 
   /** Series that are read off the present. Call once. */
@@ -120,6 +144,17 @@ export class KubeletMetrics {
       ["container_state"],
     );
     gauge("kubelet_desired_pods", "The number of pods the kubelet is being instructed to run.", (it) => it.set(present.desiredPods()));
+    gauge(
+      "volume_manager_total_volumes",
+      "Volumes that pods need, and those of them that are set up.",
+      (it) => {
+        for (const { plugin, isReady } of present.volumes?.() ?? []) {
+          it.inc({ plugin_name: `kubernetes.io/${plugin}`, state: "desired_state_of_world" }, 1);
+          if (isReady) it.inc({ plugin_name: `kubernetes.io/${plugin}`, state: "actual_state_of_world" }, 1);
+        }
+      },
+      ["plugin_name", "state"],
+    );
     gauge("kubelet_pleg_last_seen_seconds", "Timestamp in seconds when PLEG was last seen active.", (it) => {
       const seconds = present.lastListSeconds();
       if (seconds !== undefined) it.set(seconds);
@@ -176,6 +211,24 @@ export class KubeletMetrics {
 
   onContainerEnded({ type, exitCode, reason }: EndedContainer): void {
     this.#endedContainers.inc({ container_type: type, exit_code: exitCode, reason });
+  }
+
+  onPodStarted(seconds: number): void {
+    this.#startSeconds.observe(seconds);
+  }
+
+  onEvicted(signal: string): void {
+    this.#evictions.inc({ eviction_signal: signal });
+  }
+
+  /** Returns the function to call when the setup ends. */
+  onVolumeSetUp(plugin: string): (isSuccess: boolean) => void {
+    const end = this.#storageSeconds.startTimer({
+      volume_plugin: `kubernetes.io/${plugin}`,
+      operation_name: "volume_mount",
+      migrated: "false",
+    });
+    return (isSuccess) => void end({ status: isSuccess ? "success" : "fail-unknown" });
   }
 
   onPodSynced(operation: string, seconds: number): void {
