@@ -13,7 +13,10 @@ const resource = { group: "apiregistration.k8s.io", resource: "apiservices" } as
 const managedLabel = "kube-aggregator.kubernetes.io/automanaged";
 const managed = "onstart";
 
-/** Groups with a higher number come first in the lists of clients. */
+/**
+ * Groups with a higher number come first in the lists of clients. metrics.k8s.io is left out on purpose: its APIService belongs to whoever
+ * installs metrics-server, and Helm refuses to install over an existing object. Without that APIService, this server serves the group.
+ */
 const groupPriorities: Readonly<Record<string, number>> = {
   "": 18_000,
   apps: 17_800,
@@ -35,7 +38,6 @@ const groupPriorities: Readonly<Record<string, number>> = {
   "discovery.k8s.io": 16_200,
   "resource.k8s.io": 16_200,
   "flowcontrol.apiserver.k8s.io": 16_100,
-  "metrics.k8s.io": 100,
 };
 /** The only version of most groups has 15. */
 const versionPriorities: Readonly<Record<string, number>> = {
@@ -43,7 +45,6 @@ const versionPriorities: Readonly<Record<string, number>> = {
   "autoscaling/v2": 30,
   "resource.k8s.io/v1": 21,
   "flowcontrol.apiserver.k8s.io/v1": 21,
-  "metrics.k8s.io/v1beta1": 100,
 };
 
 /** Makes what is missing, mends what differs and takes away what an older server left. */
@@ -58,19 +59,21 @@ export function apiServicesHook(groups: () => readonly DiscoveryGroup[]): PostSt
       );
       for (const [name, service] of wanted) {
         const found = reader.get<APIService>(resource, undefined, name);
-        // One that somebody gave a service is theirs from then on: metrics are often answered by another server.
-        const isMine = found?.metadata?.labels?.[managedLabel] === managed && found.spec?.service === undefined;
         if (found === undefined) await unlessOvertaken(writer.create(resource, undefined, service, signal));
-        else if (isMine && !semanticEqual(found.spec, service.spec))
+        else if (isManaged(found) && !semanticEqual(found.spec, service.spec))
           await unlessOvertaken(writer.update(resource, undefined, { ...found, spec: service.spec } as APIService, signal));
       }
-      for (const { metadata } of reader.list<APIService>(resource)) {
-        const name = metadata?.name ?? "";
-        if (metadata?.labels?.[managedLabel] === managed && !wanted.has(name))
-          await unlessOvertaken(writer.delete(resource, undefined, name, signal));
+      for (const found of reader.list<APIService>(resource)) {
+        const name = found.metadata?.name ?? "";
+        if (isManaged(found) && !wanted.has(name)) await unlessOvertaken(writer.delete(resource, undefined, name, signal));
       }
     },
   };
+}
+
+/** An APIService that a user pointed at a Service is theirs from then on, even if it still has the label. */
+function isManaged({ metadata, spec }: APIService): boolean {
+  return metadata?.labels?.[managedLabel] === managed && spec?.service === undefined;
 }
 
 function apiServicesOf({ name: group, versions }: DiscoveryGroup): APIService[] {

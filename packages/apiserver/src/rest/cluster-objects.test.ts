@@ -64,6 +64,26 @@ it("apiservices has each group and version, and none that is gone", async () => 
   });
 });
 
+it("leaves the APIService of metrics.k8s.io to metrics-server, also where an earlier release registered it", async () => {
+  const path = "/apis/apiregistration.k8s.io/v1/apiservices";
+  const name = "v1beta1.metrics.k8s.io";
+  const metadata = { name, labels: { "kube-aggregator.kubernetes.io/automanaged": "onstart" } };
+  const spec = { group: "metrics.k8s.io", version: "v1beta1", groupPriorityMinimum: 100, versionPriority: 100 };
+  const codeAfterStart = async (existing?: object): Promise<number> => {
+    if (existing !== undefined) expect((await front.request("POST", path, { body: { metadata, spec: existing } })).code).toBe(201);
+    await test.caughtUp();
+    await apiServicesHook(() => test.machine.resources().groups).run({ reader: test.reader, writer: test.writer, signal });
+    await test.caughtUp();
+    return (await front.request("GET", `${path}/${name}`)).code;
+  };
+  expect(test.machine.resources().groups.map((group) => group.name)).toContain("metrics.k8s.io");
+  expect(await codeAfterStart()).toBe(404);
+  expect(await codeAfterStart(spec)).toBe(404);
+  // Taken over by `kubectl apply` or `helm install --take-ownership`, which leave the label in place.
+  expect(await codeAfterStart({ ...spec, service: { namespace: "kube-system", name: "metrics-server" } })).toBe(200);
+  await front.request("DELETE", `${path}/${name}`);
+});
+
 it("extension servers learn whom to believe, from every api-server", async () => {
   const pem = (text: string): string => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`;
   for (const name of ["one", "two", "one"]) {
