@@ -102,6 +102,7 @@ export class Kubelet {
   readonly #news = new Doorbell();
   readonly health: RuntimeHealth;
   readonly probes: ProbeSet;
+  readonly podEvents: PodEvents;
   readonly workers: PodWorkers;
   /** Handlers at the view, which may live on. */
   readonly #detach: (() => void)[] = [];
@@ -159,6 +160,7 @@ export class Kubelet {
       leaseSeconds: config.nodeLeaseSeconds,
     });
     const events = new PodEvents(recorder, (pod) => this.#mirrors.of(pod)?.metadata?.uid);
+    this.podEvents = events;
     const warnNode = (reason: string, message: string): void => recorder.event(this.#nodeReporter.reference, "Warning", reason, message);
     const collector = new ImageCollector({
       ...{ cri, clock, logger, warnNode, meter: ports.meter },

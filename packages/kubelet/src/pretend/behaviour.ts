@@ -5,7 +5,11 @@ import type { corev1 } from "@lenj/proto/k8s";
 export interface ContainerBehaviour {
   /** From its start to its first successful readiness and startup probe. A container without such probes waits for it, too. Default 0. */
   readonly readyAfterMs?: number;
-  /** It ends by itself, counted from when it is ready. Of a list each start takes the next, and further ones the last. Default: never. */
+  /**
+   * The container exits by itself, counted from when it is ready. With a list, each start takes the next entry and the last one repeats.
+   * An empty list means never. Default: init containers (not sidecars) and the containers of Job pods and Helm hook pods exit with
+   * code 0 after one second; all others never exit.
+   */
   readonly exit?: ContainerExit | readonly ContainerExit[];
   /** It does not answer its probes for a while. */
   readonly fails?: ProbeTrouble;

@@ -2,6 +2,7 @@
 import { InformerFactory, type InformerHandler, type KubeObject, resources } from "@lenj/client";
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
 import { type ClusterView, type ClusterViewPorts, type Watched, watched } from "../cluster-view.js";
+import { pretendLabel } from "./fake-node-event.js";
 
 /** One node's objects, told apart from those of others. */
 interface Share<T extends KubeObject> {
@@ -15,6 +16,7 @@ export class NodeWatch {
   readonly #informers: InformerFactory;
   readonly #pods = new Map<string, Share<corev1.Pod>>();
   readonly #nodes = new Map<string, Share<corev1.Node>>();
+  readonly #realNodes = new Set<string>();
   readonly #services: Watched<corev1.Service>;
   readonly #runtimeClasses: Watched<nodev1.RuntimeClass>;
   readonly #synced: Promise<void>;
@@ -28,6 +30,11 @@ export class NodeWatch {
     const services = informers.informer<corev1.Service>(resources.services);
     pods.addHandler(divide(this.#pods, (pod) => pod.spec?.nodeName));
     nodes.addHandler(divide(this.#nodes, (node) => node.metadata?.name));
+    const classify = (node: corev1.Node): void => {
+      if (node.metadata?.labels?.[pretendLabel] === "true") this.#realNodes.delete(keyOf(node));
+      else this.#realNodes.add(keyOf(node));
+    };
+    nodes.addHandler({ onAdd: classify, onUpdate: (_, node) => classify(node), onDelete: (node) => this.#realNodes.delete(keyOf(node)) });
     this.#services = watched(services);
     this.#runtimeClasses = watched(informers.informer<nodev1.RuntimeClass>(resources.runtimeClasses));
     informers.start();
@@ -47,6 +54,11 @@ export class NodeWatch {
       signal.addEventListener("abort", onAbort, { once: true });
       this.#synced.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
     });
+  }
+
+  /** Whether the cluster has a node that really runs pods. */
+  get hasRealNodes(): boolean {
+    return this.#realNodes.size > 0;
   }
 
   /** For one node; closing it ends nothing. */

@@ -12,16 +12,19 @@ import { type ClusterView, watchCluster } from "../cluster-view.js";
 import { decideConfig, type KubeletConfig } from "../config.js";
 import { podUID } from "../core/pod/identity.js";
 import { milliUnits, wholeUnits } from "../core/resources/amount.js";
+import { summary } from "../core/usage/summary.js";
 import { ObjectSource } from "../objects/object-source.js";
 import { kubeletFlags } from "../options.js";
 import { PodVolumes } from "../volumes/pod-volumes.js";
 import { annotatedBehaviour, type PodBehaviour } from "./behaviour.js";
+import { withDefaultExits } from "./default-exits.js";
+import { fakeNodeEvent } from "./fake-node-event.js";
 import { Plug } from "./plug.js";
 import { pretendMeter } from "./pretend-meter.js";
 import { pretendProber, withAskedProbes } from "./pretend-probes.js";
 import { PretendRuntime } from "./pretend-runtime.js";
 import { pretendFiles, pretendVolumePlace } from "./pretend-volumes.js";
-import { usageDocument } from "./usage-document.js";
+import { type FakeUsage, fakeUsage } from "./usage.js";
 
 export interface PretendNodeOptions {
   readonly name: string;
@@ -46,12 +49,16 @@ export interface PretendNodePorts {
   readonly logger: Logger;
   /** What the node sees of the cluster; default: it watches for itself. */
   readonly view?: ClusterView;
+  /** Whether the cluster also has real nodes. If so, each new pod gets an event that says that it does not really run. Default: no. */
+  readonly hasRealNodes?: () => boolean;
 }
 
 const minute = 60_000;
 /** Twice a kubelet's: it renews every 20 s, which is soon enough for those who miss it after 50 s, and half the work for a thousand nodes. */
 const defaultLeaseSeconds = 80;
 const defaultStorage = "100Gi";
+/** Nothing resolves names on a fake node, but a kubelet without this address warns about every pod. */
+const clusterDNSAddress = "10.96.0.10";
 
 export class PretendNode {
   readonly config: KubeletConfig;
@@ -72,6 +79,7 @@ export class PretendNode {
     const flags = parseFlags(kubeletFlags, [`--hostname-override=${name}`, `--node-ip=${addresses.join(",")}`, `--port=${port}`]).values;
     this.config = {
       ...decideConfig(flags),
+      clusterDNS: [clusterDNSAddress],
       nodeLabels: labels,
       taints,
       maxPods: wholeUnits(capacity["pods"] ?? "110"),
@@ -109,7 +117,13 @@ export class PretendNode {
 
   /** What the node and its pods use, as a kubelet's /stats/summary tells it. */
   usageDocument(): unknown {
-    return usageDocument(this.runtime, this.#facts(), { wallMs: this.ports.clock.wallMs(), bootedAtMs: this.#bootedAtMs });
+    const { node, pods } = this.usage();
+    return summary(node, pods);
+  }
+
+  /** What the node and its pods use now. */
+  usage(): FakeUsage {
+    return fakeUsage(this.runtime, this.#facts(), { wallMs: this.ports.clock.wallMs(), bootedAtMs: this.#bootedAtMs });
   }
 
   /** Resolves when the node cannot go on, by a bug. */
@@ -218,9 +232,13 @@ export class PretendNode {
   #decide(pod: corev1.Pod): PodBehaviour {
     const known = this.#behaviours.get(podUID(pod));
     if (known !== undefined) return known.behaviour;
+    if (pod.status?.startTime === undefined && this.ports.hasRealNodes?.() === true) {
+      const { type, reason, message } = fakeNodeEvent(pod, this.name);
+      this.#kubelet?.podEvents.record(pod, type, reason, message);
+    }
     const told = this.options.behaviourOf?.(pod) ?? {};
     try {
-      const behaviour = { ...annotatedBehaviour(pod), ...told };
+      const behaviour = withDefaultExits(pod, { ...annotatedBehaviour(pod), ...told });
       this.#behaviours.set(podUID(pod), { behaviour });
       return behaviour;
     } catch (error) {

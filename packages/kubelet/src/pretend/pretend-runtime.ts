@@ -33,6 +33,8 @@ interface Container {
 
 const stopMs = 500;
 const imageBytes = 50_000_000;
+/** Every image has a numeric user other than root, so that it satisfies `runAsNonRoot`. */
+const imageUserID = 65_532n;
 /** Of a process that got SIGKILL. */
 const killedCode = 137;
 
@@ -41,6 +43,7 @@ export class PretendRuntime implements ContainerRuntime, ImageService, RuntimeCo
   readonly #behaviours = new Map<string, PodBehaviour>();
   readonly #containers = new Map<string, Container>();
   readonly #images = new Map<string, cri.Image>();
+  #removedCPUNanoSeconds = 0;
   #addresses: AddressRange | undefined;
   #onChange: (uid: string) => void = () => {};
 
@@ -77,6 +80,19 @@ export class PretendRuntime implements ContainerRuntime, ImageService, RuntimeCo
   usage(uid: string): ReadonlyMap<string, Usage> {
     const running = (this.#pods.get(uid)?.containers ?? []).filter(({ state }) => state === "running");
     return new Map(running.map(({ id, name }) => [name, this.#container(id).behaviour.usage ?? {}]));
+  }
+
+  /** CPU time that a container has used since its start. */
+  cpuNanoSecondsOf(containerID: string): number {
+    const { record, behaviour } = this.#container(containerID);
+    if (record.startedAtMs === 0) return 0;
+    const endMs = record.state === "running" ? this.options.clock.wallMs() : record.finishedAtMs;
+    return (behaviour.usage?.milliCPU ?? 0) * 1e3 * (endMs - record.startedAtMs);
+  }
+
+  /** CPU time of all containers that the node has ever run. */
+  get cpuNanoSeconds(): number {
+    return [...this.#containers.keys()].reduce((total, id) => total + this.cpuNanoSecondsOf(id), this.#removedCPUNanoSeconds);
   }
 
   get imageBytes(): number {
@@ -203,6 +219,7 @@ export class PretendRuntime implements ContainerRuntime, ImageService, RuntimeCo
   async removeContainer(id: string): Promise<void> {
     const container = this.#container(id);
     if (container.record.state === "running") await this.stopContainer(id, 0);
+    if (this.#containers.has(id)) this.#removedCPUNanoSeconds += this.cpuNanoSecondsOf(id);
     this.#containers.delete(id);
     const pod = this.#pods.get(container.uid);
     if (pod !== undefined) this.#put({ ...pod, containers: pod.containers.filter((record) => record.id !== id) });
@@ -236,7 +253,7 @@ export class PretendRuntime implements ContainerRuntime, ImageService, RuntimeCo
       repoTags: image.includes("@") ? [] : [image],
       repoDigests: [`${image.replace(/@.*$/, "").replace(/:[^/:]*$/, "")}@${id}`],
       size: BigInt(imageBytes),
-      uid: undefined,
+      uid: { value: imageUserID },
       username: "",
       spec: undefined,
       pinned: false,

@@ -51,7 +51,7 @@ export class PretendFleet {
     const { own, clientOf } = await createActingClients(config, { clock: ports.clock });
     const fleet = new PretendFleet(options, ports, own, clientOf, new NodeWatch({ client: own, ...ports }));
     const tls = readTLSFiles({ certFile: options.tlsCertFile, keyFile: options.tlsPrivateKeyFile, caFile: options.clientCaFile });
-    fleet.#server = await servePretendNodes(options.port, tls, (address) =>
+    fleet.#server = await servePretendNodes({ address: "0.0.0.0", port: options.port }, tls, (address) =>
       [...fleet.nodes.values()].find((node) => node.options.addresses[0] === address),
     );
     return fleet;
@@ -63,7 +63,7 @@ export class PretendFleet {
     if (address === undefined)
       throw new Error(`--node-address-range ${this.options.nodeAddressRange} has no room for more than ${this.nodes.size} nodes`);
     const client = this.clientOf({ name: `system:node:${options.name}`, group: "system:nodes" });
-    const ports = { ...this.ports, client, view: this.watch.viewOf(options.name) };
+    const ports = { ...this.ports, client, view: this.watch.viewOf(options.name), hasRealNodes: () => this.watch.hasRealNodes };
     const node = new PretendNode({ leaseSeconds, ...options, addresses: [address], port: this.options.port }, ports);
     this.nodes.set(options.name, node);
     return node;

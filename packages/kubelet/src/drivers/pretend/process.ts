@@ -3,11 +3,11 @@ import { delay, TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { type ComponentContext, type RunningComponent, serveHealth } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
+import { pretendLabel } from "../../pretend/fake-node-event.js";
 import type { PretendNode } from "../../pretend/pretend-node.js";
 import { PretendFleet } from "./fleet.js";
 import type { PretendOptions } from "./options.js";
 
-const pretendLabel = "lenj.dev/pretend";
 /** On nodes that come and go with their pods, which are somebody else's. */
 const groupLabel = "lenj.dev/node-group";
 const defaultCapacity = { cpu: "4", memory: "8Gi", pods: "110" };
