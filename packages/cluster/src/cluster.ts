@@ -11,7 +11,7 @@ import { parseDuration } from "@lenj/component-base";
 import { parseNodeGroup } from "@lenj/node-autoscaler";
 import type { apiextensionsv1, corev1 } from "@lenj/proto/k8s";
 import { startAutoscaler } from "./autoscaler.js";
-import { type ControlPlane, startControlPlane } from "./control-plane.js";
+import { type ControlPlane, type ControlProcess, startControlPlane } from "./control-plane.js";
 import { type Decision, DecisionLog } from "./decisions.js";
 import { type Endpoint, listen } from "./drivers/endpoint.js";
 import { type Manifests, readManifests } from "./drivers/manifest-files.js";
@@ -19,6 +19,7 @@ import { explain } from "./explain.js";
 import { type HistoryEntry, RecordedStorage } from "./history.js";
 import { type Pace, RealPace, VirtualPace } from "./pace.js";
 import { NodeWatch, type PodBehaviour, PretendNode } from "./pretend-node.js";
+import { provideStandardClass, standardClass } from "./standard-class.js";
 
 export interface NodeSettings {
   readonly name?: string;
@@ -39,7 +40,15 @@ export interface ClusterOptions {
   readonly clock?: "virtual" | "real";
   /** What the virtual clock shows when the cluster is made, for schedules and whatever else knows dates. Default "2026-01-01T00:00:00Z". */
   readonly startTime?: string | Date;
-  /** What each pod does on its node. Default: it starts within two seconds and runs until it is deleted. */
+  /**
+   * When the default StorageClass `standard` is created. "on-demand": once a PVC has waited two seconds for it, which leaves a test free to
+   * bring its own classes and volumes. "at-start": before the test begins, as in a lab. Default "on-demand".
+   */
+  readonly standardStorageClass?: "on-demand" | "at-start" | "never";
+  /**
+   * What each pod does on its node. Default: it starts within two seconds and runs until it is deleted; init containers, Job pods and
+   * Helm hook pods complete after one second.
+   */
   readonly behaviourOf?: (pod: corev1.Pod) => PodBehaviour;
   readonly logger?: Logger;
 }
@@ -60,6 +69,9 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   if (real !== undefined) throw new Error(`Node group ${real.name} has kind=real, which needs a lab: nodes of this cluster only pretend`);
   if (options.clock === "real" && options.startTime !== undefined)
     throw new Error('Cannot set startTime: with clock "real" the cluster has the machine\'s time');
+  const { standardStorageClass = "on-demand" } = options;
+  if (!["on-demand", "at-start", "never"].includes(standardStorageClass))
+    throw new Error(`Invalid standardStorageClass ${JSON.stringify(standardStorageClass)}: must be "on-demand", "at-start" or "never"`);
   const pace = options.clock === "real" ? new RealPace(new SystemClock()) : new VirtualPace(startMsOf(options));
   const { clock } = pace;
   const random = new SeededRandom(options.seed ?? 1);
@@ -84,11 +96,15 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     groups.length === 0
       ? undefined
       : startAutoscaler({ client: plane.clientOf("cluster-autoscaler"), clock, random, logger }, { groups, nodes, addNode });
-  const cluster = new Cluster({ pace, storage, decisions, plane, watch, nodes, autoscaler });
+  const installer = plane.clientOf("cluster-installer");
+  const classProvider =
+    standardStorageClass === "on-demand" ? provideStandardClass({ client: installer, clock, random, logger }) : undefined;
+  const cluster = new Cluster({ pace, storage, decisions, plane, watch, nodes, autoscaler, classProvider });
   const first = [...nodes];
   const started = Promise.all(first.map((node) => node.start()));
   await cluster.until("the cluster's start", () => isStarted(cluster, first), startTimeout);
   await started;
+  if (standardStorageClass === "at-start") await pace.finish(installer.create(resources.storageClasses, standardClass(true)));
   return cluster;
 }
 
@@ -115,6 +131,7 @@ interface Parts {
   readonly watch: NodeWatch;
   readonly nodes: readonly PretendNode[];
   readonly autoscaler: { close(): Promise<void> } | undefined;
+  readonly classProvider?: ControlProcess | undefined;
 }
 
 export class Cluster implements AsyncDisposable {
@@ -129,9 +146,10 @@ export class Cluster implements AsyncDisposable {
     this.#parts = parts;
     this.#startMs = parts.pace.clock.monotonicMs();
     this.client = parts.plane.clientOf("admin");
-    void parts.plane.failed.then((error) => {
-      this.#failure = error;
-    });
+    for (const part of [parts.plane, parts.classProvider])
+      void part?.failed.then((error) => {
+        this.#failure = error;
+      });
   }
 
   /** The cluster's time since its start. */
@@ -222,9 +240,10 @@ export class Cluster implements AsyncDisposable {
   }
 
   async close(): Promise<void> {
-    const { autoscaler, nodes, pace, plane, watch } = this.#parts;
+    const { autoscaler, classProvider, nodes, pace, plane, watch } = this.#parts;
     await (await this.#endpoint)?.close();
     if (autoscaler !== undefined) await pace.finish(autoscaler.close());
+    if (classProvider !== undefined) await pace.finish(classProvider.close());
     await pace.finish(Promise.all(nodes.map((node) => node.close())));
     await pace.finish(watch.close());
     await pace.finish(plane.close());
