@@ -46,8 +46,56 @@ describeLab("pretend nodes", () => {
     const told = `pod default/${name} runs on a node that only pretends to run pods`;
     expect((await lab.kubectl(["logs", name])).stderr).toContain(`${told}: its containers write no logs`);
     expect((await lab.kubectl(["exec", name, "--", "ls"])).stderr).toContain(`${told}: there is no process to run a command beside`);
+    // The built-in metrics API leaves its APIService for a metrics-server chart to create.
+    expect(await k("get", "apiservices", "-o", "name")).not.toContain("metrics.k8s.io");
     await eventually("its usage", async () => ((await lab.kubectl(["top", "pod", name])).stdout.includes("70m") ? true : undefined));
   }, 120_000);
+
+  it("warn a pod that landed on one, and let it avoid them as the warning says", async () => {
+    await k("run", "stray", "--image=example.com/app:1", '--overrides={"spec":{"nodeName":"pretend-1"}}');
+    const affinity = {
+      nodeAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: {
+          nodeSelectorTerms: [{ matchExpressions: [{ key: "lenj.dev/pretend", operator: "DoesNotExist" }] }],
+        },
+      },
+    };
+    await k("run", "real", "--image=lenj.local/web:1", `--overrides=${JSON.stringify({ spec: { affinity } })}`);
+    await k("wait", "--for=condition=Ready", "pod/stray", "pod/real", "--timeout=120s");
+    const eventsOf = async (name: string): Promise<corev1.Event[]> =>
+      (await lab.get<{ items: corev1.Event[] }>("events", `--field-selector=reason=FakeNode,involvedObject.name=${name}`)).items;
+    const warning = await eventually("the warning", async () => (await eventsOf("stray"))[0]);
+    expect(warning).toMatchObject({ type: "Warning", message: expect.stringContaining("Node pretend-1 is a fake node") });
+    expect(await eventsOf("real")).toEqual([]);
+    await k("delete", "pod", "stray", "real");
+  }, 180_000);
+
+  it("serve metrics to a bearer token that may read them on that node, and to nobody else", async () => {
+    await k("run", "scraper", "--image=lenj.local/web:1", '--overrides={"spec":{"nodeName":"node-1"}}');
+    await k("create", "serviceaccount", "scraper");
+    await k("create", "clusterrole", "scraper", "--verb=get", "--resource=nodes/metrics", "--resource-name=pretend-1");
+    await k("create", "clusterrolebinding", "scraper", "--clusterrole=scraper", "--serviceaccount=default:scraper");
+    const token = (await k("create", "token", "scraper")).trim();
+    await k("wait", "--for=condition=Ready", "pod/scraper", "--timeout=120s");
+    const script = `const [url, token] = process.argv.slice(1);
+      const ca = fs.readFileSync("/var/run/secrets/kubernetes.io/serviceaccount/ca.crt");
+      https.get(url, { ca, headers: token ? { authorization: "Bearer " + token } : {} }, (response) => {
+        process.stdout.write(response.statusCode + " ");
+        response.pipe(process.stdout);
+      });`;
+    const scrape = async (node: string, path: string, bearer = ""): Promise<string> => {
+      const address = await k("get", "node", node, "-o", "jsonpath={.status.addresses[0].address}");
+      return k("exec", "scraper", "--", "node", "-e", script, `https://${address}:10250${path}`, bearer);
+    };
+    expect(await scrape("pretend-1", "/metrics/resource", token)).toMatch(/^200 .*^node_memory_working_set_bytes [1-9]/ms);
+    expect(await scrape("pretend-1", "/metrics/cadvisor", token)).toMatch(/^200 .*^machine_cpu_cores\S* 4/ms);
+    expect(await scrape("pretend-1", "/metrics", token)).toMatch(/^200 .*^kubelet_node_name\{node="pretend-1"\} 1/ms);
+    expect(await scrape("pretend-1", "/stats/summary", token)).toMatch(/^403 Forbidden \(user=system:serviceaccount:default:scraper/);
+    expect(await scrape("pretend-2", "/metrics/resource", token)).toMatch(/^403 /);
+    expect(await scrape("pretend-1", "/metrics/resource", "wrong")).toBe("401 Unauthorized");
+    expect(await scrape("pretend-1", "/metrics/resource")).toBe("401 Unauthorized");
+    await k("delete", "pod", "scraper");
+  }, 240_000);
 
   it("hold 2,000 pods, and the dashboard shows each of them", async () => {
     const names = ["north", "east", "south", "west"];
