@@ -67,6 +67,7 @@ function dnsService(): KubeObject {
   const ports = [
     { name: "dns", port: 53, protocol: "UDP", targetPort: 53 },
     { name: "dns-tcp", port: 53, protocol: "TCP", targetPort: 53 },
+    { name: "metrics", port: 9153, protocol: "TCP", targetPort: 9153 },
   ];
   // No selector: the dns process is on a host of the fabric, not in a pod.
   return object("v1", "Service", { name: "kube-dns", namespace, labels }, { spec: { clusterIP: fabric.dnsServiceIP, ports } });
@@ -95,6 +96,7 @@ function dnsEndpointSlice(): KubeObject {
       ports: [
         { name: "dns", port: 53, protocol: "UDP" },
         { name: "dns-tcp", port: 53, protocol: "TCP" },
+        { name: "metrics", port: 9153, protocol: "TCP" },
       ],
       endpoints: dnsEndpoints([true]),
     },
