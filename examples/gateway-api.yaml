@@ -1,5 +1,5 @@
-# Definitions of the Gateway API, as much of it as the lab's ingress proxy serves: GatewayClasses, Gateways, HTTPRoutes, ReferenceGrants.
-# Upstream's own definitions do as well. The class `lenj` comes by itself.
+# Definitions of the Gateway API, as much of it as the lab's ingress proxy serves: GatewayClasses, Gateways, HTTPRoutes, GRPCRoutes and
+# ReferenceGrants. Upstream's CRDs work too. The proxy creates the GatewayClass `lenj`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -40,6 +40,7 @@ spec:
             status:
               type: object
               properties:
+                supportedFeatures: { type: array, items: { type: object, required: [name], properties: { name: { type: string } } } }
                 conditions:
                   type: array
                   x-kubernetes-list-type: map
@@ -86,6 +87,17 @@ spec:
               required: [gatewayClassName, listeners]
               properties:
                 gatewayClassName: { type: string, minLength: 1, maxLength: 253 }
+                addresses:
+                  type: array
+                  maxItems: 16
+                  items: { type: object, properties: { type: { type: string, default: IPAddress }, value: { type: string } } }
+                infrastructure:
+                  type: object
+                  properties:
+                    parametersRef:
+                      type: object
+                      required: [group, kind, name]
+                      properties: { group: { type: string }, kind: { type: string }, name: { type: string } }
                 listeners:
                   type: array
                   minItems: 1
@@ -235,7 +247,9 @@ spec:
                       name: { type: string }
                       timeouts:
                         type: object
-                        properties: { request: { type: string, pattern: "^([0-9]{1,5}(h|m|s|ms)){1,4}$" } }
+                        properties:
+                          request: &duration { type: string, pattern: "^([0-9]{1,5}(h|m|s|ms)){1,4}$" }
+                          backendRequest: *duration
                       matches:
                         type: array
                         maxItems: 64
@@ -273,7 +287,7 @@ spec:
                           type: object
                           required: [type]
                           properties:
-                            type: { type: string, enum: [RequestHeaderModifier, ResponseHeaderModifier, RequestRedirect, URLRewrite] }
+                            type: { type: string, enum: [RequestHeaderModifier, ResponseHeaderModifier, RequestRedirect, URLRewrite, CORS] }
                             requestHeaderModifier: &headers
                               type: object
                               properties:
@@ -306,6 +320,15 @@ spec:
                                 port: { type: integer, format: int32, minimum: 1, maximum: 65535 }
                                 statusCode: { type: integer, enum: [301, 302, 303, 307, 308], default: 302 }
                             urlRewrite: { type: object, properties: { hostname: *hostname, path: *path } }
+                            cors:
+                              type: object
+                              properties:
+                                allowOrigins: &texts { type: array, maxItems: 64, items: { type: string, maxLength: 256 } }
+                                allowMethods: *texts
+                                allowHeaders: *texts
+                                exposeHeaders: *texts
+                                allowCredentials: { type: boolean }
+                                maxAge: { type: integer, format: int32, minimum: 1, default: 5 }
                       backendRefs:
                         type: array
                         maxItems: 16
@@ -347,6 +370,145 @@ spec:
                             lastTransitionTime: { type: string, format: date-time }
                             observedGeneration: { type: integer, format: int64 }
     - { <<: *v1, name: v1beta1, storage: false }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: grpcroutes.gateway.networking.k8s.io
+  annotations: { api-approved.kubernetes.io: "unapproved, a part of upstream's" }
+spec:
+  group: gateway.networking.k8s.io
+  scope: Namespaced
+  names: { kind: GRPCRoute, plural: grpcroutes, singular: grpcroute, categories: [gateway-api] }
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources: { status: {} }
+      additionalPrinterColumns:
+        - { name: Hostnames, type: string, jsonPath: .spec.hostnames }
+        - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
+      schema:
+        openAPIV3Schema:
+          type: object
+          required: [spec]
+          properties:
+            spec:
+              type: object
+              properties:
+                parentRefs:
+                  type: array
+                  maxItems: 32
+                  items: &parent
+                    type: object
+                    required: [name]
+                    properties:
+                      group: { type: string, default: gateway.networking.k8s.io }
+                      kind: { type: string, default: Gateway }
+                      name: { type: string, minLength: 1 }
+                      namespace: { type: string }
+                      port: { type: integer, format: int32, minimum: 1, maximum: 65535 }
+                      sectionName: { type: string }
+                hostnames:
+                  type: array
+                  maxItems: 16
+                  items: { type: string, pattern: '^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$' }
+                rules:
+                  type: array
+                  maxItems: 16
+                  items:
+                    type: object
+                    properties:
+                      name: { type: string }
+                      matches:
+                        type: array
+                        maxItems: 64
+                        items:
+                          type: object
+                          properties:
+                            method:
+                              type: object
+                              properties:
+                                type: { type: string, enum: [Exact, RegularExpression], default: Exact }
+                                service: { type: string, maxLength: 1024 }
+                                method: { type: string, maxLength: 1024 }
+                            headers:
+                              type: array
+                              maxItems: 16
+                              x-kubernetes-list-type: map
+                              x-kubernetes-list-map-keys: [name]
+                              items:
+                                type: object
+                                required: [name, value]
+                                properties:
+                                  type: { type: string, enum: [Exact, RegularExpression], default: Exact }
+                                  name: { type: string, minLength: 1, maxLength: 256 }
+                                  value: { type: string, minLength: 1, maxLength: 4096 }
+                      filters: &filters
+                        type: array
+                        maxItems: 16
+                        items:
+                          type: object
+                          required: [type]
+                          properties:
+                            type: { type: string, enum: [RequestHeaderModifier, ResponseHeaderModifier] }
+                            requestHeaderModifier: &headers
+                              type: object
+                              properties:
+                                set: &pairs
+                                  type: array
+                                  maxItems: 16
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys: [name]
+                                  items:
+                                    type: object
+                                    required: [name, value]
+                                    properties:
+                                      name: { type: string, pattern: "^[A-Za-z0-9!#$%&'*+\\-.^_\\x60|~]+$" }
+                                      value: { type: string, minLength: 1, maxLength: 4096 }
+                                add: *pairs
+                                remove: { type: array, maxItems: 16, x-kubernetes-list-type: set, items: { type: string } }
+                            responseHeaderModifier: *headers
+                      backendRefs:
+                        type: array
+                        maxItems: 16
+                        items:
+                          type: object
+                          required: [name]
+                          properties:
+                            group: { type: string, default: "" }
+                            kind: { type: string, default: Service }
+                            name: { type: string, minLength: 1 }
+                            namespace: { type: string }
+                            port: { type: integer, format: int32, minimum: 1, maximum: 65535 }
+                            weight: { type: integer, format: int32, minimum: 0, maximum: 1000000, default: 1 }
+                            filters: *filters
+            status:
+              type: object
+              required: [parents]
+              properties:
+                parents:
+                  type: array
+                  items:
+                    type: object
+                    required: [parentRef, controllerName]
+                    properties:
+                      controllerName: { type: string }
+                      parentRef: *parent
+                      conditions:
+                        type: array
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys: [type]
+                        items:
+                          type: object
+                          required: [type, status, reason, message, lastTransitionTime]
+                          properties:
+                            type: { type: string }
+                            status: { type: string, enum: ["True", "False", Unknown] }
+                            reason: { type: string }
+                            message: { type: string }
+                            lastTransitionTime: { type: string, format: date-time }
+                            observedGeneration: { type: integer, format: int64 }
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The ingress proxy: hosts and paths of Ingresses and HTTPRoutes, led to the pods of their Services.
+// The ingress proxy: hosts and paths of Ingresses and Gateway routes, led to the pods of their Services.
 import { componentAgent } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { type ComponentContext, type RunningComponent, runComponent, serveHealth } from "@lenj/component-base";
@@ -21,6 +21,9 @@ async function start(options: IngressOptions, { logger, clock, random, metrics, 
     bindAddress: options.bindAddress,
     address: options.publishAddress,
     sourceAddresses: listOf(options.sourceAddresses),
+    dnsServers: listOf(options.dnsServers),
+    ...(options.gatewayAddressRange !== "" && { gatewayAddressRange: options.gatewayAddressRange }),
+    ...(options.forwardedPorts !== "" && { forwardedPorts: listOf(options.forwardedPorts).map(Number) as [number, number] }),
     onAnswer: (code) => answers.inc({ code }),
   });
   health.register("routes", () => {
@@ -41,7 +44,7 @@ async function start(options: IngressOptions, { logger, clock, random, metrics, 
 
 await runComponent({
   name: "lenj-ingress",
-  description: "The Lenj ingress proxy leads requests for the hosts and paths of Ingresses and HTTPRoutes to pods.",
+  description: "The Lenj ingress proxy leads requests for the hosts and paths of Ingresses, HTTPRoutes and GRPCRoutes to pods.",
   flags: ingressFlags,
   validate: validateIngressOptions,
   start,

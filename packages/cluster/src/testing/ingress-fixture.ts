@@ -145,7 +145,7 @@ export class IngressFixture {
   /** One request over plain HTTP/1.1. */
   send(host: string, path: string, { method = "GET", body, headers = {}, address }: Sent = {}): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      const to = { host: address ?? "127.0.0.1", port: this.proxy.portOf(80) ?? 1 };
+      const to = { host: address ?? "127.0.0.1", port: this.proxy.portOf(80, address) ?? 1 };
       const outgoing = request({ ...to, path, method, headers: { host, ...headers }, agent: false, maxHeaderSize: 1 << 20 }, (message) => {
         let text = "";
         message.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));

@@ -1,5 +1,5 @@
 import { changeHeaders, changePath, chooseBackend, redirectTarget } from "./actions.js";
-import { commonHostnames } from "./gateway/http-route.js";
+import { commonHostnames } from "./gateway/routes.js";
 import { passOn } from "./message.js";
 
 const matched = { type: "Prefix", value: "/old" } as const;
@@ -29,7 +29,7 @@ it("a backend without weight is never chosen", () => {
 
 it("headers are set, added and removed whatever their case", () => {
   const changes = [{ set: [{ name: "A", value: "2" }], add: [{ name: "b", value: "2" }], remove: ["C"] }];
-  expect(changeHeaders({ a: "1", b: "1", c: "1" }, changes)).toEqual({ a: "2", b: ["1", "2"] });
+  expect({ ...changeHeaders({ a: "1", b: "1", c: "1" }, changes) }).toEqual({ a: "2", b: ["1", "2"] });
 });
 
 it("what concerns one connection is not passed on", () => {

@@ -1,5 +1,8 @@
 // What is done with a request that a rule matched: changes to it, and where it goes. Pure.
 // Source: Gateway API, HTTPRouteFilter.
+import type { Access } from "./access.js";
+import type { Affinity, Canary } from "./balancing.js";
+import type { Cors } from "./cors.js";
 import { isPathPrefix, type PathMatch } from "./route-table.js";
 
 export interface ServicePortRef {
@@ -9,10 +12,15 @@ export interface ServicePortRef {
   readonly port: number | string;
 }
 
+/** HTTP/1.1 without and with TLS, and HTTP/2 without and with TLS. */
+export type BackendProtocol = "http" | "https" | "h2c" | "h2";
+
 export interface Backend {
   readonly weight: number;
   /** Undefined: it names something that is not there, or that it may not name. */
   readonly target: ServicePortRef | undefined;
+  /** Default: "http". */
+  readonly protocol?: BackendProtocol | undefined;
   readonly changes?: HeaderChanges;
 }
 
@@ -34,6 +42,8 @@ export interface PathChange {
 }
 
 export interface Redirect {
+  /** The whole URL, instead of the parts below. "$request_uri" in it stands for the request's path and query. */
+  readonly location?: string;
   readonly scheme?: string;
   readonly hostname?: string;
   readonly path?: PathChange;
@@ -41,19 +51,38 @@ export interface Redirect {
   readonly statusCode?: number;
 }
 
+/** Undefined: no limit, except for `connectMs`, which has a default. */
+export interface Timeouts {
+  /** Until the end of the response. */
+  readonly totalMs?: number | undefined;
+  readonly connectMs?: number | undefined;
+  /** Without any progress, before and after the end of the request body. */
+  readonly sendMs?: number | undefined;
+  readonly readMs?: number | undefined;
+}
+
 export interface Action extends HeaderChanges {
-  readonly redirect?: Redirect;
-  readonly rewrite?: Pick<Redirect, "hostname" | "path">;
-  /** Undefined: as long as it takes. */
-  readonly timeoutMs?: number;
+  /** Undefined: anyone may use the route. */
+  readonly access?: Access | undefined;
+  /** Plain HTTP is redirected. */
+  readonly requiresHTTPS?: boolean;
+  readonly cors?: Cors | undefined;
+  readonly redirect?: Redirect | undefined;
+  readonly rewrite?: Pick<Redirect, "hostname" | "path"> | undefined;
+  /** Replaces the whole path. $1 to $9 stand for the groups of the route's pattern. */
+  readonly rewriteTarget?: string | undefined;
+  readonly bodyBytesMax?: number | undefined;
+  readonly timeouts?: Timeouts;
   readonly backends: readonly Backend[];
+  readonly canary?: Canary | undefined;
+  readonly affinity?: Affinity | undefined;
 }
 
 export type Headers = Record<string, string | string[]>;
 
 /** Names in lower case. */
 export function changeHeaders(headers: Headers, filters: readonly HeaderFilter[]): Headers {
-  const changed = { ...headers };
+  const changed: Headers = Object.assign(Object.create(null) as Headers, headers);
   for (const { set = [], add = [], remove = [] } of filters) {
     for (const { name, value } of set) changed[name.toLowerCase()] = value;
     for (const { name, value } of add) {
@@ -68,9 +97,8 @@ export function changeHeaders(headers: Headers, filters: readonly HeaderFilter[]
 export function changePath(path: string, matched: PathMatch, change: PathChange | undefined): string {
   if (change === undefined) return path;
   if (change.type === "ReplaceFullPath") return change.replaceFullPath || "/";
-  const prefix = matched.value.replace(/\/$/, "");
-  if (matched.type !== "Prefix" || !isPathPrefix(prefix, path)) return path;
-  const rest = path.slice(prefix.length);
+  if (matched.type !== "Prefix" || !isPathPrefix(matched.value, path)) return path;
+  const rest = path.slice(matched.value.replace(/\/$/, "").length);
   const replacement = (change.replacePrefixMatch ?? "").replace(/\/$/, "");
   return `${replacement}${rest}` || "/";
 }
@@ -82,6 +110,7 @@ export function redirectTarget(
   redirect: Redirect,
   asked: { readonly scheme: string; readonly host: string; readonly path: string; readonly search: string; readonly matched: PathMatch },
 ): string {
+  if (redirect.location !== undefined) return redirect.location.replaceAll("$request_uri", () => `${asked.path}${asked.search}`);
   const { scheme = asked.scheme, hostname, port } = redirect;
   const [, ownHostname = "", ownPort] = /^(.*?)(?::(\d+))?$/.exec(asked.host) ?? [];
   const shownPort = port ?? (redirect.scheme === undefined || redirect.scheme === asked.scheme ? Number(ownPort) || undefined : undefined);

@@ -5,10 +5,13 @@
 import { compilePattern } from "@lenj/apimachinery";
 import type { Action } from "./actions.js";
 
-export interface PathMatch {
-  readonly type: "Exact" | "Prefix" | "RegularExpression";
-  readonly value: string;
-}
+export type PathMatch =
+  /** A regular expression covers the whole path, and ranks below every prefix. */
+  | { readonly type: "Exact" | "Prefix" | "RegularExpression"; readonly value: string }
+  /** A regular expression for the start of the path. It ranks like a prefix of `length` characters. */
+  | { readonly type: "Pattern"; readonly pattern: string; readonly length: number };
+
+export const quotePattern = (text: string): string => text.replace(/[\\^$.|?*+()[\]{}]/g, "\\$&");
 
 export interface ValueMatch {
   readonly name: string;
@@ -24,6 +27,8 @@ export interface Route {
   readonly hostname: string;
   /** Ingresses mean one name more by a wildcard, Gateways any number. */
   readonly isWildcardDeep: boolean;
+  /** The host name of the Gateway listener that it is attached to. */
+  readonly listener?: string;
   readonly path: PathMatch;
   readonly method?: string;
   readonly headers: readonly ValueMatch[];
@@ -39,6 +44,8 @@ export interface RequestHead {
   readonly port: number;
   /** In lower case, without a port. */
   readonly hostname: string;
+  /** If set, only routes of the listener with this host name match. */
+  readonly listener?: string | undefined;
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;
@@ -71,26 +78,28 @@ export function isPathPrefix(prefix: string, path: string): boolean {
   return path === base || path.startsWith(`${base}/`);
 }
 
-function matches(route: Route, { port, hostname, method, path, query, headers }: RequestHead): boolean {
+function matches(route: Route, { port, hostname, listener, method, path, query, headers }: RequestHead): boolean {
   return (
     route.port === port &&
+    (listener === undefined || listener === route.listener) &&
     isHostMatch(hostname, route.hostname, route.isWildcardDeep) &&
     isPathMatch(route.path, path) &&
     (route.method === undefined || route.method === method) &&
-    route.headers.every((wanted) => isValueMatch(wanted, [headers[wanted.name.toLowerCase()] ?? []].flat().join(","))) &&
+    route.headers.every((wanted) => isValueMatch(wanted, headers[wanted.name.toLowerCase()]?.toString())) &&
     route.query.every((wanted) => isValueMatch(wanted, query.get(wanted.name) ?? undefined))
   );
 }
 
-function isPathMatch({ type, value }: PathMatch, path: string): boolean {
-  if (type === "Exact") return path === value;
-  return type === "Prefix" ? isPathPrefix(value, path) : compilePattern(value).matches(path);
+function isPathMatch(match: PathMatch, path: string): boolean {
+  if (match.type === "Pattern") return compilePattern(match.pattern).matcher(path).lookingAt();
+  if (match.type === "Exact") return path === match.value;
+  return match.type === "Prefix" ? isPathPrefix(match.value, path) : compilePattern(match.value).matches(path);
 }
 
 const isValueMatch = ({ isPattern, value }: ValueMatch, given: string | undefined): boolean =>
   given !== undefined && (isPattern ? compilePattern(value).matches(given) : given === value);
 
-const pathRank = { Exact: 0, Prefix: 1, RegularExpression: 2 } as const;
+const pathRank = { Exact: 0, Prefix: 1, Pattern: 1, RegularExpression: 2 } as const;
 
 /** The more specific one first. */
 function compareRoutes(a: Route, b: Route): number {
@@ -99,7 +108,7 @@ function compareRoutes(a: Route, b: Route): number {
     hostname === "" ? 2 : hostname.startsWith("*") ? 1 : 0,
     -hostname.length,
     pathRank[path.type],
-    -path.value.length,
+    -(path.type === "Pattern" ? path.length : path.value.length),
     method === undefined ? 1 : 0,
     -headers.length,
     -query.length,

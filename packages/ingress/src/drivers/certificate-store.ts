@@ -6,7 +6,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
-import type { SecretRef } from "../core/certificates.js";
+import type { SecretRef } from "../core/site.js";
 
 /** When there are more, the cache is emptied and refilled on demand. */
 const terminatorsMax = 1_024;

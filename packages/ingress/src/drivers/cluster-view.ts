@@ -2,12 +2,24 @@
 import { type GroupVersionResource, type Informer, type InformerFactory, type KubeObject, resources } from "@lenj/client";
 import type { apiextensionsv1, corev1, discoveryv1, networkingv1 } from "@lenj/proto/k8s";
 import type { ServicePortRef } from "../core/actions.js";
-import { type Address, endpointsOf } from "../core/endpoints.js";
-import { type Gateway, type GatewayClass, gatewayResources, type HTTPRoute, type ReferenceGrant } from "../core/gateway/types.js";
-import { gatewayController, type ProxyView } from "../core/plan.js";
+import { type Address, type ExternalName, endpointsOf, type ServiceView } from "../core/endpoints.js";
+import {
+  type Gateway,
+  type GatewayClass,
+  type GatewayRoute,
+  gatewayController,
+  gatewayResources,
+  type ReferenceGrant,
+} from "../core/gateway/types.js";
+import type { ProxyView } from "../core/plan.js";
+import type { SecretRef } from "../core/site.js";
+import type { StoredCertificate } from "./certificate-store.js";
 
 const definitions: GroupVersionResource = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" };
 const BY_SERVICE = "service";
+
+/** The part of a plan's input that comes from the cluster. */
+type ClusterObjects = Omit<ProxyView, "address" | "gatewayRange" | "assigned" | "portProblem" | "certificateProblem">;
 
 export class ClusterView {
   readonly #informers: InformerFactory;
@@ -18,6 +30,8 @@ export class ClusterView {
   readonly #services: Informer<corev1.Service>;
   readonly #secrets: Informer<corev1.Secret>;
   readonly #slices: Informer<discoveryv1.EndpointSlice>;
+  /** Watched only once an Ingress uses basic authentication. */
+  #opaqueSecrets: Informer<corev1.Secret> | undefined;
   readonly #custom = new Map<GroupVersionResource, Informer<KubeObject>>();
   /** Those whose definition is there: it may go, and come again. */
   readonly #served = new Set<GroupVersionResource>();
@@ -47,12 +61,16 @@ export class ClusterView {
     });
   }
 
-  endpointsOf({ namespace, service, port }: ServicePortRef): Address[] {
-    const slices = this.#slices.lister.byIndex(BY_SERVICE, `${namespace}/${service}`);
-    return endpointsOf(this.#services.lister.get(namespace, service), slices, port);
+  readonly #serviceView: ServiceView = {
+    service: (namespace, name) => this.#services.lister.get(namespace, name),
+    slices: (namespace, name) => this.#slices.lister.byIndex(BY_SERVICE, `${namespace}/${name}`),
+  };
+
+  endpointsOf(target: ServicePortRef): Address[] | ExternalName {
+    return endpointsOf(target, this.#serviceView);
   }
 
-  certificate(namespace: string, name: string): { readonly cert: string; readonly key: string; readonly version: string } | undefined {
+  certificate({ namespace, name }: SecretRef): StoredCertificate | undefined {
     const { data, metadata } = this.#secrets.lister.get(namespace, name) ?? {};
     const [cert, key] = ["tls.crt", "tls.key"].map((part) => Buffer.from(data?.[part] ?? "", "base64").toString());
     return cert && key ? { cert, key, version: `${metadata?.uid} ${metadata?.resourceVersion}` } : undefined;
@@ -60,7 +78,7 @@ export class ClusterView {
 
   /** What is watched since its definition came may be there already: nobody tells when there is nothing. */
   get isLoading(): boolean {
-    return [...this.#served].some((resource) => this.#custom.get(resource)?.hasSynced !== true);
+    return this.#opaqueSecrets?.hasSynced === false || [...this.#served].some((resource) => this.#custom.get(resource)?.hasSynced !== true);
   }
 
   /** The Gateway API is served, and no class of it is ours. */
@@ -70,22 +88,32 @@ export class ClusterView {
     return isServed && classes?.hasSynced === true && !classes.lister.list().some(({ spec }) => spec.controllerName === gatewayController);
   }
 
-  read(address: string, portProblem: ProxyView["portProblem"]): ProxyView {
+  read(): ClusterObjects {
     const custom = <T extends KubeObject>(resource: GroupVersionResource): readonly T[] =>
       (this.#served.has(resource) ? (this.#custom.get(resource)?.lister.list() ?? []) : []) as readonly T[];
     return {
-      address,
-      portProblem,
       ingresses: this.#ingresses.lister.list(),
       ingressClasses: this.#ingressClasses.lister.list(),
       gatewayClasses: custom<GatewayClass>(gatewayResources.gatewayClasses),
       gateways: custom<Gateway>(gatewayResources.gateways),
-      httpRoutes: custom<HTTPRoute>(gatewayResources.httpRoutes),
+      httpRoutes: custom<GatewayRoute>(gatewayResources.httpRoutes),
+      grpcRoutes: custom<GatewayRoute>(gatewayResources.grpcRoutes),
       grants: custom<ReferenceGrant>(gatewayResources.referenceGrants),
-      service: (namespace, name) => this.#services.lister.get(namespace, name),
+      service: this.#serviceView.service,
       namespaceLabels: (name) => this.#namespaces.lister.get(undefined, name)?.metadata?.labels ?? {},
-      hasCertificate: (namespace, name) => this.certificate(namespace, name) !== undefined,
+      secretData: (namespace, name) => this.#secretData(namespace, name),
     };
+  }
+
+  #secretData(namespace: string, name: string): Record<string, string> | undefined {
+    if (this.#opaqueSecrets === undefined) {
+      this.#opaqueSecrets = this.#watched(resources.secrets, { fieldSelector: "type=Opaque" });
+      this.#informers.start();
+    }
+    const secret = this.#opaqueSecrets.lister.get(namespace, name);
+    return (
+      secret && Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, text]) => [key, Buffer.from(text, "base64").toString()]))
+    );
   }
 
   #watched<T extends KubeObject>(resource: GroupVersionResource, options: { readonly fieldSelector?: string } = {}): Informer<T> {

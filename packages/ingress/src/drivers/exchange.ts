@@ -1,12 +1,20 @@
-// One request from its first line to the end of its answer: found a route, changed, forwarded.
+// One request from its first line to the end of its response.
+//
+// X1. A client that goes away cancels its request at the backend. A response that breaks off reaches the client as broken.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
 import type { Duplex } from "node:stream";
+import type { TLSSocket } from "node:tls";
 import type { Logger, Random } from "@lenj/base";
-import { type Action, type Backend, changeHeaders, changePath, chooseBackend, type Headers, redirectTarget } from "../core/actions.js";
-import { hostnameOf, introduce, isTunnelRequest, passOn } from "../core/message.js";
-import type { Route, RouteTable } from "../core/route-table.js";
-import { type Answer, type Call, type Forwarder, NoAnswerError } from "./forwarder.js";
+import { changeHeaders, type HeaderFilter, type Headers } from "../core/actions.js";
+import { endpointToken } from "../core/balancing.js";
+import { decide, type Forwarding, type Incoming, type OwnResponse } from "../core/decide.js";
+import { forHTTP2, grpcStatusOf, introduce, isGRPC, passOn } from "../core/message.js";
+import type { Site } from "../core/site.js";
+import type { BackendResponse, Call } from "./backend-call.js";
+import { type Forwarder, NoResponseError } from "./forwarder.js";
+import { Limits } from "./limits.js";
+import { isAuthenticated } from "./passwords.js";
 
 export type ClientRequest = IncomingMessage | Http2ServerRequest;
 export type ClientResponse = ServerResponse | Http2ServerResponse;
@@ -15,6 +23,7 @@ export interface ExchangeOptions {
   readonly forwarder: Forwarder;
   readonly random: Random;
   readonly logger: Logger;
+  readonly forwardedPorts?: readonly [number, number];
   readonly onAnswer?: (statusCode: number) => void;
 }
 
@@ -22,63 +31,150 @@ export interface ExchangeOptions {
 export interface Entrance {
   readonly port: number;
   readonly scheme: "http" | "https";
-  readonly routes: RouteTable;
+  readonly site: Site;
 }
 
-interface Found {
-  readonly route: Route;
-  readonly action: Action;
-  readonly backend: Backend | undefined;
-  readonly asked: { readonly scheme: string; readonly host: string; readonly path: string; readonly search: string };
+class Refusal extends Error {
+  constructor(readonly response: OwnResponse) {
+    super(response.message);
+  }
 }
 
-/** Answers that are no pod's. */
-class OwnAnswer extends Error {
+class Exchange {
+  readonly #stop = new AbortController();
+  #changes: readonly HeaderFilter[] = [];
+  limits: Limits | undefined;
+
   constructor(
-    readonly statusCode: number,
-    message: string,
-    readonly headers: Headers = {},
-  ) {
-    super(message);
-  }
-}
+    readonly request: ClientRequest,
+    readonly entrance: Entrance,
+    readonly options: ExchangeOptions,
+  ) {}
 
-export async function answer(
-  request: ClientRequest,
-  response: ClientResponse,
-  entrance: Entrance,
-  options: ExchangeOptions,
-): Promise<void> {
-  const stop = new AbortController();
-  response.once("close", () => stop.abort(new Error("the client went away")));
-  try {
-    const found = find(request, entrance, options.random);
-    const { timeoutMs } = found.action;
-    const timer =
-      timeoutMs === undefined
-        ? undefined
-        : setTimeout(() => stop.abort(new OwnAnswer(504, "the pod took longer than its route allows")), timeoutMs);
-    response.once("close", () => clearTimeout(timer));
-    const { message } = await ask(request, found, entrance, options, stop.signal);
-    const statusCode = message.statusCode ?? 502;
-    options.onAnswer?.(statusCode);
-    (response as ServerResponse).writeHead(statusCode, changeHeaders(passOn(message.rawHeaders), responseChanges(found)));
-    message.on("error", () => response.destroy());
-    message.on("end", () => {
-      (response as ServerResponse).addTrailers(message.trailers as Record<string, string>);
-      response.end();
+  get signal(): AbortSignal {
+    return this.#stop.signal;
+  }
+
+  /** X1. */
+  readonly end = (): void => {
+    this.limits?.stop();
+    this.#stop.abort(new Error("the client went away"));
+  };
+
+  /** The backend's response, with the headers for the client. Rejects if the proxy responds itself: see `ownResponseTo`. */
+  async run(upgradeTo?: string): Promise<BackendResponse & { readonly headers: Headers }> {
+    const { forwarder, random, forwardedPorts } = this.options;
+    const incoming = incomingOf(this.request, this.entrance);
+    const { outcome, basicAuth, responseChanges } = decide(incoming, {
+      ...{ site: this.entrance.site, random: () => random.next(), forwardedPorts },
+      hasEndpoint: (target, token) => forwarder.hasEndpoint(target, token),
     });
-    message.pipe(response as ServerResponse, { end: false });
-  } catch (error) {
-    if (response.destroyed || response.headersSent) return;
-    const own = ownAnswerTo(error, options);
-    options.onAnswer?.(own.statusCode);
-    (response as ServerResponse).writeHead(own.statusCode, { "content-type": "text/plain; charset=utf-8", ...own.headers });
-    response.end(`${own.message}\n`);
+    this.#changes = responseChanges;
+    if (basicAuth !== undefined && !(await isAuthenticated(basicAuth, this.request.headers.authorization))) {
+      const headers = { "www-authenticate": `Basic realm="${basicAuth.realm}"` };
+      throw new Refusal({ statusCode: 401, message: "authorization required", headers });
+    }
+    if (!("backend" in outcome)) throw new Refusal(outcome);
+    this.signal.throwIfAborted();
+    const { action, backend, token } = outcome;
+    const response = await forwarder.send(backend.target, this.#callOf(incoming, outcome, upgradeTo), token);
+    this.options.onAnswer?.(response.statusCode);
+    const { affinity } = action;
+    const pinned = affinity && endpointToken(response.endpoint);
+    const cookie =
+      affinity && pinned !== token ? [{ name: "set-cookie", value: `${affinity.cookie}=${pinned}; ${affinity.attributes}` }] : [];
+    return { ...response, headers: changeHeaders(passOn(response.rawHeaders), [...responseChanges, { add: cookie }]) };
+  }
+
+  ownResponseTo(error: unknown): Required<OwnResponse> {
+    this.limits?.stop();
+    const known = error instanceof Refusal ? error.response : error instanceof NoResponseError ? error : undefined;
+    if (known === undefined) this.options.logger.error("Request failed", { error });
+    const { statusCode, message, headers = {} }: OwnResponse = known ?? { statusCode: 500, message: "internal error: see the proxy's log" };
+    this.options.onAnswer?.(statusCode);
+    const type = message !== "" && { "content-type": "text/plain; charset=utf-8" };
+    return { statusCode, message, headers: changeHeaders({ ...type, ...headers }, this.#changes) };
+  }
+
+  #callOf(
+    { clientAddress, host, scheme, port, method }: Incoming,
+    { action, backend, path }: Forwarding,
+    upgradeTo: string | undefined,
+  ): Call {
+    const { request, signal } = this;
+    this.limits = new Limits(action, (response) => this.#stop.abort(new Refusal(response)));
+    const own = introduce(passOn(request.rawHeaders), { address: clientAddress, host, scheme, port });
+    const { hostname } = action.rewrite ?? {};
+    const { protocol = "http" } = backend;
+    return {
+      ...{ method, path, signal, connectMs: action.timeouts?.connectMs },
+      // Only HTTP/1.1 has upgrades.
+      protocol: upgradeTo === undefined ? protocol : protocol === "h2" || protocol === "https" ? "https" : "http",
+      headers: {
+        ...changeHeaders(own, [...action.request, ...(backend.changes?.request ?? [])]),
+        ...(hostname !== undefined && { host: hostname }),
+        ...(upgradeTo !== undefined && { connection: "Upgrade", upgrade: upgradeTo }),
+      },
+      body: hasBody(request) ? this.limits.watchRequest(request) : undefined,
+    };
   }
 }
 
-/** For a connection that is to speak another protocol, such as WebSocket's. */
+export async function answer(request: ClientRequest, client: ClientResponse, entrance: Entrance, options: ExchangeOptions): Promise<void> {
+  const exchange = new Exchange(request, entrance, options);
+  // The two classes have the same methods for what is done here, but no common type.
+  const response = client as ServerResponse;
+  const setHead = (statusCode: number, headers: Headers): void => {
+    response.statusCode = statusCode;
+    for (const [name, value] of Object.entries("stream" in client ? forHTTP2(headers) : headers)) response.setHeader(name, value);
+  };
+  // The rest of the request body has to be read before the connection can carry the next request.
+  const discardBody = (): void => void request.unpipe().resume();
+  let isClosed = false;
+  response.once("close", () => {
+    isClosed = true;
+    exchange.end();
+    discardBody();
+  });
+  try {
+    const { statusCode, headers, body, rawTrailers } = await exchange.run();
+    setHead(statusCode, headers);
+    // In HTTP/2 this ends the stream with the headers, which is how gRPC reports an early error.
+    if (body === undefined) return void response.end();
+    // A streaming client may wait for the headers before it sends anything.
+    if (headers["content-length"] === undefined) response.flushHeaders();
+    body.on("error", (error) => response.destroy(error));
+    body.on("end", () => {
+      exchange.limits?.stop();
+      try {
+        response.addTrailers(forHTTP2(passOn(rawTrailers())));
+        response.end();
+      } catch (error) {
+        response.destroy(error as Error);
+      }
+    });
+    body.pipe(response, { end: false });
+    exchange.limits?.watchResponse(body);
+  } catch (error) {
+    if (isClosed) return;
+    if (response.headersSent) return void response.destroy(error as Error);
+    discardBody();
+    for (const name of response.getHeaderNames()) response.removeHeader(name);
+    const { statusCode, message, headers } = exchange.ownResponseTo(error);
+    const grpc = isGRPC(request.headers["content-type"]) ? grpcStatusOf(statusCode, message) : undefined;
+    try {
+      setHead(grpc === undefined ? statusCode : 200, grpc ?? headers);
+      if (grpc !== undefined || message === "") response.end();
+      else response.end(`${message}\n`);
+    } catch (cause) {
+      // A route sets a header value that HTTP does not allow.
+      options.logger.error("Cannot respond", { error: cause });
+      response.destroy(cause as Error);
+    }
+  }
+}
+
+/** For a connection that is to speak another protocol, such as WebSocket. */
 export async function upgrade(
   request: IncomingMessage,
   client: Duplex,
@@ -86,90 +182,45 @@ export async function upgrade(
   entrance: Entrance,
   options: ExchangeOptions,
 ): Promise<void> {
-  const stop = new AbortController();
-  client.once("close", () => stop.abort(new Error("the client went away")));
+  const exchange = new Exchange(request, entrance, options);
+  client.once("close", exchange.end);
   client.on("error", () => client.destroy());
   try {
-    const found = find(request, entrance, options.random);
-    const { message, upgraded } = await ask(request, found, entrance, options, stop.signal);
-    options.onAnswer?.(message.statusCode ?? 502);
-    const headers = changeHeaders(passOn(message.rawHeaders), responseChanges(found));
-    const protocol = upgraded === undefined ? { connection: "close" } : { connection: "Upgrade", upgrade: message.headers.upgrade ?? "" };
-    client.write(formatHead(message.statusCode ?? 502, message.statusMessage ?? "", { ...headers, ...protocol }));
-    if (upgraded === undefined) return void message.pipe(client);
+    const { statusCode, statusMessage, headers, body, upgraded } = await exchange.run(request.headers.upgrade);
+    const protocol = upgraded === undefined ? { connection: "close" } : { connection: "Upgrade", upgrade: upgraded.protocol };
+    client.write(formatHead(statusCode, statusMessage, { ...headers, ...protocol }), "latin1");
+    exchange.signal.addEventListener("abort", () => client.destroy());
+    if (upgraded === undefined) return void body?.on("error", () => client.destroy()).pipe(client.resume());
     const { socket } = upgraded;
     client.write(upgraded.head);
     socket.write(head);
     socket.on("error", () => client.destroy());
-    socket.once("close", () => client.destroy());
+    socket.once("close", () => client.end(() => client.destroy()));
     client.once("close", () => socket.destroy());
     socket.pipe(client).pipe(socket);
+    exchange.limits?.endTotal();
+    for (const side of [socket, client]) exchange.limits?.watchResponse(side);
   } catch (error) {
-    const own = ownAnswerTo(error, options);
-    options.onAnswer?.(own.statusCode);
-    client.end(`${formatHead(own.statusCode, "", { connection: "close", ...own.headers })}${own.message}\n`);
+    if (client.destroyed) return;
+    const { statusCode, message, headers } = exchange.ownResponseTo(error);
+    client.resume().end(`${formatHead(statusCode, "", { ...headers, connection: "close" })}${message}\n`);
   }
 }
 
-function find(request: ClientRequest, { port, scheme, routes }: Entrance, random: Random): Found {
-  const host = String(request.headers[":authority"] ?? request.headers.host ?? "");
-  const target = request.url ?? "/";
-  // Clients of a proxy name the whole address.
-  const [path = "/", query] = target.replace(/^https?:\/\/[^/?]*/i, "").split(/\?(.*)/s, 2);
-  const search = query === undefined ? "" : `?${query}`;
-  const { headers, method = "GET" } = request;
-  const route = routes.find({ port, hostname: hostnameOf(host), method, path: path || "/", query: new URLSearchParams(search), headers });
-  if (route === undefined) throw new OwnAnswer(404, "no Ingress or route matches this host and path");
-  const { action } = route;
-  const asked = { scheme, host, path: path || "/", search };
-  if (action.redirect !== undefined) {
-    const location = redirectTarget(action.redirect, { ...asked, matched: route.path });
-    throw new OwnAnswer(action.redirect.statusCode ?? 302, location, { location });
-  }
-  return { route, action, backend: chooseBackend(action.backends, random.next()), asked };
+function incomingOf({ headers, method = "GET", url = "/", socket }: ClientRequest, { port, scheme }: Entrance): Incoming {
+  const serverName = scheme === "https" ? String((socket as TLSSocket).servername || "").toLowerCase() : "";
+  const host = String(headers[":authority"] ?? headers.host ?? "");
+  return { port, scheme, serverName, host, method, headers, target: url, clientAddress: socket.remoteAddress ?? "" };
 }
-
-function ask(
-  request: ClientRequest,
-  { route, action, backend, asked }: Found,
-  { port }: Entrance,
-  { forwarder }: ExchangeOptions,
-  signal: AbortSignal,
-): Promise<Answer> {
-  if (backend?.target === undefined) throw new OwnAnswer(500, "the rule for this host and path has no Service that it may use");
-  const own = introduce(passOn(request.rawHeaders), { address: request.socket.remoteAddress ?? "", ...asked, port });
-  const { headers } = request;
-  const protocol: Headers = isTunnelRequest(headers) ? { connection: "Upgrade", upgrade: headers.upgrade ?? "" } : {};
-  const { hostname } = action.rewrite ?? {};
-  const call: Call = {
-    method: request.method ?? "GET",
-    path: `${changePath(asked.path, route.path, action.rewrite?.path)}${asked.search}`,
-    headers: {
-      ...changeHeaders(own, [...action.request, ...(backend.changes?.request ?? [])]),
-      ...(hostname !== undefined && { host: hostname }),
-      ...protocol,
-    },
-    body: hasBody(request) ? request : undefined,
-    signal,
-  };
-  return forwarder.ask(backend.target, call);
-}
-
-const responseChanges = ({ action, backend }: Found): Action["response"] => [...action.response, ...(backend?.changes?.response ?? [])];
 
 function hasBody(request: ClientRequest): boolean {
-  if ("stream" in request) return !(request.stream as { endAfterHeaders?: boolean }).endAfterHeaders;
+  if ("stream" in request) return !request.stream.endAfterHeaders;
   return request.headers["transfer-encoding"] !== undefined || Number(request.headers["content-length"] ?? 0) > 0;
 }
 
-function ownAnswerTo(error: unknown, { logger }: ExchangeOptions): OwnAnswer {
-  if (error instanceof OwnAnswer) return error;
-  if (error instanceof NoAnswerError) return new OwnAnswer(error.statusCode, error.message);
-  logger.error("Request failed", { error });
-  return new OwnAnswer(500, "the proxy failed: its log says how");
-}
-
 function formatHead(statusCode: number, text: string, headers: Headers): string {
-  const lines = Object.entries(headers).flatMap(([name, values]) => [values].flat().map((value) => `${name}: ${value}`));
+  const lines = Object.entries(headers).flatMap(([name, values]) =>
+    [values].flat().map((value) => `${name}: ${value}`.replace(/[\r\n]/g, " ")),
+  );
   return [`HTTP/1.1 ${statusCode} ${text}`, ...lines, "", ""].join("\r\n");
 }

@@ -1,37 +1,27 @@
-// Hands requests to pods and their answers back.
+// Finds an endpoint of a Service and sends a request to it.
 //
-// F1. A pod that cannot be reached has taken nothing of the request: another one is asked. So it is when a pod ends between a
-//     request without a body that changes nothing and its answer.
-// F2. Connections to pods are used again for such requests only: a pod may close an idle one at any moment.
-// F3. A client that goes away ends its request at the pod; a pod that breaks off ends the client's answer as broken.
-import { Agent, type ClientRequest, type IncomingMessage, request as send } from "node:http";
-import type { Duplex, Readable } from "node:stream";
-import type { Random } from "@lenj/base";
-import type { Headers, ServicePortRef } from "../core/actions.js";
-import type { Address } from "../core/endpoints.js";
+// F1. An endpoint that cannot be reached has received nothing of the request, so another one is tried. The same happens when an endpoint
+//     fails before it responds to a request that is safe to repeat.
+// F2. An ExternalName never leads to the proxy's own loopback or to a link-local address.
+import { lookup, Resolver } from "node:dns/promises";
+import { isIP } from "node:net";
+import { parseIPRange, type Random } from "@lenj/base";
+import { isInRanges } from "../core/access.js";
+import type { ServicePortRef } from "../core/actions.js";
+import { endpointToken } from "../core/balancing.js";
+import type { Address, ExternalName } from "../core/endpoints.js";
+import { type BackendResponse, BrokenCall, type Call } from "./backend-call.js";
+import { HTTP1Backends } from "./http1-backends.js";
+import { HTTP2Backends } from "./http2-backends.js";
 
-/** A pod that does not take a connection by then is not there any more. */
-const connectMsMax = 2_000;
+/** F2. */
+const refusedRanges = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "::/127", "fe80::/10"].map(parseIPRange);
+/** Hosts outside the cluster are further away than pods. */
+const externalConnectMs = 5_000;
 
-export interface Call {
-  readonly method: string;
-  /** With the query. */
-  readonly path: string;
-  readonly headers: Headers;
-  readonly body: Readable | undefined;
-  /** Ends it. */
-  readonly signal: AbortSignal;
-}
-
-export interface Answer {
-  readonly message: IncomingMessage;
-  /** The pod's side of a connection that speaks another protocol from here on. */
-  readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer };
-}
-
-/** No pod answered. */
-export class NoAnswerError extends Error {
-  override readonly name = "NoAnswerError";
+/** No backend responded. */
+export class NoResponseError extends Error {
+  override readonly name = "NoResponseError";
 
   constructor(
     readonly statusCode: number,
@@ -41,90 +31,90 @@ export class NoAnswerError extends Error {
   }
 }
 
-class BrokenCall extends Error {
-  constructor(
-    message: string,
-    readonly isRepeatable: boolean,
-  ) {
-    super(message);
-  }
-}
-
 export interface ForwarderOptions {
   readonly random: Random;
   readonly sourceAddresses?: readonly string[];
-  readonly endpointsOf: (target: ServicePortRef) => readonly Address[];
+  readonly dnsServers?: readonly string[];
+  readonly endpointsOf: (target: ServicePortRef) => readonly Address[] | ExternalName;
+  readonly reach: (endpoint: Address) => Address;
 }
-
-const harmless: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
 export class Forwarder {
   readonly #options: ForwarderOptions;
-  readonly #pool = new Agent({ keepAlive: true });
+  readonly #http1 = new HTTP1Backends();
+  readonly #http2 = new HTTP2Backends();
+  /** Undefined: the host's. */
+  readonly #resolver: Resolver | undefined;
 
   constructor(options: ForwarderOptions) {
     this.#options = options;
+    const { dnsServers = [] } = options;
+    this.#resolver = dnsServers.length === 0 ? undefined : new Resolver({ timeout: 2_000, tries: 2 });
+    this.#resolver?.setServers(dnsServers);
   }
 
-  /** Rejects with NoAnswerError, or with the signal's reason. */
-  async ask(target: ServicePortRef, call: Call): Promise<Answer> {
-    call.signal.throwIfAborted();
+  hasEndpoint(target: ServicePortRef, token: string): boolean {
+    const found = this.#options.endpointsOf(target);
+    return !("name" in found) && found.some((endpoint) => endpointToken(endpoint) === token);
+  }
+
+  /** `token`: of the endpoint to try first. Rejects with NoResponseError, or with the signal's reason. */
+  async send(target: ServicePortRef, call: Call, token?: string): Promise<BackendResponse & { readonly endpoint: Address }> {
+    const { endpointsOf, random } = this.#options;
     const tried = new Set<string>();
     let failure: string | undefined;
     for (;;) {
-      const left = this.#options.endpointsOf(target).filter(({ host, port }) => !tried.has(`${host} ${port}`));
-      const address = left[Math.floor(this.#options.random.next() * left.length)];
-      if (address === undefined) {
-        if (failure !== undefined) throw new NoAnswerError(502, failure);
-        throw new NoAnswerError(503, `no pod of Service ${target.namespace}/${target.service} is ready`);
+      const found = endpointsOf(target);
+      const external = "name" in found ? found : undefined;
+      const all = "name" in found ? await this.#resolve(found) : found;
+      call.signal.throwIfAborted();
+      const left = all.filter(({ host, port }) => !tried.has(`${host} ${port}`));
+      const pinned = token === undefined ? undefined : left.find((one) => endpointToken(one) === token);
+      const endpoint = pinned ?? left[Math.floor(random.next() * left.length)];
+      if (endpoint === undefined) {
+        if (failure !== undefined) throw new NoResponseError(502, failure);
+        throw new NoResponseError(503, `Service ${target.namespace}/${target.service} has no ready endpoint for port ${target.port}`);
       }
-      tried.add(`${address.host} ${address.port}`);
+      tried.add(`${endpoint.host} ${endpoint.port}`);
       try {
-        return await this.#askOne(address, call);
+        return { ...(await this.#sendTo(endpoint, call, external)), endpoint };
       } catch (error) {
         call.signal.throwIfAborted();
         failure = (error as Error).message;
-        if (!(error instanceof BrokenCall) || !error.isRepeatable) throw new NoAnswerError(502, failure);
+        if (!(error instanceof BrokenCall) || !error.isRepeatable) throw new NoResponseError(502, failure);
       }
     }
   }
 
   close(): void {
-    this.#pool.destroy();
+    this.#resolver?.cancel();
+    this.#http1.close();
+    this.#http2.close();
   }
 
-  #askOne(address: Address, { method, path, headers, body, signal }: Call): Promise<Answer> {
-    return new Promise((resolve, reject) => {
-      const isHarmless = body === undefined && harmless.has(method) && headers["upgrade"] === undefined;
-      const localAddress = this.#options.sourceAddresses?.find((own) => own.includes(":") === address.host.includes(":"));
-      const outgoing = send({ ...address, localAddress, method, path, headers, setHost: false, agent: isHarmless ? this.#pool : false });
-      let isConnected = false;
-      // Until the answer is whole: after that its connection may be another request's.
-      const onAbort = (): void => void outgoing.destroy(signal.reason as Error);
-      const release = (): void => signal.removeEventListener("abort", onAbort);
-      signal.addEventListener("abort", onAbort, { once: true });
-      outgoing.once("close", release);
-      outgoing.on("response", (message) => {
-        message.once("end", release);
-        resolve({ message });
-      });
-      outgoing.on("upgrade", (message, socket, head) => resolve({ message, upgraded: { socket, head } }));
-      // After the answer began, its own stream tells.
-      outgoing.on("error", (error) => reject(new BrokenCall(error.message, !isConnected || isHarmless)));
-      whenConnected(outgoing, () => {
-        isConnected = true;
-        if (body === undefined) outgoing.end();
-        else body.pipe(outgoing);
-      });
+  #sendTo(endpoint: Address, call: Call, external: ExternalName | undefined): Promise<BackendResponse> {
+    const { host, port } = this.#options.reach(endpoint);
+    const localAddress = this.#options.sourceAddresses?.find((own) => isIP(own) === isIP(host));
+    const backends = call.protocol === "h2" || call.protocol === "h2c" ? this.#http2 : this.#http1;
+    const connectMs = call.connectMs ?? (external && externalConnectMs);
+    return backends.send({ host, port, localAddress, serverName: external?.name }, { ...call, connectMs });
+  }
+
+  async #resolve({ name, port }: ExternalName): Promise<Address[]> {
+    const hosts = await this.#addressesOf(name).catch((error: NodeJS.ErrnoException) => {
+      throw new NoResponseError(502, `cannot resolve the ExternalName ${name}: ${error.code ?? error.message}`);
     });
+    const allowed = hosts.filter((host) => !isInRanges(host, refusedRanges));
+    if (allowed.length === 0) throw new NoResponseError(502, `the ExternalName ${name} is a loopback or link-local address`);
+    return allowed.map((host) => ({ host, port }));
   }
-}
 
-function whenConnected(outgoing: ClientRequest, onConnect: () => void): void {
-  outgoing.once("socket", (socket) => {
-    if (!socket.connecting) return onConnect();
-    const timer = setTimeout(() => outgoing.destroy(new Error("the pod takes no connection")), connectMsMax);
-    socket.once("connect", onConnect);
-    for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(timer));
-  });
+  async #addressesOf(name: string): Promise<string[]> {
+    const resolver = this.#resolver;
+    if (isIP(name) !== 0) return [name];
+    if (resolver === undefined) return (await lookup(name, { all: true })).map(({ address }) => address);
+    return resolver
+      .resolve4(name)
+      .catch((error: NodeJS.ErrnoException) => (error.code === "ENODATA" ? resolver.resolve6(name) : Promise.reject(error)));
+  }
 }

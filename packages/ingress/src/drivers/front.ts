@@ -1,90 +1,108 @@
-// The side that clients see: ports and certificates as the plan has them, each request by the routes of its moment.
-import type { Clock, Logger } from "@lenj/base";
+// The side that clients see: addresses, ports and certificates as the plan has them. Each request uses the routes of its moment.
+import type { Clock } from "@lenj/base";
 import { createSelfSigned } from "@lenj/component-base/pki";
-import { type CertificateUse, findCertificate } from "../core/certificates.js";
-import type { ProxyPlan } from "../core/plan.js";
-import { RouteTable } from "../core/route-table.js";
+import { findByHostname, type PortProtocol, type Site } from "../core/site.js";
 import { type CertificateStore, Terminator } from "./certificate-store.js";
 import { answer, type Entrance, type ExchangeOptions, upgrade } from "./exchange.js";
-import { OpenPort, type PortHandlers } from "./open-port.js";
+import { OpenPort } from "./open-port.js";
 
 export interface FrontOptions extends ExchangeOptions {
   readonly clock: Clock;
-  readonly logger: Logger;
+  /** The shared address, and the one that is bound for it. */
+  readonly address: string;
   readonly bindAddress: string;
   /** The real port for one of a rule; 0: a free one. */
   readonly listenOn: (port: number) => number;
   readonly certificates: CertificateStore;
 }
 
+interface Binding {
+  readonly address: string;
+  readonly port: number;
+  readonly protocol: PortProtocol;
+  /** The last one that had this port: requests still arrive while it closes. */
+  site: Site;
+}
+
+const keyOf = (address: string, port: number): string => `${address} ${port}`;
+
 export class Front {
   readonly #options: FrontOptions;
-  readonly #ports = new Map<number, { readonly protocol: "HTTP" | "HTTPS"; readonly open: OpenPort }>();
-  readonly #problems = new Map<number, string>();
-  #routes = new RouteTable([]);
-  #certificates: readonly CertificateUse[] = [];
-  /** Shown where nobody gave one. */
-  #own: Terminator | undefined;
+  readonly #ports = new Map<string, { readonly binding: Binding; readonly open: OpenPort }>();
+  readonly #closing = new Set<Promise<void>>();
+  #problems = new Map<string, string>();
+  /** For names that have no certificate. */
+  #fallback: Terminator | undefined;
 
   constructor(options: FrontOptions) {
     this.#options = options;
   }
 
-  /** Why a port cannot be listened on. */
-  problemOf(port: number): string | undefined {
-    return this.#problems.get(port);
+  /** Why a port cannot be bound. */
+  problemOf(address: string, port: number): string | undefined {
+    return this.#problems.get(keyOf(address, port));
   }
 
-  portOf(port: number): number | undefined {
-    return this.#ports.get(port)?.open.port;
+  get hasProblems(): boolean {
+    return this.#problems.size > 0;
   }
 
-  /** True: a port turned out not to be free, or to be free again. */
-  async apply({ ports, routes, certificates }: Pick<ProxyPlan, "ports" | "routes" | "certificates">): Promise<boolean> {
-    this.#routes = routes;
-    this.#certificates = certificates;
-    const before = JSON.stringify([...this.#problems]);
-    for (const [port, { protocol, open }] of this.#ports) {
-      if (ports.get(port) === protocol) continue;
-      this.#ports.delete(port);
-      void open.close();
+  portOf(address: string, port: number): number | undefined {
+    return this.#ports.get(keyOf(address, port))?.open.port;
+  }
+
+  /** True: the set of ports that cannot be bound has changed. */
+  async apply(sites: ReadonlyMap<string, Site>): Promise<boolean> {
+    for (const [key, { binding, open }] of this.#ports) {
+      const site = sites.get(binding.address);
+      if (site?.ports.get(binding.port) === binding.protocol) binding.site = site;
+      else {
+        this.#ports.delete(key);
+        const closed: Promise<void> = open.close().finally(() => this.#closing.delete(closed));
+        this.#closing.add(closed);
+      }
     }
-    for (const [port, protocol] of ports) if (!this.#ports.has(port)) await this.#open(port, protocol);
-    return JSON.stringify([...this.#problems]) !== before;
+    const problems = new Map<string, string>();
+    for (const [address, site] of sites)
+      for (const [port, protocol] of site.ports) {
+        const key = keyOf(address, port);
+        if (!this.#ports.has(key))
+          await this.#open({ address, port, protocol, site }).catch(({ message }: Error) => {
+            if (this.#problems.get(key) !== message) this.#options.logger.error("Cannot listen", { address, port, error: message });
+            problems.set(key, message);
+          });
+      }
+    const hasChanged = JSON.stringify([...problems]) !== JSON.stringify([...this.#problems]);
+    this.#problems = problems;
+    return hasChanged;
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#ports.values()].map(({ open }) => open.close()));
+    await Promise.all([...[...this.#ports.values()].map(({ open }) => open.close()), ...this.#closing]);
   }
 
-  async #open(port: number, protocol: "HTTP" | "HTTPS"): Promise<void> {
-    const { bindAddress, logger, listenOn } = this.#options;
-    const entrance = (): Entrance => ({ port, scheme: protocol === "HTTPS" ? "https" : "http", routes: this.#routes });
-    const handlers: PortHandlers = {
-      onRequest: (request, response) => answer(request, response, entrance(), this.#options),
-      onUpgrade: (request, socket, head) => upgrade(request, socket, head, entrance(), this.#options),
-    };
-    try {
-      const own = protocol === "HTTPS" ? await this.#ownCertificate() : undefined;
-      const tls = own && { terminatorFor: (name: string) => this.#terminatorFor(port, name) ?? own };
-      this.#ports.set(port, { protocol, open: await OpenPort.listen(listenOn(port), bindAddress, { ...handlers, ...tls }) });
-      this.#problems.delete(port);
-      logger.info("Listening", { port, protocol });
-    } catch (error) {
-      const { message } = error as Error;
-      if (this.#problems.get(port) !== message) logger.error("Cannot listen", { port, error: message });
-      this.#problems.set(port, message);
-    }
+  async #open(binding: Binding): Promise<void> {
+    const { address, port, protocol } = binding;
+    const options = this.#options;
+    const entrance = (): Entrance => ({ port, scheme: protocol === "HTTPS" ? "https" : "http", site: binding.site });
+    const fallback = protocol === "HTTPS" ? await this.#loadFallback() : undefined;
+    const open = await OpenPort.listen(options.listenOn(port), address === options.address ? options.bindAddress : address, {
+      onRequest: (request, response) => answer(request, response, entrance(), options),
+      onUpgrade: (request, socket, head) => upgrade(request, socket, head, entrance(), options),
+      ...(fallback && { terminatorFor: (serverName: string) => this.#terminatorFor(binding, serverName) ?? fallback }),
+    });
+    this.#ports.set(keyOf(address, port), { binding, open });
+    options.logger.info("Listening", { address, port, protocol });
   }
 
-  #terminatorFor(port: number, hostname: string): Terminator | undefined {
-    const secret = findCertificate(this.#certificates, port, hostname)?.secret;
-    const found = secret === undefined ? undefined : this.#options.certificates.load([secret]);
+  #terminatorFor({ site, port }: Binding, serverName: string): Terminator | undefined {
+    const use = findByHostname(site.certificates, port, serverName);
+    const found = use && this.#options.certificates.load(use.secrets);
     return typeof found === "string" ? undefined : found;
   }
 
-  async #ownCertificate(): Promise<Terminator> {
+  async #loadFallback(): Promise<Terminator> {
     const request = { organization: "Lenj ingress", hosts: ["localhost", "127.0.0.1"], validDays: 365 };
-    return (this.#own ??= new Terminator([await createSelfSigned({ ...request, nowMs: this.#options.clock.wallMs() })]));
+    return (this.#fallback ??= new Terminator([await createSelfSigned({ ...request, nowMs: this.#options.clock.wallMs() })]));
   }
 }

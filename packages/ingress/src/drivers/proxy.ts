@@ -1,22 +1,26 @@
 // The proxy as a whole: plans anew whenever something changed, and brings ports, certificates, routes and statuses to the plan.
 //
 // P1. Requests that are under way go on by the routes they began with.
-// P2. A status that cannot be written now is written by a later plan: the change that stood in the way leads to one.
-import { type Clock, Doorbell, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
-import { type ApiClient, InformerFactory, isAlreadyExists, isConflict, isNotFound, objectName, qualifiedResource } from "@lenj/client";
-import { isSameStatus } from "@lenj/controller-runtime";
+// P2. Nothing is reported from an incomplete view of the cluster.
+import { type Clock, Doorbell, delay, type IPRange, type Logger, parseIPRange, type Random, TaskGroup } from "@lenj/base";
+import { type ApiClient, InformerFactory, isAlreadyExists, isNotFound } from "@lenj/client";
 import type { Address } from "../core/endpoints.js";
-import { gatewayResources } from "../core/gateway/types.js";
-import { gatewayController, planProxy, type StatusWrite } from "../core/plan.js";
+import { gatewayController, gatewayResources } from "../core/gateway/types.js";
+import { type ProxyView, planProxy } from "../core/plan.js";
 import { CertificateStore } from "./certificate-store.js";
 import { ClusterView } from "./cluster-view.js";
 import { Forwarder } from "./forwarder.js";
 import { Front } from "./front.js";
+import { Reporter } from "./reporter.js";
 
 /** Changes that come together are one plan. */
 const batchMs = 20;
 const loadingMs = 200;
 const retryMs = 1_000;
+/** How often a port that could not be bound is tried again. */
+const rebindMs = 5_000;
+/** A watch that has not synced by then, for lack of permission for example, no longer holds back statuses. */
+const loadingMsMax = 30_000;
 
 export interface ProxyOptions {
   readonly client: ApiClient;
@@ -27,6 +31,12 @@ export interface ProxyOptions {
   readonly bindAddress: string;
   /** Where clients reach it, for the status of objects. */
   readonly address: string;
+  /** A CIDR range that this host can listen on. Each Gateway gets one of its addresses. Default: Gateways share `address`. */
+  readonly gatewayAddressRange?: string;
+  /** Ports elsewhere that lead to ports 80 and 443. A redirect from the first to HTTPS names the second. */
+  readonly forwardedPorts?: readonly [number, number];
+  /** For ExternalName Services: addresses with an optional port. Default: the host's resolver. */
+  readonly dnsServers?: readonly string[];
   /** Source addresses of connections to backends, at most one for each IP family. Default: the kernel chooses. */
   readonly sourceAddresses?: readonly string[];
   /** For a proxy outside the cluster's network. */
@@ -50,6 +60,11 @@ export class Proxy {
   readonly #forwarder: Forwarder;
   readonly #tasks = new TaskGroup();
   readonly #bell = new Doorbell();
+  readonly #certificates: CertificateStore;
+  readonly #reporter: Reporter;
+  readonly #gatewayRange: IPRange | undefined;
+  #assigned: ProxyView["assigned"] = new Map();
+  #loadingSinceMs: number | undefined;
   #hasPlanned = false;
 
   constructor(options: ProxyOptions) {
@@ -57,13 +72,11 @@ export class Proxy {
     this.#informers = new InformerFactory(options);
     this.#view = new ClusterView(this.#informers, () => this.#bell.ring());
     const { listenOn = (port: number) => port, reach = (pod: Address) => pod } = options.detour ?? {};
-    this.#forwarder = new Forwarder({ ...options, endpointsOf: (ref) => this.#view.endpointsOf(ref).map(reach) });
-    this.#front = new Front({
-      ...options,
-      listenOn,
-      forwarder: this.#forwarder,
-      certificates: new CertificateStore(({ namespace, name }) => this.#view.certificate(namespace, name)),
-    });
+    this.#gatewayRange = options.gatewayAddressRange === undefined ? undefined : parseIPRange(options.gatewayAddressRange);
+    this.#forwarder = new Forwarder({ ...options, reach, endpointsOf: (target) => this.#view.endpointsOf(target) });
+    this.#certificates = new CertificateStore((secret) => this.#view.certificate(secret));
+    this.#front = new Front({ ...options, listenOn, forwarder: this.#forwarder, certificates: this.#certificates });
+    this.#reporter = new Reporter(options);
   }
 
   get failed(): Promise<Error> {
@@ -75,9 +88,9 @@ export class Proxy {
     return this.#hasPlanned;
   }
 
-  /** The real port behind one of a rule; undefined: it is not open. */
-  portOf(port: number): number | undefined {
-    return this.#front.portOf(port);
+  /** The real port behind one of a rule; undefined: it is not open. `address`: of a Gateway; default: the shared one. */
+  portOf(port: number, address: string = this.#options.address): number | undefined {
+    return this.#front.portOf(address, port);
   }
 
   start(): void {
@@ -90,6 +103,7 @@ export class Proxy {
     await this.#tasks.close();
     await this.#front.close();
     this.#forwarder.close();
+    await this.#reporter.close();
     await this.#informers.close();
   }
 
@@ -100,7 +114,7 @@ export class Proxy {
       await delay(clock, batchMs, signal);
       try {
         await this.#sync(signal);
-        nextInMs = this.#view.isLoading ? loadingMs : undefined;
+        nextInMs = this.#loadingSinceMs !== undefined ? loadingMs : this.#front.hasProblems ? rebindMs : undefined;
       } catch (error) {
         signal.throwIfAborted();
         logger.error("Sync failed", { error });
@@ -111,13 +125,27 @@ export class Proxy {
 
   async #sync(signal: AbortSignal): Promise<void> {
     const { address, clock } = this.#options;
-    const view = this.#view.read(address, (port) => this.#front.problemOf(port));
+    const view: ProxyView = {
+      ...this.#view.read(),
+      ...{ address, gatewayRange: this.#gatewayRange, assigned: this.#assigned },
+      portProblem: (at, port) => this.#front.problemOf(at, port),
+      certificateProblem: (secret) => {
+        const loaded = this.#certificates.load([secret]);
+        return typeof loaded === "string" ? loaded : undefined;
+      },
+    };
     const plan = planProxy(view, clock.wallMs());
-    // A port that cannot be had is news for the status of its Gateway.
-    if (await this.#front.apply(plan)) this.#bell.ring();
+    this.#assigned = plan.assigned;
+    this.#loadingSinceMs = this.#view.isLoading ? (this.#loadingSinceMs ?? clock.monotonicMs()) : undefined;
+    const havePortsChanged = await this.#front.apply(plan.sites);
+    // P2.
+    if (this.#loadingSinceMs !== undefined && clock.monotonicMs() - this.#loadingSinceMs < loadingMsMax) return;
     this.#hasPlanned = true;
+    // The statuses of this plan do not know yet which ports could not be bound.
+    if (havePortsChanged) return this.#bell.ring();
+    this.#reporter.warn(plan.warnings);
     if (this.#view.lacksGatewayClass) await this.#createGatewayClass(signal);
-    for (const write of plan.statuses) await this.#writeStatus(write, signal);
+    await this.#reporter.write(plan.statuses, signal);
   }
 
   /** So that a Gateway has something to name. */
@@ -133,17 +161,6 @@ export class Proxy {
     } catch (error) {
       // Its definition may have gone meanwhile.
       if (!isAlreadyExists(error) && !isNotFound(error)) throw error;
-    }
-  }
-
-  async #writeStatus({ resource, object, status }: StatusWrite, signal: AbortSignal): Promise<void> {
-    if (isSameStatus(object.status, status)) return;
-    const { client, logger } = this.#options;
-    try {
-      await client.update(resource, { ...object, status }, { subresource: "status", signal });
-      logger.info("Wrote status", { resource: qualifiedResource(resource), object: objectName(object) });
-    } catch (error) {
-      if (!isConflict(error) && !isNotFound(error)) throw error;
     }
   }
 }

@@ -7,9 +7,26 @@ export const ingressAccount = { namespace: "kube-system", name: "lenj-ingress" }
 export const gatewayDefinition = "gateways.gateway.networking.k8s.io";
 
 const rbac = "rbac.authorization.k8s.io";
-const roleName = "lab.lenj.dev:ingress";
 const read = ["get", "list", "watch"];
 const gatewayGroup = "gateway.networking.k8s.io";
+
+/** A lab never updates a role that it already has, so new permissions go into a new role. */
+const roles = {
+  "lab.lenj.dev:ingress": [
+    { apiGroups: [""], resources: ["services", "secrets", "namespaces"], verbs: read },
+    { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: read },
+    { apiGroups: ["apiextensions.k8s.io"], resources: ["customresourcedefinitions"], verbs: read },
+    { apiGroups: ["networking.k8s.io"], resources: ["ingresses", "ingressclasses"], verbs: read },
+    { apiGroups: ["networking.k8s.io"], resources: ["ingresses/status"], verbs: ["update"] },
+    { apiGroups: [gatewayGroup], resources: ["*"], verbs: read },
+    { apiGroups: [gatewayGroup], resources: ["gatewayclasses"], verbs: ["create"] },
+    { apiGroups: [gatewayGroup], resources: ["gatewayclasses/status", "gateways/status", "httproutes/status"], verbs: ["update"] },
+  ],
+  "lab.lenj.dev:ingress-reports": [
+    { apiGroups: [""], resources: ["events"], verbs: ["create", "patch"] },
+    { apiGroups: [gatewayGroup], resources: ["grpcroutes/status"], verbs: ["update"] },
+  ],
+};
 
 export function ingressObjects(): { resource: GroupVersionResource; object: KubeObject }[] {
   const ingressClass = {
@@ -18,31 +35,19 @@ export function ingressObjects(): { resource: GroupVersionResource; object: Kube
     metadata: { name: "lenj", annotations: { "ingressclass.kubernetes.io/is-default-class": "true" } },
     spec: { controller: "lenj.dev/ingress" },
   };
-  const role = {
-    apiVersion: `${rbac}/v1`,
-    kind: "ClusterRole",
-    metadata: { name: roleName },
-    rules: [
-      { apiGroups: [""], resources: ["services", "secrets", "namespaces"], verbs: read },
-      { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: read },
-      { apiGroups: ["apiextensions.k8s.io"], resources: ["customresourcedefinitions"], verbs: read },
-      { apiGroups: ["networking.k8s.io"], resources: ["ingresses", "ingressclasses"], verbs: read },
-      { apiGroups: ["networking.k8s.io"], resources: ["ingresses/status"], verbs: ["update"] },
-      { apiGroups: [gatewayGroup], resources: ["*"], verbs: read },
-      { apiGroups: [gatewayGroup], resources: ["gatewayclasses"], verbs: ["create"] },
-      { apiGroups: [gatewayGroup], resources: ["gatewayclasses/status", "gateways/status", "httproutes/status"], verbs: ["update"] },
-    ],
-  };
-  const binding = {
-    apiVersion: `${rbac}/v1`,
-    kind: "ClusterRoleBinding",
-    metadata: { name: roleName },
-    roleRef: { apiGroup: rbac, kind: "ClusterRole", name: roleName },
-    subjects: [{ kind: "ServiceAccount", ...ingressAccount }],
-  };
-  return [
-    { resource: resources.clusterRoles, object: role },
-    { resource: resources.clusterRoleBindings, object: binding },
-    { resource: resources.ingressClasses, object: ingressClass },
-  ];
+  const permissions = Object.entries(roles).flatMap(([name, rules]) => {
+    const role = { apiVersion: `${rbac}/v1`, kind: "ClusterRole", metadata: { name }, rules };
+    const binding = {
+      apiVersion: `${rbac}/v1`,
+      kind: "ClusterRoleBinding",
+      metadata: { name },
+      roleRef: { apiGroup: rbac, kind: "ClusterRole", name },
+      subjects: [{ kind: "ServiceAccount", ...ingressAccount }],
+    };
+    return [
+      { resource: resources.clusterRoles, object: role },
+      { resource: resources.clusterRoleBindings, object: binding },
+    ];
+  });
+  return [...permissions, { resource: resources.ingressClasses, object: ingressClass }];
 }

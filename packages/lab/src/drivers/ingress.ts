@@ -2,7 +2,7 @@
 import type { Clock, Logger, Random } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, InformerFactory, resources } from "@lenj/client";
 import { gatewayDefinition } from "../core/ingress-objects.js";
-import { fabric, ingressAddressesOf, type LabConfig, type LabPaths } from "../core/topology.js";
+import { dnsAddress, fabric, ingressAddressesOf, type LabConfig, type LabPaths, ordinals } from "../core/topology.js";
 import type { Gateway } from "./gateway.js";
 import type { RelayTarget } from "./relay.js";
 
@@ -10,11 +10,16 @@ import type { RelayTarget } from "./relay.js";
 export const ingressProcess = { healthPort: 10254, readyMsMax: 300_000 } as const;
 const definitions: GroupVersionResource = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" };
 
-export const ingressArgs = (paths: LabPaths, config: Partial<Pick<LabConfig, "hasIPv6" | "ports" | "dnsReplicas">> = {}): string[] => [
+export const ingressArgs = (paths: LabPaths, config: Pick<LabConfig, "hasIPv6" | "ports" | "dnsReplicas">): string[] => [
   `--kubeconfig=${paths.kubeconfigs}/ingress`,
   `--bind-address=${fabric.ingressAddress}`,
   `--publish-address=${fabric.ingressAddress}`,
   `--source-addresses=${ingressAddressesOf(config).join()}`,
+  `--gateway-address-range=${fabric.gatewayRange}`,
+  `--dns-servers=${ordinals(config.dnsReplicas ?? 1)
+    .map(dnsAddress)
+    .join()}`,
+  `--forwarded-ports=${config.ports.ingress?.join() ?? ""}`,
   `--healthz-bind-address=127.0.0.1:${ingressProcess.healthPort}`,
 ];
 

@@ -1,4 +1,5 @@
 // Conditions of an object, which keep the time of their last change. Pure.
+import type { Problem } from "../objects.js";
 import type { Condition } from "./types.js";
 
 /** Where everything is as it should be, the reason alone says it. */
@@ -10,6 +11,13 @@ export interface Finding {
   /** Whether a problem makes the condition true, as with "Conflicted". */
   readonly isNegative?: boolean;
 }
+
+/** For a condition whose reason is its own type when nothing is wrong. */
+export const findingOf = (type: string, problem: Problem | undefined): Finding => ({
+  type,
+  reason: problem?.reason ?? type,
+  problem: problem?.message,
+});
 
 export interface ConditionScope {
   readonly generation: number;

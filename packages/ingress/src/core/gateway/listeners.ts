@@ -1,135 +1,158 @@
 // The listeners of a Gateway: which of them work, with which certificates, and what its status says. Pure.
-import type { CertificateUse } from "../certificates.js";
-import { httpPort, httpsPort } from "../ingress.js";
-import { type ConditionScope, conditionsOf, type Finding } from "./conditions.js";
+import type { Problem } from "../objects.js";
+import { httpPort, httpsPort, type SecretRef } from "../site.js";
+import { type ConditionScope, conditionsOf, type Finding, findingOf } from "./conditions.js";
 import { isGranted } from "./references.js";
-import { type Gateway, group, type Listener, type ReferenceGrant } from "./types.js";
+import { type Gateway, group, type Listener, type ReferenceGrant, type RouteKind, routeKinds } from "./types.js";
 
 export interface GatewayView {
   readonly grants: readonly ReferenceGrant[];
-  readonly hasCertificate: (namespace: string, name: string) => boolean;
-  /** Why a port cannot be listened on. */
-  readonly portProblem: (port: number) => string | undefined;
-  /** Where clients reach us. */
+  /** Why a Secret cannot be used for TLS. */
+  readonly certificateProblem: (secret: SecretRef) => string | undefined;
+  /** Why a port cannot be bound at the address of a Gateway. */
+  readonly portProblem: (address: string, port: number) => string | undefined;
+  /** The shared address. */
   readonly address: string;
 }
 
-export interface WorkingListener {
+/** Routes attach to a listener whether or not it works. */
+export interface PlannedListener {
   readonly gateway: Gateway;
   readonly listener: Listener;
+  readonly kinds: readonly RouteKind[];
+  readonly secrets: readonly SecretRef[];
+  /** Nothing is wrong with it, except perhaps that its port could not be bound so far. */
+  readonly isValid: boolean;
+  readonly findings: readonly Finding[];
 }
 
 export interface GatewayPlan {
-  readonly listeners: readonly WorkingListener[];
-  readonly certificates: readonly CertificateUse[];
-  /** `attached`: routes by listener name. */
-  readonly status: (attached: ReadonlyMap<string, number>) => object;
+  readonly listeners: readonly PlannedListener[];
+  /** `attachedTo`: the number of routes. */
+  readonly status: (attachedTo: (listener: PlannedListener) => number) => object;
 }
 
 const protocols: readonly string[] = ["HTTP", "HTTPS"];
 
-export function planGateway(gateway: Gateway, view: GatewayView, nowMs: number): GatewayPlan {
-  const { namespace = "", generation = 0 } = gateway.metadata ?? {};
-  const scope: ConditionScope = { generation, nowMs };
-  const results = gateway.spec.listeners.map((listener) => ({ listener, ...checkListener(gateway, listener, view) }));
-  const working = results.filter(({ problem }) => problem === undefined);
-  const certificates = working.flatMap(({ listener }) =>
-    (listener.tls?.certificateRefs ?? []).map((ref) => ({
-      port: listener.port,
-      hostname: listener.hostname?.toLowerCase() ?? "",
-      secret: { namespace: ref.namespace ?? namespace, name: ref.name },
-    })),
-  );
-  const invalid = working.length < results.length ? "some listeners are not valid" : undefined;
+/** Why the whole Gateway is not accepted. */
+export function gatewayRefusal({ spec }: Gateway): Problem | undefined {
+  const parameters = spec.infrastructure?.parametersRef;
+  if (parameters !== undefined) return parametersProblem(parameters);
+  const type = spec.addresses?.find(({ type = "IPAddress" }) => type !== "IPAddress")?.type;
+  return type === undefined
+    ? undefined
+    : { reason: "UnsupportedAddress", message: `addresses of type ${type} are not supported: use IPAddress` };
+}
+
+export const parametersProblem = ({ kind, name }: { readonly kind?: string; readonly name: string }): Problem => ({
+  reason: "InvalidParameters",
+  message: `parametersRef names ${kind} ${name}, but Lenj takes no parameters`,
+});
+
+/** `address`: or why it has none. */
+export function planGateway(gateway: Gateway, address: string | Problem, view: GatewayView, nowMs: number): GatewayPlan {
+  const scope: ConditionScope = { generation: gateway.metadata?.generation ?? 0, nowMs };
+  const listeners = gateway.spec.listeners.map((listener) => planListener(gateway, listener, address, view));
+  const refusal = gatewayRefusal(gateway);
+  const broken = listeners.filter(({ findings }) => findings.some(({ type, problem }) => type !== "Programmed" && problem !== undefined));
+  const isUsable = (one: PlannedListener): boolean =>
+    typeof address === "string" ? one.findings.at(-1)?.problem === undefined : !broken.includes(one);
+  const noListener = listeners.some(isUsable) ? undefined : "no listener is valid";
   const findings: Finding[] = [
-    {
-      type: "Accepted",
-      reason: invalid === undefined ? "Accepted" : "ListenersNotValid",
-      ...(working.length === 0 && { problem: invalid }),
-    },
-    {
-      type: "Programmed",
-      reason: working.length > 0 ? "Programmed" : "Invalid",
-      ...(working.length === 0 && { problem: "no listener works" }),
-    },
+    refusal === undefined
+      ? { type: "Accepted", reason: listeners.every(isUsable) ? "Accepted" : "ListenersNotValid", problem: noListener }
+      : findingOf("Accepted", refusal),
+    typeof address === "string"
+      ? { type: "Programmed", reason: noListener === undefined ? "Programmed" : "Invalid", problem: noListener }
+      : findingOf("Programmed", refusal === undefined ? address : { ...refusal, reason: "Invalid" }),
   ];
   return {
-    listeners: working.map(({ listener }) => ({ gateway, listener })),
-    certificates,
-    status: (attached) => ({
-      addresses: [{ type: "IPAddress", value: view.address }],
+    listeners,
+    status: (attachedTo) => ({
+      addresses: typeof address === "string" ? [{ type: "IPAddress", value: address }] : [],
       conditions: conditionsOf(findings, gateway.status?.conditions, scope),
-      listeners: results.map(({ listener: { name }, findings: own, kinds }) => ({
-        name,
-        supportedKinds: kinds,
-        attachedRoutes: attached.get(name) ?? 0,
-        conditions: conditionsOf(own, gateway.status?.listeners?.find((entry) => entry.name === name)?.conditions, scope),
+      listeners: listeners.map((one) => ({
+        name: one.listener.name,
+        supportedKinds: one.kinds.map((kind) => ({ group, kind })),
+        attachedRoutes: attachedTo(one),
+        conditions: conditionsOf(
+          one.findings,
+          gateway.status?.listeners?.find(({ name }) => name === one.listener.name)?.conditions,
+          scope,
+        ),
       })),
     }),
   };
 }
 
-interface ListenerCheck {
-  readonly problem: string | undefined;
-  readonly findings: readonly Finding[];
-  readonly kinds: readonly object[];
-}
-
-function checkListener(gateway: Gateway, listener: Listener, view: GatewayView): ListenerCheck {
-  const { port, protocol, allowedRoutes } = listener;
-  const conflict = conflictOf(gateway, listener);
-  const refused: readonly [string, string] | undefined = !protocols.includes(protocol)
-    ? ["UnsupportedProtocol", `protocol ${protocol} is not served: HTTP and HTTPS are`]
-    : protocol === "HTTPS" && listener.tls?.mode === "Passthrough"
-      ? ["UnsupportedValue", "TLS is terminated here and not passed through"]
-      : view.portProblem(port) === undefined
-        ? undefined
-        : ["PortUnavailable", view.portProblem(port) as string];
-  const wantedKinds = allowedRoutes?.kinds ?? [{ group, kind: "HTTPRoute" }];
-  const kinds = wantedKinds.filter((entry) => entry.kind === "HTTPRoute" && (entry.group ?? group) === group);
-  const unresolved: readonly [string, string] | undefined =
-    kinds.length < wantedKinds.length
-      ? ["InvalidRouteKinds", "HTTPRoutes alone are served"]
-      : protocol === "HTTPS"
-        ? certificateProblem(gateway, listener, view)
-        : undefined;
-  const problem =
-    conflict?.[1] ?? refused?.[1] ?? (kinds.length === 0 || unresolved?.[0] !== "InvalidRouteKinds" ? unresolved?.[1] : undefined);
+function planListener(gateway: Gateway, listener: Listener, address: string | Problem, view: GatewayView): PlannedListener {
+  const { port, protocol, allowedRoutes, tls } = listener;
+  const conflict = conflictOf(gateway, listener, address === view.address);
+  const unsupported = unsupportedPart(gateway, listener);
+  const busy = typeof address === "string" ? view.portProblem(address, port) : undefined;
+  const wanted = allowedRoutes?.kinds?.length ? allowedRoutes.kinds : routeKinds.map((kind) => ({ group, kind }));
+  const isKnown = protocols.includes(protocol);
+  const kinds = routeKinds.filter((kind) => isKnown && wanted.some((entry) => entry.kind === kind && (entry.group ?? group) === group));
+  const badKinds =
+    isKnown && kinds.length < wanted.length
+      ? { reason: "InvalidRouteKinds", message: `only ${routeKinds.join(" and ")} are supported` }
+      : undefined;
+  const badCertificate = protocol === "HTTPS" ? certificateProblem(gateway, listener, view) : undefined;
+  const invalid =
+    conflict ??
+    unsupported ??
+    badCertificate ??
+    (kinds.length === 0 ? badKinds : undefined) ??
+    (typeof address === "string" ? undefined : address);
+  const problem = invalid?.message ?? busy;
   return {
-    problem,
-    kinds: kinds.map(({ kind }) => ({ group, kind })),
+    ...{ gateway, listener, kinds },
+    secrets: (tls?.certificateRefs ?? []).map(({ namespace = gateway.metadata?.namespace ?? "", name }) => ({ namespace, name })),
+    isValid: invalid === undefined,
     findings: [
-      { type: "Accepted", reason: refused?.[0] ?? "Accepted", problem: refused?.[1] },
-      { type: "Conflicted", reason: conflict?.[0] ?? "NoConflicts", problem: conflict?.[1], isNegative: true },
-      { type: "ResolvedRefs", reason: unresolved?.[0] ?? "ResolvedRefs", problem: unresolved?.[1] },
+      findingOf("Accepted", unsupported ?? (busy === undefined ? undefined : { reason: "PortUnavailable", message: busy })),
+      { type: "Conflicted", reason: conflict?.reason ?? "NoConflicts", problem: conflict?.message, isNegative: true },
+      findingOf("ResolvedRefs", badCertificate ?? badKinds),
       { type: "Programmed", reason: problem === undefined ? "Programmed" : "Invalid", problem },
     ],
   };
 }
 
-/** A port speaks one protocol, that of Ingresses where they have it; a host name on it belongs to one listener. */
-function conflictOf({ spec }: Gateway, listener: Listener): readonly [string, string] | undefined {
+function unsupportedPart({ spec }: Gateway, { protocol, port, tls }: Listener): Problem | undefined {
+  if (!protocols.includes(protocol))
+    return { reason: "UnsupportedProtocol", message: `protocol ${protocol} is not supported: use HTTP or HTTPS` };
+  if (protocol !== "HTTPS") return undefined;
+  if (tls?.mode === "Passthrough") return { reason: "UnsupportedValue", message: "TLS passthrough is not supported" };
+  const { default: standard, perPort = [] } = spec.tls?.frontend ?? {};
+  // Serving it anyway would let in clients without a certificate.
+  return (perPort.find((entry) => entry.port === port)?.tls ?? standard)?.validation === undefined
+    ? undefined
+    : { reason: "UnsupportedValue", message: "client certificate validation is not supported" };
+}
+
+/** A port speaks one protocol, and a host name on it belongs to one listener. At the shared address, ports 80 and 443 are fixed. */
+function conflictOf({ spec }: Gateway, listener: Listener, isShared: boolean): Problem | undefined {
   const { port, protocol, hostname = "" } = listener;
-  const taken = port === httpPort ? "HTTP" : port === httpsPort ? "HTTPS" : undefined;
-  const others = spec.listeners.filter((other) => other !== listener && other.port === port);
-  if ((taken !== undefined && taken !== protocol) || others.some((other) => other.protocol !== protocol))
-    return ["ProtocolConflict", `port ${port} speaks another protocol`];
+  const fixed = !isShared ? protocol : port === httpPort ? "HTTP" : port === httpsPort ? "HTTPS" : protocol;
+  const others = spec.listeners.filter((other) => other !== listener && other.port === port && protocols.includes(other.protocol));
+  if (fixed !== protocol || others.some((other) => other.protocol !== protocol))
+    return { reason: "ProtocolConflict", message: `port ${port} is used for another protocol` };
   return others.some((other) => (other.hostname ?? "") === hostname)
-    ? ["HostnameConflict", `another listener has port ${port} for this host name`]
+    ? { reason: "HostnameConflict", message: `another listener has the same host name on port ${port}` }
     : undefined;
 }
 
-function certificateProblem(gateway: Gateway, { tls }: Listener, view: GatewayView): readonly [string, string] | undefined {
+function certificateProblem(gateway: Gateway, { tls }: Listener, view: GatewayView): Problem | undefined {
   const own = gateway.metadata?.namespace ?? "";
+  const invalid = (message: string): Problem => ({ reason: "InvalidCertificateRef", message });
   const refs = tls?.certificateRefs ?? [];
-  if (refs.length === 0) return ["InvalidCertificateRef", "a certificate is missing"];
+  if (refs.length === 0) return invalid("tls.certificateRefs is empty");
   for (const { namespace = own, name, kind = "Secret", group: of = "" } of refs) {
-    if (kind !== "Secret" || of !== "") return ["InvalidCertificateRef", `${kind} ${name} is no Secret`];
-    const reference = { from: { kind: "Gateway", namespace: own }, to: { group: of, kind, namespace, name } };
-    if (!isGranted(view.grants, reference))
-      return ["RefNotPermitted", `no ReferenceGrant lets this Gateway use Secret ${namespace}/${name}`];
-    if (!view.hasCertificate(namespace, name))
-      return ["InvalidCertificateRef", `Secret ${namespace}/${name} holds no certificate with its key`];
+    if (kind !== "Secret" || of !== "") return invalid(`${kind} ${name} is not a Secret`);
+    if (!isGranted(view.grants, { from: { kind: "Gateway", namespace: own }, to: { group: of, kind, namespace, name } }))
+      return { reason: "RefNotPermitted", message: `no ReferenceGrant lets this Gateway use Secret ${namespace}/${name}` };
+    const problem = view.certificateProblem({ namespace, name });
+    if (problem !== undefined) return invalid(`cannot use Secret ${namespace}/${name}: ${problem}`);
   }
   return undefined;
 }

@@ -4,11 +4,17 @@ import type { metav1 } from "@lenj/proto/k8s";
 import type { HeaderFilter, Redirect } from "../actions.js";
 
 export const group = "gateway.networking.k8s.io";
+/** The controller that our GatewayClasses name. */
+export const gatewayController = "lenj.dev/gateway";
+export const routeKinds = ["HTTPRoute", "GRPCRoute"] as const;
+export type RouteKind = (typeof routeKinds)[number];
+
 const gvr = (resource: string, version = "v1"): GroupVersionResource => ({ group, version, resource });
 export const gatewayResources = {
   gatewayClasses: gvr("gatewayclasses"),
   gateways: gvr("gateways"),
   httpRoutes: gvr("httproutes"),
+  grpcRoutes: gvr("grpcroutes"),
   referenceGrants: gvr("referencegrants", "v1beta1"),
 } as const;
 
@@ -22,7 +28,7 @@ export interface Condition {
 }
 
 export interface GatewayClass extends KubeObject {
-  readonly spec: { readonly controllerName: string };
+  readonly spec: { readonly controllerName: string; readonly parametersRef?: ObjectRef };
   readonly status?: { readonly conditions?: readonly Condition[] };
 }
 
@@ -45,9 +51,30 @@ export interface Listener {
   };
 }
 
+interface GatewayAddress {
+  readonly type?: string;
+  readonly value?: string;
+}
+
+interface FrontendTLS {
+  readonly validation?: object;
+}
+
 export interface Gateway extends KubeObject {
-  readonly spec: { readonly gatewayClassName: string; readonly listeners: readonly Listener[] };
+  readonly spec: {
+    readonly gatewayClassName: string;
+    readonly listeners: readonly Listener[];
+    readonly addresses?: readonly GatewayAddress[];
+    readonly infrastructure?: { readonly parametersRef?: ObjectRef };
+    readonly tls?: {
+      readonly frontend?: {
+        readonly default?: FrontendTLS;
+        readonly perPort?: readonly { readonly port: number; readonly tls?: FrontendTLS }[];
+      };
+    };
+  };
   readonly status?: {
+    readonly addresses?: readonly GatewayAddress[];
     readonly conditions?: readonly Condition[];
     readonly listeners?: readonly { readonly name: string; readonly conditions?: readonly Condition[] }[];
   };
@@ -70,6 +97,14 @@ export interface RouteFilter {
   readonly responseHeaderModifier?: HeaderFilter;
   readonly requestRedirect?: Redirect;
   readonly urlRewrite?: Pick<Redirect, "hostname" | "path">;
+  readonly cors?: {
+    readonly allowOrigins?: readonly string[];
+    readonly allowMethods?: readonly string[];
+    readonly allowHeaders?: readonly string[];
+    readonly exposeHeaders?: readonly string[];
+    readonly allowCredentials?: boolean;
+    readonly maxAge?: number;
+  };
 }
 
 export interface NamedMatch {
@@ -78,25 +113,37 @@ export interface NamedMatch {
   readonly value: string;
 }
 
+export interface MethodMatch {
+  readonly type?: string;
+  readonly service?: string;
+  readonly method?: string;
+}
+
 export interface RouteMatch {
   readonly path?: { readonly type?: string; readonly value?: string };
   readonly headers?: readonly NamedMatch[];
   readonly queryParams?: readonly NamedMatch[];
-  readonly method?: string;
+  /** A string in an HTTPRoute, an object in a GRPCRoute. */
+  readonly method?: string | MethodMatch;
+}
+
+export interface BackendRef extends ObjectRef {
+  readonly port?: number;
+  readonly weight?: number;
+  readonly filters?: readonly RouteFilter[];
 }
 
 export interface RouteRule {
   readonly matches?: readonly RouteMatch[];
   readonly filters?: readonly RouteFilter[];
-  readonly backendRefs?: readonly (ObjectRef & {
-    readonly port?: number;
-    readonly weight?: number;
-    readonly filters?: readonly RouteFilter[];
-  })[];
-  readonly timeouts?: { readonly request?: string };
+  readonly backendRefs?: readonly BackendRef[];
+  readonly timeouts?: { readonly request?: string; readonly backendRequest?: string };
+  readonly retry?: object;
+  readonly sessionPersistence?: object;
 }
 
-export interface HTTPRoute extends KubeObject {
+/** An HTTPRoute or a GRPCRoute. */
+export interface GatewayRoute extends KubeObject {
   readonly spec?: {
     readonly parentRefs?: readonly ParentRef[];
     readonly hostnames?: readonly string[];
