@@ -1,4 +1,4 @@
-import { type FlagValues, intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { boolFlag, type FlagValues, intFlag, listFlag, stringFlag } from "@lenj/component-base";
 
 export const runtimeFlags = {
   listen: stringFlag("Unix socket of the CRI server", "unix:///run/lenj/runtime.sock"),
@@ -7,7 +7,12 @@ export const runtimeFlags = {
   "streaming-address": stringFlag("Address of the exec, attach and port-forward server", "127.0.0.1"),
   "streaming-port": intFlag("Port of that server; 0 picks one", 0),
   "registry-mirror": listFlag("Registries asked first for every image, as URLs"),
-  "registry-certs": stringFlag("Folder of registries' CA certificates: <folder>/<host[:port]>/ca.crt", "/etc/containerd/certs.d"),
+  "registry-mirror-auth": boolFlag("Send each pull's credentials to the mirrors, and wait without a time limit while they pull the image"),
+  "registry-certs": stringFlag(
+    "Directory of registries' CA certificates (<host[:port]>/*.crt) and client certificates (*.cert with *.key)",
+    "/etc/containerd/certs.d",
+  ),
+  "insecure-registry": listFlag("Registries that may use plain HTTP or an unverified certificate, as host[:port] or CIDR"),
   "shared-image-root": stringFlag("Folder of unpacked images that several nodes of a machine share; empty: of this node alone"),
   "pod-cidr": stringFlag("Range of pod addresses until the kubelet names one"),
   "cni-conf-dir": stringFlag(

@@ -1,6 +1,7 @@
 export { encodeLauncher, Program } from "@lenj/syscalls";
 export { AddressPool, parseAddressRange } from "./address-pool.js";
 export { RuntimeError, type RuntimeErrorCode } from "./errors.js";
+export { type Descriptor, isSha256, type Manifest, type ResolvedImage, resolveImage } from "./image-manifest.js";
 export { formatImageReference, type ImageReference, parseImageReference } from "./image-reference.js";
 export { assembleContainer, type ContainerLaunch } from "./launch/container-program.js";
 export { assembleExec, type ExecLaunch } from "./launch/exec-program.js";

@@ -10,6 +10,8 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
   const runtime = new Runtime({
     layout: { root: options.root, state: options.state },
     mirrors: options.registryMirror,
+    mirrorsForwardCredentials: options.registryMirrorAuth,
+    insecureRegistries: options.insecureRegistry,
     registryCertificates: options.registryCerts,
     sharedImageRoot: options.sharedImageRoot === "" ? undefined : options.sharedImageRoot,
     podCIDR: options.podCidr,

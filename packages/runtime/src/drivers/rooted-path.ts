@@ -6,9 +6,14 @@ const linksMax = 40;
 
 /**
  * The node path of `path` as a process with root `root` would find it. Missing parts are taken literally.
- * `followLast: false` leaves a link in the last part alone. Throws Error ELOOP for more than 40 links.
+ * `followLast: false` leaves a link in the last part alone. With `encoding: "latin1"`, each character of a path is one byte.
+ * Throws Error ELOOP for more than 40 links.
  */
-export function resolveInRoot(root: string, path: string, options: { followLast: boolean } = { followLast: true }): string {
+export function resolveInRoot(
+  root: string,
+  path: string,
+  options: { followLast: boolean; encoding?: "latin1" } = { followLast: true },
+): string {
   const done: string[] = [];
   const pending = path.split("/").reverse();
   for (let links = 0; pending.length > 0; ) {
@@ -19,7 +24,7 @@ export function resolveInRoot(root: string, path: string, options: { followLast:
       continue;
     }
     const isLast = pending.every((rest) => rest === "" || rest === ".");
-    const target = isLast && !options.followLast ? undefined : readLink(join(root, ...done, part));
+    const target = isLast && !options.followLast ? undefined : readLink(join(root, ...done, part), options.encoding);
     if (target === undefined) {
       done.push(part);
       continue;
@@ -43,9 +48,10 @@ export function readTextInRoot(root: string, path: string): string {
   }
 }
 
-function readLink(path: string): string | undefined {
+function readLink(text: string, encoding: BufferEncoding = "utf8"): string | undefined {
+  const path = Buffer.from(text, encoding);
   try {
-    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : undefined;
+    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path, encoding) : undefined;
   } catch {
     return undefined;
   }

@@ -29,6 +29,10 @@ export interface RuntimeOptions {
   readonly layout: Layout;
   /** Registry base URLs asked before any registry. */
   readonly mirrors: readonly string[];
+  /** The mirrors pull on the node's behalf and receive its credentials. */
+  readonly mirrorsForwardCredentials?: boolean;
+  /** Registries that may use plain HTTP or an unverified certificate. */
+  readonly insecureRegistries?: readonly string[];
   /** Folder of registries' CA certificates. */
   readonly registryCertificates: string;
   /** Undefined: images belong to this node alone. */
@@ -64,6 +68,8 @@ export class Runtime {
       storeDirectory: options.sharedImageRoot ?? join(layout.root, "images"),
       userName: createHash("sha256").update(layout.root).digest("hex").slice(0, 16),
       mirrors: options.mirrors,
+      mirrorsForwardCredentials: options.mirrorsForwardCredentials,
+      insecureRegistries: options.insecureRegistries,
       certificatesDirectory: options.registryCertificates,
       rights,
       launcher,

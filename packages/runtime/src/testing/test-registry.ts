@@ -165,7 +165,7 @@ export class TestRegistry {
   }
 }
 
-async function packFiles(files: readonly TestFile[]): Promise<Buffer> {
+export async function packFiles(files: readonly TestFile[]): Promise<Buffer> {
   const tar = pack();
   for (const file of files)
     tar.entry({ mtime: new Date(0), ...file.header } as Header, file.content === undefined ? Buffer.alloc(0) : Buffer.from(file.content));

@@ -1,4 +1,15 @@
-import { existsSync, lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@lenj/base";
@@ -88,6 +99,21 @@ describe("ImageStore", () => {
     await expect(store.pull("bad", undefined, signal)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     expect(store.list()).toEqual([]);
     await expect(store.pull("127.0.0.1:1/none:1", undefined, signal)).rejects.toMatchObject({ code: "NOT_FOUND" });
+  });
+
+  it("measures an image with a link to itself, and removes only its own old drafts", async () => {
+    await registry.add({ name: "library/loop:1", layers: [[{ header: { name: "self", type: "symlink", linkname: "self" } }]] });
+    const drafts = ["notes", `${"a".repeat(64)}-${"b".repeat(12)}`].map((name) => join(directory, "images", "drafts", name));
+    for (const draft of drafts) {
+      mkdirSync(draft, { recursive: true });
+      utimesSync(draft, 0, 0);
+    }
+    const store = open(registry.url);
+    expect(drafts.map((draft) => existsSync(draft))).toEqual([true, false]);
+    const before = store.usage().usedInodes;
+    await store.pull("loop:1", undefined, signal);
+    // The tree, the link, and the directory and file that record the tree's user.
+    expect(store.usage().usedInodes).toBe(before + 4);
   });
 
   it("is filled once by nodes that share it and want the same at once, also after one was killed over it", async () => {

@@ -5,11 +5,11 @@
 // I2. Downloads resume: a blob's part file is continued, and counts only when its digest is right.
 // I3. A tree that containers stand on stays, without name, until the last of them is removed.
 // I4. The tree store may be shared by nodes of one host: `users` names each node that needs a tree, and one of them makes it.
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import {
   createReadStream,
-  createWriteStream,
   existsSync,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -17,21 +17,20 @@ import {
   rmdirSync,
   rmSync,
   statfsSync,
-  statSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { Readable, Transform } from "node:stream";
-import { pipeline } from "node:stream/promises";
+import { buffer } from "node:stream/consumers";
 import { KeyedLock, type Logger } from "@lenj/base";
 import { RuntimeError } from "../../core/errors.js";
+import { type Descriptor, resolveImage } from "../../core/image-manifest.js";
 import { formatImageReference, formatRepository, type ImageReference, isImageID, parseImageReference } from "../../core/image-reference.js";
-import { assembleFixups, fixupsPerProgram } from "../../core/launch/file-fixups.js";
+import { assembleFixups } from "../../core/launch/file-fixups.js";
 import type { ImageConfig, NodeRights } from "../../core/process-plan.js";
 import type { Launcher } from "../launcher.js";
 import { LayerTree } from "./layer-apply.js";
-import { applyLayer, requireDigest } from "./layer-stream.js";
-import { type FetchedManifest, hostsFor, RegistryClient, type RegistryCredentials, registryCA } from "./registry-client.js";
+import { applyLayer } from "./layer-stream.js";
+import { RegistryClient, type RegistryCredentials, type RegistrySettings } from "./registry-client.js";
 import { shareWork } from "./shared-work.js";
 
 export interface StoredImage {
@@ -54,40 +53,21 @@ interface IndexEntry {
   config: ImageConfig;
 }
 
-interface Descriptor {
-  readonly mediaType: string;
-  readonly digest: string;
-  readonly size: number;
-  readonly platform?: { readonly os: string; readonly architecture: string; readonly variant?: string };
-}
-
-interface Manifest {
-  readonly mediaType?: string;
-  readonly schemaVersion?: number;
-  readonly manifests?: readonly Descriptor[];
-  readonly config?: Descriptor;
-  readonly layers?: readonly Descriptor[];
-}
-
-export interface ImageStoreOptions {
+export interface ImageStoreOptions extends RegistrySettings {
   /** Directory of the node's index. */
   readonly indexDirectory: string;
   /** Directory of trees and downloads; may be shared by several nodes of a host. */
   readonly storeDirectory: string;
   /** Name of this node among the store's users. */
   readonly userName: string;
-  readonly mirrors: readonly string[];
-  /** Folder of CA certificates by registry: <folder>/<host[:port]>/ca.crt. */
-  readonly certificatesDirectory?: string;
   readonly rights: NodeRights;
   readonly launcher: Launcher;
   readonly logger: Logger;
 }
 
 const draftAgeMsMax = 3_600_000;
-/** An index may name indexes; nobody goes deeper than this. */
-const indexDepthMax = 4;
-const ociArchitecture = { x64: "amd64", arm64: "arm64" } as const;
+/** What this store creates in its drafts directory. Nothing else is removed from there. */
+const draftName = /^[0-9a-f]{64}(\.work|-(trash-)?[0-9a-f]{12})$/;
 
 export class ImageStore {
   readonly #images = new Map<string, IndexEntry>();
@@ -139,9 +119,7 @@ export class ImageStore {
   }
 
   async #pull(reference: ImageReference, credentials: RegistryCredentials | undefined, signal: AbortSignal): Promise<string> {
-    const certificates = this.options.certificatesDirectory;
-    const hosts = hostsFor(reference.registry, this.options.mirrors, registryCA(reference.registry, certificates) !== undefined);
-    const client = new RegistryClient(reference, hosts, credentials, certificates);
+    const client = RegistryClient.open(reference, credentials, this.options);
     try {
       return await this.#pullWith(client, reference, signal);
     } finally {
@@ -151,13 +129,13 @@ export class ImageStore {
 
   async #pullWith(client: RegistryClient, reference: ImageReference, signal: AbortSignal): Promise<string> {
     const top = await client.manifest(reference.digest ?? reference.tag ?? "latest", signal);
-    const manifest = await this.#selectPlatform(client, top, signal);
-    const { config: configDescriptor, layers } = manifest;
-    if (configDescriptor === undefined || layers === undefined)
-      throw new RuntimeError("UNKNOWN", `manifest is neither an image nor an index of images`);
+    const { config: configDescriptor, layers } = await resolveImage(
+      top.body.toString("utf8"),
+      this.options.rights.architecture,
+      async (entry) => (await client.manifest(entry.digest, signal)).body.toString("utf8"),
+    );
     const { digest: id } = configDescriptor;
-    requireSha256(id);
-    const configText = await this.#readConfig(client, configDescriptor, signal);
+    const configText = (await buffer(client.stream(configDescriptor, signal))).toString("utf8");
     const config = JSON.parse(configText) as { config?: ImageConfig; rootfs?: { diff_ids?: string[] } };
     await this.#locks.run(id, () => this.#ensureTree(client, id, { layers, diffIDs: config.rootfs?.diff_ids ?? [], signal }));
     const known = this.#images.get(id);
@@ -170,25 +148,6 @@ export class ImageStore {
     };
     this.#name(entry, reference, top.digest);
     return id;
-  }
-
-  async #selectPlatform(client: RegistryClient, top: FetchedManifest, signal: AbortSignal, depth = 0): Promise<Manifest> {
-    const parsed = JSON.parse(top.body.toString("utf8")) as Manifest;
-    if (parsed.schemaVersion === 1) throw new RuntimeError("UNKNOWN", "docker manifest schema 1 is not supported");
-    if (parsed.manifests === undefined) return parsed;
-    if (depth >= indexDepthMax) throw new RuntimeError("UNKNOWN", `indexes of images lie more than ${indexDepthMax} deep in each other`);
-    const wanted = ociArchitecture[this.options.rights.architecture];
-    const named = parsed.manifests.filter((entry) => entry.platform?.os === "linux" && entry.platform.architecture === wanted);
-    // What names no platform may be an index that holds the right one.
-    const unnamed = parsed.manifests.filter((entry) => entry.platform === undefined);
-    for (const candidate of [...named.slice(0, 1), ...unnamed]) {
-      try {
-        return await this.#selectPlatform(client, await client.manifest(candidate.digest, signal), signal, depth + 1);
-      } catch (error) {
-        if (!(error instanceof RuntimeError) || error.code !== "NOT_FOUND" || candidate.platform !== undefined) throw error;
-      }
-    }
-    throw new RuntimeError("NOT_FOUND", `no match for platform in manifest: linux/${wanted}: not found`);
   }
 
   /** I1, I4 */
@@ -204,44 +163,29 @@ export class ImageStore {
     await shareWork(join(this.options.storeDirectory, "drafts", `${hexOf(id)}.work`), {
       isDone: () => existsSync(this.#treeOf(id)),
       signal,
-      work: async () => {
-        if (!client.isNear) return this.#makeTree(client, id, source, false);
-        // What goes wrong on this way is told, or overcome, by the other.
-        await this.#makeTree(client, id, source, true).catch((error: unknown) => {
-          signal.throwIfAborted();
-          this.options.logger.debug("Unpacking an image while it came has failed", { image: id, error });
-          return this.#makeTree(client, id, source, false);
-        });
-      },
+      work: () => this.#makeTree(client, id, source),
     });
   }
 
-  /** `isDirect`: layers are not kept on their way; what was interrupted begins anew then. */
   async #makeTree(
     client: RegistryClient,
     id: string,
     { layers, diffIDs, signal }: { layers: readonly Descriptor[]; diffIDs: readonly string[]; signal: AbortSignal },
-    isDirect: boolean,
   ): Promise<void> {
-    const draft = join(this.options.storeDirectory, "drafts", `${hexOf(id)}-${randomBytes(6).toString("hex")}`);
+    const { rights, launcher, storeDirectory } = this.options;
+    const draft = join(storeDirectory, "drafts", `${hexOf(id)}-${randomBytes(6).toString("hex")}`);
     try {
-      const tree = new LayerTree(draft, { setsOwner: this.options.rights.manyIDs && process.geteuid?.() === 0, signal });
+      const tree = new LayerTree(draft, {
+        setsOwner: rights.manyIDs && process.geteuid?.() === 0,
+        runFixups: (fixups) => launcher.runToEnd(assembleFixups(rights.architecture, fixups)),
+        signal,
+      });
       for (const [position, layer] of layers.entries()) {
-        requireSha256(layer.digest);
-        const { mediaType, digest } = layer;
-        const diffID = diffIDs[position] as string;
-        const file = this.#blobFile(id, digest);
-        if (isDirect && !existsSync(file)) {
-          await applyLayer(tree, await client.nearBlob(digest, signal), { mediaType, digest, diffID });
-        } else {
-          await this.#fetchBlob(client, layer, file, signal);
-          await applyLayer(tree, createReadStream(file, { highWaterMark: 256 * 1024 }), { mediaType, diffID });
-        }
-      }
-      for (let start = 0; start < tree.fixups.length; start += fixupsPerProgram) {
-        await this.options.launcher.runToEnd(
-          assembleFixups(this.options.rights.architecture, tree.fixups.slice(start, start + fixupsPerProgram)),
-        );
+        // Layers from a mirror are unpacked as they arrive. Others are kept until the tree is complete (I2).
+        const file = this.#blobFile(id, layer.digest);
+        if (!client.isNear) await client.download(layer, file, signal);
+        const source = client.isNear ? client.stream(layer, signal) : createReadStream(file, { highWaterMark: 256 * 1024 });
+        await applyLayer(tree, source, diffIDs[position] as string);
       }
       try {
         renameSync(draft, this.#treeOf(id));
@@ -253,55 +197,6 @@ export class ImageStore {
     } finally {
       rmSync(draft, { recursive: true, force: true });
     }
-  }
-
-  /** Not by way of a file: nodes that share the store would take it from each other. */
-  async #readConfig(client: RegistryClient, { digest, size }: Descriptor, signal: AbortSignal): Promise<string> {
-    const { body } = await client.blob(digest, 0, signal);
-    const chunks: Uint8Array[] = [];
-    let bytes = 0;
-    for await (const chunk of body as unknown as AsyncIterable<Uint8Array>) {
-      bytes += chunk.length;
-      if (bytes > size) throw new RuntimeError("UNKNOWN", `blob ${digest} is larger than its ${size} bytes`);
-      chunks.push(chunk);
-    }
-    const text = Buffer.concat(chunks);
-    requireDigest(digest, `sha256:${createHash("sha256").update(text).digest("hex")}`);
-    return text.toString("utf8");
-  }
-
-  /** I2. */
-  async #fetchBlob(client: RegistryClient, descriptor: Descriptor, file: string, signal: AbortSignal): Promise<void> {
-    if (existsSync(file)) return;
-    // Of this node alone, so that two nodes do not write into one part file.
-    const part = `${file}.${this.options.userName}.part`;
-    const have = existsSync(part) ? statSync(part).size : 0;
-    const { offset, body } = await client.blob(descriptor.digest, have < descriptor.size ? have : 0, signal);
-    const hash = createHash("sha256");
-    if (offset > 0) for await (const chunk of createReadStream(part, { end: offset - 1 })) hash.update(chunk as Buffer);
-    let bytes = offset;
-    const measure = new Transform({
-      transform(chunk: Buffer, _encoding, done) {
-        bytes += chunk.length;
-        hash.update(chunk);
-        done(
-          bytes > descriptor.size
-            ? new RuntimeError("UNKNOWN", `blob ${descriptor.digest} is larger than its ${descriptor.size} bytes`)
-            : null,
-          chunk,
-        );
-      },
-    });
-    await pipeline(
-      Readable.fromWeb(body as Parameters<typeof Readable.fromWeb>[0]),
-      measure,
-      createWriteStream(part, { flags: offset > 0 ? "a" : "w", mode: 0o600 }),
-      { signal },
-    );
-    const digest = `sha256:${hash.digest("hex")}`;
-    if (digest !== descriptor.digest || bytes !== descriptor.size) rmSync(part, { force: true });
-    requireDigest(descriptor.digest, digest);
-    renameSync(part, file);
   }
 
   /** Removes names, or with an ID the image. The tree goes when no container stands on it. Idempotent. */
@@ -328,16 +223,17 @@ export class ImageStore {
   usage(): { directory: string; usedBytes: number; usedInodes: number } {
     let usedBytes = 0;
     let usedInodes = 0;
-    const walk = (directory: string): void => {
-      for (const entry of readdirSync(directory, { withFileTypes: true })) {
-        const path = join(directory, entry.name);
-        const info = statSync(path, { throwIfNoEntry: false });
+    // Names in images need not be UTF-8, and other nodes may remove files meanwhile.
+    const walk = (directory: Buffer): void => {
+      for (const name of readdirIfPresent(directory)) {
+        const path = Buffer.concat([directory, Buffer.from("/"), name]);
+        const info = lstatSync(path, { throwIfNoEntry: false });
         usedInodes += 1;
-        if (entry.isDirectory()) walk(path);
-        else if (entry.isFile() && info !== undefined) usedBytes += info.blocks * 512;
+        if (info?.isDirectory() === true) walk(path);
+        else if (info?.isFile() === true) usedBytes += info.blocks * 512;
       }
     };
-    walk(this.options.storeDirectory);
+    walk(Buffer.from(this.options.storeDirectory));
     return { directory: this.options.storeDirectory, usedBytes, usedInodes };
   }
 
@@ -434,9 +330,10 @@ export class ImageStore {
   /** Old enough that no living pull of any node is at it. */
   #sweepDrafts(): void {
     const directory = join(this.options.storeDirectory, "drafts");
-    for (const name of readdirSync(directory)) {
+    for (const name of readdirSync(directory).filter((entry) => draftName.test(entry))) {
       const path = join(directory, name);
-      if (Date.now() - statSync(path).mtimeMs > draftAgeMsMax) rmSync(path, { recursive: true, force: true });
+      const info = lstatSync(path, { throwIfNoEntry: false });
+      if (info !== undefined && Date.now() - info.mtimeMs > draftAgeMsMax) rmSync(path, { recursive: true, force: true });
     }
   }
 }
@@ -449,8 +346,13 @@ function parse(text: string): ImageReference {
   }
 }
 
-function requireSha256(digest: string): void {
-  if (!/^sha256:[0-9a-f]{64}$/.test(digest)) throw new RuntimeError("UNKNOWN", `unsupported digest ${JSON.stringify(digest)}`);
+function readdirIfPresent(directory: Buffer): Buffer[] {
+  try {
+    return readdirSync(directory, "buffer");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+    throw error;
+  }
 }
 
 function hexOf(digest: string): string {

@@ -1,13 +1,14 @@
-// Applies image layers to a directory, lowest first: the result is the image's whole file tree in one place.
+// Applies image layers to a directory, lowest first. The result is the image's whole file tree, as containerd would mount it.
 //
-// Y1. Nothing is written outside of the directory, whatever links and ".." a layer holds: every parent is resolved in it.
+// Y1. Nothing outside the directory is written or removed, whatever links and ".." a layer contains: every parent is resolved inside it.
 // Y2. Whiteouts act on what lower layers left, never on the layer they are in.
-// Y3. Ownership, modes (also setuid), times, hard links, extended attributes and device nodes are kept as far as rights go.
-// Source: OCI image specification, layer.md.
+// Y3. Owners, modes (including setuid), times, hard links, extended attributes and device nodes are kept as far as permissions allow.
+// Y4. Paths are byte strings (tar-reader.ts), because Linux file names need not be UTF-8.
+// Source: OCI image specification, layer.md; containerd's archive package.
 import {
   chmodSync,
   closeSync,
-  existsSync,
+  ftruncateSync,
   lchownSync,
   linkSync,
   lstatSync,
@@ -15,183 +16,194 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
-  rmSync,
+  rmdirSync,
+  type Stats,
   symlinkSync,
   unlinkSync,
   writeSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import type { Readable, Transform } from "node:stream";
-import { pipeline } from "node:stream/promises";
-import { extract, type Header as Headers } from "tar-stream";
-import { RuntimeError } from "../../core/errors.js";
-import type { FileFixup } from "../../core/launch/file-fixups.js";
+import { type FileFixup, fixupsPerProgram } from "../../core/launch/file-fixups.js";
 import { cleanPath } from "../../core/mount-plan.js";
 import { resolveInRoot } from "../rooted-path.js";
-import { type Attributes, PaxAttributes } from "./pax-attributes.js";
+import { readTar, type TarEntry } from "./tar-reader.js";
 
 const whiteoutPrefix = ".wh.";
 const opaqueMarker = ".wh..wh..opq";
 
 export interface LayerOptions {
-  /** False where only one user ID exists: ownership is left alone. */
+  /** False where only one user ID exists: owners are left alone. */
   readonly setsOwner: boolean;
+  /** Performs what Node.js cannot: creates device nodes and sets extended attributes. */
+  readonly runFixups: (fixups: readonly FileFixup[]) => Promise<void>;
   readonly signal?: AbortSignal;
 }
 
+const raw = (path: string): Buffer => Buffer.from(path, "latin1");
+const lstat = (path: string): Stats | undefined => lstatSync(raw(path), { throwIfNoEntry: false });
+const namesIn = (directory: string): string[] => readdirSync(raw(directory), "latin1");
+
 export class LayerTree {
-  /** What is left for a launcher program when all layers are applied. */
-  readonly fixups: FileFixup[] = [];
-  #fromThisLayer = new Set<string>();
-  #directoryTimes = new Map<string, Date>();
-  #parents = new Map<string, string>();
+  readonly #root: string;
+  /** Attributes are set in batches, but always before their paths change meaning. */
+  #fixups: FileFixup[] = [];
+  readonly #fixupPaths = new Set<string>();
+  /** Device nodes that this process was not permitted to create. */
+  readonly #skipped = new Set<string>();
+  readonly #fromThisLayer = new Set<string>();
+  readonly #directoryTimes = new Map<string, number>();
+  readonly #parents = new Map<string, string>();
 
   constructor(
-    readonly root: string,
+    root: string,
     private readonly options: LayerOptions,
   ) {
-    mkdirSync(root, { recursive: true, mode: 0o755 });
+    this.#root = Buffer.from(root).toString("latin1");
+    this.#makeDirectories(this.#root);
   }
 
-  /** Unpacks one layer: `stages` turn `source` into a plain tar stream (decompression, digests). */
-  async apply(source: Readable, stages: readonly Transform[]): Promise<void> {
-    this.#fromThisLayer = new Set();
-    const unpack = extract();
-    const pax = new PaxAttributes();
-    const entries = (async () => {
-      for await (const entry of unpack) {
-        const consumed = this.#applyEntry(entry.header, pax.next(), entry as AsyncIterable<Buffer>);
-        if (consumed !== undefined) await consumed;
-        entry.resume();
-      }
-    })();
-    // The pipeline's own error says more than the iterator's; look at both.
-    const [piped, applied] = await Promise.allSettled([
-      pipeline([source, ...stages, pax.createStage(), unpack], this.options.signal === undefined ? {} : { signal: this.options.signal }),
-      entries,
-    ]);
-    if (applied.status === "rejected") {
-      unpack.destroy();
-      throw applied.reason as Error;
+  /** Unpacks one layer, given as an uncompressed tar stream. */
+  async apply(archive: AsyncIterable<Buffer>): Promise<void> {
+    for await (const entry of readTar(archive)) {
+      this.options.signal?.throwIfAborted();
+      await this.#applyEntry(entry);
     }
-    if (piped.status === "rejected") throw piped.reason as Error;
-    for (const [path, time] of this.#directoryTimes) if (existsSync(path)) lutimesSync(path, time, time);
-    this.#directoryTimes.clear();
+    await this.#flush();
+    for (const [path, seconds] of this.#directoryTimes) lutimesSync(raw(path), seconds, seconds);
+    for (const state of [this.#directoryTimes, this.#fromThisLayer, this.#parents]) state.clear();
   }
 
-  #applyEntry(header: Headers, attributes: Attributes, body: AsyncIterable<Buffer>): Promise<void> | undefined {
-    const path = cleanPath(header.name);
-    if (path === "/") {
-      if (header.type === "directory") this.#setAttributes(this.root, header, attributes);
-      return undefined;
-    }
+  async #applyEntry(entry: TarEntry): Promise<void> {
+    const path = cleanPath(entry.name);
+    if (path === "/") return;
     const name = basename(path);
     const parent = this.#parentDirectory(dirname(path));
     if (name === opaqueMarker) {
-      this.#removeLower(parent);
-      return undefined;
+      for (const child of namesIn(parent)) await this.#removeLower(join(parent, child));
+    } else if (name.startsWith(whiteoutPrefix)) {
+      const hidden = name.slice(whiteoutPrefix.length);
+      if (["", ".", ".."].includes(hidden)) throw new Error(`invalid whiteout name: ${JSON.stringify(entry.name)}`);
+      await this.#removeLower(join(parent, hidden));
+    } else {
+      const target = join(parent, name);
+      await this.#create(target, entry);
+      this.#fromThisLayer.add(target);
     }
-    if (name.startsWith(whiteoutPrefix)) {
-      const target = join(parent, name.slice(whiteoutPrefix.length));
-      if (!this.#fromThisLayer.has(target)) this.#remove(target);
-      return undefined;
-    }
-    const target = join(parent, name);
-    const consumed = this.#create(target, header, attributes, body);
-    this.#fromThisLayer.add(target);
-    return consumed;
   }
 
-  #create(target: string, header: Headers, attributes: Attributes, body: AsyncIterable<Buffer>): Promise<void> | undefined {
-    const existing = lstatSync(target, { throwIfNoEntry: false });
-    if (existing !== undefined && !(existing.isDirectory() && header.type === "directory")) this.#remove(target);
-    switch (header.type) {
-      case "directory":
-        if (existing === undefined || !existing.isDirectory()) mkdirSync(target, { mode: 0o755 });
-        this.#setAttributes(target, header, attributes);
-        return undefined;
-      case "symlink":
-        symlinkSync(header.linkname ?? "", target);
-        this.#parents.clear();
-        if (this.options.setsOwner) lchownSync(target, header.uid ?? 0, header.gid ?? 0);
-        if (header.mtime !== undefined) lutimesSync(target, header.mtime, header.mtime);
-        return undefined;
-      case "link": {
-        const linked = cleanPath(header.linkname ?? "");
-        linkSync(join(this.#parentDirectory(dirname(linked)), basename(linked)), target);
-        return undefined;
-      }
-      case "character-device":
-      case "block-device":
-      case "fifo":
-        this.fixups.push({
-          type: "node",
-          path: target,
-          kind: header.type === "fifo" ? "fifo" : header.type === "block-device" ? "block" : "character",
-          mode: (header.mode ?? 0o600) & 0o7777,
-          major: header.devmajor ?? 0,
-          minor: header.devminor ?? 0,
-          uid: header.uid ?? 0,
-          gid: header.gid ?? 0,
-        });
-        return undefined;
+  async #create(target: string, entry: TarEntry): Promise<void> {
+    const existing = lstat(target);
+    const merges = existing?.isDirectory() === true && entry.type === "directory";
+    if (existing !== undefined && !merges) await this.#remove(target, existing);
+    let isSymlink = entry.type === "symlink";
+    switch (entry.type) {
       case "file":
-      case "contiguous-file":
-      case undefined:
-      case null:
-        return this.#writeFile(target, header, attributes, body);
+        await writeFile(target, entry);
+        break;
+      case "directory":
+        if (!merges) mkdirSync(raw(target));
+        break;
+      case "symlink":
+        symlinkSync(raw(entry.linkName), raw(target));
+        break;
+      case "link": {
+        const linked = this.#resolve(cleanPath(entry.linkName), false);
+        const info = lstat(linked);
+        if (info === undefined && this.#skipped.has(linked)) return;
+        if (info === undefined) throw new Error(`hard link ${JSON.stringify(entry.name)}: no such file ${JSON.stringify(entry.linkName)}`);
+        // The link's header applies to the same inode, after the first name's attributes.
+        await this.#flush();
+        linkSync(raw(linked), raw(target));
+        isSymlink = info.isSymbolicLink();
+        break;
+      }
       default:
-        return undefined; // pax and GNU headers are the tar reader's; nothing else is in a layer.
+        this.#fixups.push({ type: "node", path: raw(target), kind: entry.type, major: entry.major, minor: entry.minor });
+        await this.#flush();
+        if (lstat(target) === undefined) return void this.#skipped.add(target);
+    }
+    if (isSymlink) this.#parents.clear();
+    await this.#setMetadata(target, entry, isSymlink);
+  }
+
+  async #setMetadata(target: string, entry: TarEntry, isSymlink: boolean): Promise<void> {
+    const path = raw(target);
+    if (this.options.setsOwner) lchownSync(path, entry.uid, entry.gid);
+    // After the owner, because chown clears setuid.
+    if (!isSymlink) chmodSync(path, entry.mode);
+    const seconds = Math.max(entry.mtimeSeconds, 0);
+    if (entry.type === "directory") this.#directoryTimes.set(target, seconds);
+    else lutimesSync(path, seconds, seconds);
+    for (const [name, value] of entry.attributes) {
+      // overlayfs would obey trusted.overlay.*. containerd ignores the whole namespace.
+      if (name.startsWith("trusted.")) continue;
+      this.#fixups.push({ type: "attribute", path, name: raw(name), value });
+      this.#fixupPaths.add(target);
+      if (this.#fixups.length >= fixupsPerProgram) await this.#flush();
     }
   }
 
-  async #writeFile(target: string, header: Headers, attributes: Attributes, body: AsyncIterable<Buffer>): Promise<void> {
-    const descriptor = openSync(target, "wx", 0o600);
-    try {
-      for await (const chunk of body) for (let written = 0; written < chunk.length; ) written += writeSync(descriptor, chunk, written);
-    } finally {
-      closeSync(descriptor);
-    }
-    this.#setAttributes(target, header, attributes);
+  async #flush(): Promise<void> {
+    const fixups = this.#fixups;
+    if (fixups.length === 0) return;
+    this.#fixups = [];
+    this.#fixupPaths.clear();
+    await this.options.runFixups(fixups);
   }
 
-  #setAttributes(target: string, header: Headers, attributes: Attributes): void {
-    if (this.options.setsOwner) lchownSync(target, header.uid ?? 0, header.gid ?? 0);
-    // After the owner: changing that clears setuid.
-    chmodSync(target, (header.mode ?? 0o755) & 0o7777);
-    if (header.mtime !== undefined) {
-      if (header.type === "directory") this.#directoryTimes.set(target, header.mtime);
-      else lutimesSync(target, header.mtime, header.mtime);
-    }
-    for (const [name, value] of attributes) this.fixups.push({ type: "attribute", path: target, name, value });
+  #resolve(path: string, followLast: boolean): string {
+    return resolveInRoot(this.#root, path, { followLast, encoding: "latin1" });
   }
 
-  /** The node path of a directory of the tree, made where it is missing. */
+  /** The host path of a directory of the tree, created if it is missing. */
   #parentDirectory(path: string): string {
     const known = this.#parents.get(path);
     if (known !== undefined) return known;
-    const resolved = resolveInRoot(this.root, path);
-    const existing = lstatSync(resolved, { throwIfNoEntry: false });
-    if (existing === undefined) mkdirSync(resolved, { recursive: true, mode: 0o755 });
-    else if (!existing.isDirectory()) throw new RuntimeError("UNKNOWN", `failed to apply layer: ${path} is not a directory`);
+    const resolved = this.#resolve(path, true);
+    this.#makeDirectories(resolved);
+    for (let above = resolved; above.length > this.#root.length; above = dirname(above)) this.#fromThisLayer.add(above);
     this.#parents.set(path, resolved);
     return resolved;
   }
 
-  #removeLower(directory: string): void {
-    for (const name of readdirSync(directory)) {
-      const path = join(directory, name);
-      if (!this.#fromThisLayer.has(path)) this.#remove(path);
-      else if (lstatSync(path).isDirectory()) this.#removeLower(path);
-    }
+  #makeDirectories(path: string): void {
+    const existing = lstat(path);
+    if (existing?.isDirectory() === true) return;
+    if (existing !== undefined) throw new Error(`${path.slice(this.#root.length)} is not a directory`);
+    if (lstat(dirname(path)) === undefined) this.#makeDirectories(dirname(path));
+    mkdirSync(raw(path));
+    // Independent of the umask.
+    chmodSync(raw(path), 0o755);
   }
 
-  #remove(path: string): void {
-    const existing = lstatSync(path, { throwIfNoEntry: false });
+  /** Y2. */
+  async #removeLower(path: string): Promise<void> {
+    const existing = lstat(path);
     if (existing === undefined) return;
-    if (existing.isDirectory()) rmSync(path, { recursive: true, force: true });
-    else unlinkSync(path);
+    if (!this.#fromThisLayer.has(path)) await this.#remove(path, existing);
+    else if (existing.isDirectory()) for (const child of namesIn(path)) await this.#removeLower(join(path, child));
+  }
+
+  async #remove(path: string, existing: Stats): Promise<void> {
+    if (existing.isDirectory() || this.#fixupPaths.has(path)) await this.#flush();
     if (existing.isDirectory() || existing.isSymbolicLink()) this.#parents.clear();
-    for (let index = this.fixups.length - 1; index >= 0; index--) if (this.fixups[index]?.path === path) this.fixups.splice(index, 1);
+    if (!existing.isDirectory()) return unlinkSync(raw(path));
+    for (const child of namesIn(path)) await this.#remove(join(path, child), lstatSync(raw(join(path, child))));
+    rmdirSync(raw(path));
+    this.#directoryTimes.delete(path);
+  }
+}
+
+async function writeFile(target: string, { content, size }: TarEntry): Promise<void> {
+  const descriptor = openSync(raw(target), "wx", 0o600);
+  try {
+    let end = 0;
+    for await (const { position, bytes } of content) {
+      for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
+      end = position + bytes.length;
+    }
+    if (end < size) ftruncateSync(descriptor, size);
+  } finally {
+    closeSync(descriptor);
   }
 }

@@ -1,31 +1,35 @@
-// Reads manifests and blobs from OCI and docker registries, mirrors first.
+// Reads manifests and blobs from OCI and docker registries, mirrors first. Nodes and the lab's pull-through cache both use it.
 //
-// Owns:  tokens of one pull, the order of hosts.
-// H1. Content is used only when its digest is the one asked for.
-// H2. Credentials go to the registry they are for, never to a mirror's or a redirect's host.
-// Source: OCI distribution specification; docker's token authentication.
-import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import type { Readable } from "node:stream";
-import { type Dispatcher, fetch, type Response, request } from "undici";
-import { parseChallenges } from "../../core/auth-challenges.js";
-import { RuntimeError } from "../../core/errors.js";
+// Owns:  the order of hosts, retries, and resuming.
+// H1. Content is accepted only if it has the requested digest.
+// H2. A mirror receives no credentials unless it is configured to forward them.
+// H3. Transient failures are retried with back-off and Retry-After. A download continues by Range for as long as it makes progress.
+import { createHash, type Hash } from "node:crypto";
+import { closeSync, constants, createReadStream, existsSync, openSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
+import { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isRuntimeError, RuntimeError } from "../../core/errors.js";
+import { type Descriptor, isSha256 } from "../../core/image-manifest.js";
 import type { ImageReference } from "../../core/image-reference.js";
-import { RegistryConnections } from "./registry-connections.js";
+import { planRetry, RegistryError } from "../../core/registry-responses.js";
+import { readRegistryCertificates } from "./registry-certificates.js";
+import { isListed, isLoopback } from "./registry-connections.js";
+import {
+  chunksOf,
+  headerOf,
+  type RegistryCredentials,
+  type RegistryHost,
+  type RegistryRequest,
+  type RegistryResponse,
+  RegistrySession,
+  readBody,
+} from "./registry-session.js";
+import { shareWork } from "./shared-work.js";
 
-export interface RegistryCredentials {
-  readonly username: string;
-  readonly password: string;
-  readonly identityToken: string;
-  readonly registryToken: string;
-}
-
-export interface RegistryHost {
-  /** "https://registry-1.docker.io" */
-  readonly base: string;
-  readonly isMirror: boolean;
-}
+export { RegistryError } from "../../core/registry-responses.js";
+export { compressionOf, decompress } from "./decompress.js";
+export { registryCA } from "./registry-certificates.js";
+export type { RegistryCredentials, RegistryHost };
 
 export interface FetchedManifest {
   readonly digest: string;
@@ -33,7 +37,17 @@ export interface FetchedManifest {
   readonly body: Buffer;
 }
 
-const manifestTypes = [
+export interface RegistrySettings {
+  readonly mirrors?: readonly string[];
+  /** The mirrors pull on the node's behalf and receive its credentials. */
+  readonly mirrorsForwardCredentials?: boolean | undefined;
+  /** Holds a directory of certificates for each registry (registry-certificates.ts). */
+  readonly certificatesDirectory?: string | undefined;
+  /** Registries ("host[:port]" or a CIDR) that may use plain HTTP or an unverified certificate. */
+  readonly insecureRegistries?: readonly string[] | undefined;
+}
+
+const accept = [
   "application/vnd.oci.image.index.v1+json",
   "application/vnd.docker.distribution.manifest.list.v2+json",
   "application/vnd.oci.image.manifest.v1+json",
@@ -41,221 +55,211 @@ const manifestTypes = [
 ].join(", ");
 const manifestBytesMax = 8 * 1024 * 1024;
 
-/** Where to ask for images of `registry`, in order. `hasCertificates`: a CA is configured for it, so it speaks TLS also on loopback. */
+/** The "host[:port]" that serves a registry. */
+export const serverOf = (registry: string): string => (registry === "docker.io" ? "registry-1.docker.io" : registry);
+
+/** The hosts to ask for images of `registry`, in order. As with docker, one on loopback is insecure unless it `hasCertificates`. */
 export function hostsFor(registry: string, mirrors: readonly string[], hasCertificates = false): RegistryHost[] {
-  const own = registry === "docker.io" ? "registry-1.docker.io" : registry;
-  const host = own.split(":")[0] ?? "";
-  const isLoopback = host === "localhost" || host.startsWith("127.") || own.startsWith("[::1]");
-  const scheme = isLoopback && !hasCertificates ? "http" : "https";
+  const own = serverOf(registry);
+  const isInsecure = !hasCertificates && isLoopback(new URL(`http://${own}`));
   return [
     ...mirrors.map((mirror) => ({ base: mirror.replace(/\/+$/, ""), isMirror: true })),
-    { base: `${scheme}://${own}`, isMirror: false },
+    isInsecure ? { base: `http://${own}`, isMirror: false, isInsecure } : { base: `https://${own}`, isMirror: false },
   ];
 }
 
-/** The CA certificates for a registry, PEM, from `<directory>/<host[:port]>/ca.crt`, where docker and containerd keep them; undefined where the system's are enough. Throws RuntimeError UNKNOWN when it cannot be read. */
-export function registryCA(host: string, certificatesDirectory: string | undefined): string | undefined {
-  if (certificatesDirectory === undefined || certificatesDirectory === "") return undefined;
-  try {
-    return readFileSync(join(certificatesDirectory, host, "ca.crt"), "utf8");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw new RuntimeError("UNKNOWN", `failed to read the registry's CA certificate: ${(error as Error).message}`, { cause: error });
-  }
-}
-
 export class RegistryClient {
-  readonly #tokens = new Map<string, string>();
-  readonly #connections = new Map<string, RegistryConnections>();
+  readonly #sessions: readonly RegistrySession[];
 
   constructor(
     private readonly reference: ImageReference,
-    private readonly hosts: readonly RegistryHost[],
-    private readonly credentials: RegistryCredentials | undefined,
-    private readonly certificatesDirectory?: string,
-  ) {}
+    hosts: readonly RegistryHost[],
+    credentials: RegistryCredentials | undefined,
+    certificatesDirectory?: string,
+  ) {
+    this.#sessions = hosts.map((host) => {
+      const isTrusted = !host.isMirror || host.forwardsCredentials === true;
+      return new RegistrySession(host, reference.repository, isTrusted ? credentials : undefined, certificatesDirectory);
+    });
+  }
 
-  /** A mirror is asked first: what it has is quickly had again. */
+  static open(reference: ImageReference, credentials: RegistryCredentials | undefined, settings: RegistrySettings): RegistryClient {
+    const { mirrors = [], mirrorsForwardCredentials = false, certificatesDirectory, insecureRegistries = [] } = settings;
+    const { registry } = reference;
+    const hasCA = readRegistryCertificates(serverOf(registry), certificatesDirectory).ca !== undefined;
+    const hosts = hostsFor(registry, mirrors, hasCA).map((host) => {
+      if (host.isMirror) return { ...host, forwardsCredentials: mirrorsForwardCredentials };
+      return isListed(registry, insecureRegistries) ? { ...host, isInsecure: true } : host;
+    });
+    return new RegistryClient(reference, hosts, credentials, certificatesDirectory);
+  }
+
+  /** The first host is a mirror, so a download is cheap to repeat. */
   get isNear(): boolean {
-    return this.hosts[0]?.isMirror === true;
+    return this.#sessions[0]?.host.isMirror === true;
   }
 
-  /** The whole blob as the mirror has it, with less ado than blob() for what is large. Rejects when the mirror does not just give it. */
-  async nearBlob(digest: string, signal: AbortSignal): Promise<Readable> {
-    const { base } = this.hosts[0] as RegistryHost;
-    const url = `${base}/v2/${this.reference.repository}/blobs/${digest}?ns=${encodeURIComponent(this.reference.registry)}`;
-    const { statusCode, body } = await request(url, { signal, dispatcher: this.#dispatcher(base) });
-    if (statusCode === 200) return body;
-    body.destroy();
-    throw new RuntimeError("UNKNOWN", `unexpected status from GET request to ${url}: ${statusCode}`);
-  }
-
-  /** Ends all connections, also of bodies that are not read to their end. */
+  /** Closes all connections, including those of unread bodies. */
   async close(): Promise<void> {
-    await Promise.all([...this.#connections.values()].map((connections) => connections.close()));
+    await Promise.all(this.#sessions.map((session) => session.close()));
   }
 
-  #dispatcher(base: string): Dispatcher {
-    const known = this.#connections.get(base) ?? new RegistryConnections(registryCA(new URL(base).host, this.certificatesDirectory));
-    this.#connections.set(base, known);
-    return known.dispatcher;
+  /** The digest of a manifest, by a HEAD request, which does not count against Docker Hub's pull limit. Undefined if none is reported. */
+  manifestDigest(tagOrDigest: string, signal: AbortSignal): Promise<string | undefined> {
+    return retrying(signal, async () => {
+      const response = await this.#send(`manifests/${tagOrDigest}`, { method: "HEAD", headers: { accept }, signal });
+      await response.body.dump();
+      return headerOf(response, "docker-content-digest");
+    });
   }
 
-  /** Throws RuntimeError NOT_FOUND when no host has it, UNKNOWN for anything else. */
-  async manifest(tagOrDigest: string, signal: AbortSignal): Promise<FetchedManifest> {
-    const response = await this.#get(`manifests/${tagOrDigest}`, { accept: manifestTypes }, signal);
-    const body = Buffer.from(await response.arrayBuffer());
-    if (body.length > manifestBytesMax)
-      throw new RuntimeError("UNKNOWN", `manifest has ${body.length} bytes, must be at most ${manifestBytesMax}`);
-    const digest = `sha256:${createHash("sha256").update(body).digest("hex")}`;
-    const expected = tagOrDigest.includes(":") ? tagOrDigest : response.headers.get("docker-content-digest");
-    if (expected?.startsWith("sha256:") && expected !== digest)
-      throw new RuntimeError("FAILED_PRECONDITION", `manifest digest mismatch: expected ${expected}, got ${digest}`);
-    return { digest, mediaType: (response.headers.get("content-type") ?? "").split(";")[0] ?? "", body };
+  /** Throws RuntimeError: NOT_FOUND if no host has it, FAILED_PRECONDITION for a wrong digest, UNKNOWN otherwise. */
+  manifest(tagOrDigest: string, signal: AbortSignal): Promise<FetchedManifest> {
+    return retrying(signal, async () => {
+      if (tagOrDigest.includes(":") && !isSha256(tagOrDigest))
+        throw new RuntimeError("UNKNOWN", `unsupported digest ${JSON.stringify(tagOrDigest)}`);
+      const response = await this.#send(`manifests/${tagOrDigest}`, { method: "GET", headers: { accept }, signal });
+      const body = await readBody(response, manifestBytesMax);
+      const digest = digestOf(createHash("sha256").update(body));
+      const expected = tagOrDigest.includes(":") ? tagOrDigest : headerOf(response, "docker-content-digest");
+      if (expected?.startsWith("sha256:") && expected !== digest)
+        throw new RuntimeError("FAILED_PRECONDITION", `manifest digest mismatch: expected ${expected}, got ${digest}`);
+      return { digest, mediaType: headerOf(response, "content-type")?.split(";")[0] ?? "", body };
+    });
   }
 
-  /** The blob from byte `from` on; `offset` in the answer says where it really begins (0 when the host cannot resume). */
-  async blob(digest: string, from: number, signal: AbortSignal): Promise<{ offset: number; body: ReadableStream<Uint8Array> }> {
-    const response = await this.#get(`blobs/${digest}`, from > 0 ? { range: `bytes=${from}-` } : {}, signal);
-    if (response.body === null) throw new RuntimeError("UNKNOWN", `blob ${digest} came without content`);
-    return { offset: response.status === 206 ? from : 0, body: response.body as ReadableStream<Uint8Array> };
+  /** The bytes of a blob. The digest is verified at the end: the bytes count only if the iteration completes. */
+  stream(blob: Descriptor, signal: AbortSignal): AsyncGenerator<Buffer> {
+    return this.#resume(blob, 0, createHash("sha256"), signal);
   }
 
-  async #get(path: string, headers: Record<string, string>, signal: AbortSignal): Promise<Response> {
-    const problems: RuntimeError[] = [];
-    for (const host of this.hosts) {
-      const url = `${host.base}/v2/${this.reference.repository}/${path}${host.isMirror ? `?ns=${encodeURIComponent(this.reference.registry)}` : ""}`;
+  /** Downloads a blob to `file`, which appears when it is complete and verified. Processes that want the same file share the download. */
+  download(blob: Descriptor, file: string, signal: AbortSignal): Promise<void> {
+    const part = `${file}.part`;
+    const work = async (): Promise<void> => {
+      if (sizeOf(part) > blob.size) rmSync(part, { force: true });
+      const start = sizeOf(part);
       try {
-        return await this.#getFrom(host, url, headers, signal);
+        await this.#append(blob, part, start, signal);
+        renameSync(part, file);
       } catch (error) {
-        signal.throwIfAborted();
-        problems.push(
-          error instanceof RuntimeError
-            ? error
-            : new RuntimeError("UNKNOWN", `failed to do request: Get "${url}": ${describeFetchError(error)}`, { cause: error }),
-        );
+        // Another process took the download over and finished it.
+        if (existsSync(file)) return;
+        if (!isRuntimeError(error, "FAILED_PRECONDITION")) throw error;
+        rmSync(part, { force: true });
+        // What an earlier attempt left may have been the damaged part.
+        if (start === 0) throw error;
+        await work();
+      }
+    };
+    return shareWork(`${file}.work`, { isDone: () => existsSync(file), work, signal });
+  }
+
+  /** One request, without verification. `offset` is 0 if the host ignores ranges. @deprecated Use `stream` or `download`. */
+  async blob(digest: string, from: number, signal: AbortSignal): Promise<{ offset: number; body: ReadableStream<Uint8Array> }> {
+    const { offset, response } = await this.#openBlob(digest, from, signal);
+    return { offset, body: Readable.toWeb(response.body) as ReadableStream<Uint8Array> };
+  }
+
+  /** One request, without verification. @deprecated Use `stream`. */
+  async nearBlob(digest: string, signal: AbortSignal): Promise<Readable> {
+    return (await this.#openBlob(digest, 0, signal)).response.body;
+  }
+
+  /** Writes at explicit positions and never truncates, so that a second writer of the same blob does no harm. */
+  async #append(blob: Descriptor, part: string, start: number, signal: AbortSignal): Promise<void> {
+    const hash = createHash("sha256");
+    const descriptor = openSync(part, constants.O_WRONLY | constants.O_CREAT, 0o644);
+    try {
+      if (start > 0) for await (const chunk of createReadStream(part, { end: start - 1 })) hash.update(chunk as Buffer);
+      let position = start;
+      for await (const chunk of this.#resume(blob, start, hash, signal)) {
+        for (let at = 0; at < chunk.length; ) at += writeSync(descriptor, chunk, at, chunk.length - at, position + at);
+        position += chunk.length;
+      }
+    } finally {
+      closeSync(descriptor);
+    }
+  }
+
+  /** H1, H3. `hash` has seen the bytes before `start`. */
+  async *#resume({ digest, size }: Descriptor, start: number, hash: Hash, signal: AbortSignal): AsyncGenerator<Buffer> {
+    for (let position = start, failures = 0; position < size; ) {
+      try {
+        const { offset, response } = await this.#openBlob(digest, position, signal);
+        let received = offset;
+        for await (const chunk of chunksOf(response)) {
+          const fresh = chunk.subarray(position - received);
+          received += chunk.length;
+          if (received > size) throw new RuntimeError("FAILED_PRECONDITION", `blob ${digest} is larger than its ${size} bytes`);
+          if (fresh.length === 0) continue;
+          hash.update(fresh);
+          position = received;
+          failures = 0;
+          yield fresh;
+        }
+        if (position < size) throw new RegistryError(`blob ${digest} ended after ${received} of ${size} bytes`, { isTransient: true });
+      } catch (error) {
+        await backOff(error, ++failures, signal);
       }
     }
-    // The registry itself, asked last, decides what kind of failure it is; a mirror's refusal is only a detail.
-    const own = problems.at(-1);
-    const notFound = problems.find((problem) => problem.code === "NOT_FOUND");
-    throw own?.code === "UNKNOWN" && notFound !== undefined && this.hosts.length > 1
-      ? notFound
-      : (own ?? new RuntimeError("UNKNOWN", "no registry host to ask"));
+    const actual = digestOf(hash);
+    if (actual === digest) return;
+    const words = `failed commit on ref "layer-${digest}": unexpected commit digest ${actual}, expected ${digest}: failed precondition`;
+    throw new RuntimeError("FAILED_PRECONDITION", `failed to copy: ${words}`);
   }
 
-  async #getFrom(host: RegistryHost, url: string, headers: Record<string, string>, signal: AbortSignal): Promise<Response> {
-    const send = (): Promise<Response> => {
-      const authorization = this.#tokens.get(host.base);
-      return fetch(url, {
-        headers: { "user-agent": "lenj/0.1", ...headers, ...(authorization === undefined ? {} : { authorization }) },
-        redirect: "follow",
-        signal,
-        dispatcher: this.#dispatcher(host.base),
-      });
-    };
-    let response = await send();
-    if (response.status === 401) {
-      await response.arrayBuffer();
-      await this.#authenticate(host, response.headers.get("www-authenticate") ?? "", signal);
-      response = await send();
-    }
-    if (response.ok) return response;
-    const text = (await response.text()).slice(0, 500);
-    if (response.status === 404) {
-      // A registry may know more than that it is not there.
-      const said = messageOf(text);
-      const detail = said === undefined || /^[\w .]*$/.test(said) ? "" : `: ${said}`;
-      throw new RuntimeError("NOT_FOUND", `${url.split("?")[0]}: not found${detail}`);
-    }
-    if (response.status === 401 || response.status === 403)
-      throw new RuntimeError(
-        "UNKNOWN",
-        `pull access denied, repository does not exist or may require authorization: ${describeDenial(text, response)}`,
-      );
-    throw new RuntimeError("UNKNOWN", `unexpected status from GET request to ${url}: ${response.status} ${response.statusText}`);
+  async #openBlob(digest: string, from: number, signal: AbortSignal): Promise<{ offset: number; response: RegistryResponse }> {
+    const response = await this.#send(`blobs/${digest}`, { method: "GET", headers: from > 0 ? { range: `bytes=${from}-` } : {}, signal });
+    return { offset: response.statusCode === 206 ? from : 0, response };
   }
 
-  /** Meets one of the challenges in `header`: by a token where one is to be had, else by the password itself. */
-  async #authenticate(host: RegistryHost, header: string, signal: AbortSignal): Promise<void> {
-    const challenges = parseChallenges(header);
-    const bearer = challenges.find(({ scheme }) => scheme === "bearer");
-    const credentials = host.isMirror ? undefined : this.credentials;
-    const basic =
-      credentials === undefined || credentials.username === ""
-        ? undefined
-        : `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString("base64")}`;
-    if (bearer !== undefined && credentials !== undefined && credentials.registryToken !== "") {
-      this.#tokens.set(host.base, `Bearer ${credentials.registryToken}`);
-      return;
+  async #send(path: string, options: RegistryRequest): Promise<RegistryResponse> {
+    const { registry, repository } = this.reference;
+    let failure: unknown = new RuntimeError("UNKNOWN", "no registry host to ask");
+    let isVerdict = false;
+    for (const session of this.#sessions) {
+      const { isMirror, forwardsCredentials = false } = session.host;
+      try {
+        return await session.send(`/v2/${repository}/${path}${isMirror ? `?ns=${encodeURIComponent(registry)}` : ""}`, options);
+      } catch (error) {
+        options.signal.throwIfAborted();
+        if (hasResponse(error)) {
+          // A pull-through mirror has asked the registry, with retries. A lab's node usually cannot reach the registry itself.
+          isVerdict = forwardsCredentials;
+          failure = isVerdict ? new RegistryError(error.message, { status: error.status, isTransient: false }) : error;
+        } else if (!(failure instanceof RegistryError)) failure = error;
+        else if (!isVerdict) {
+          const isTransient = failure.isTransient || (error instanceof RegistryError && error.isTransient);
+          failure = new RegistryError(`${failure.message}; ${(error as Error).message}`, { status: failure.status, isTransient });
+        }
+      }
     }
-    const { parameters = {} } = bearer ?? {};
-    const realm = parameters["realm"];
-    if (realm === undefined) {
-      if (basic !== undefined && challenges.some(({ scheme }) => scheme === "basic")) this.#tokens.set(host.base, basic);
-      return;
-    }
-    const token = await fetchToken(realm, {
-      service: parameters["service"] ?? "",
-      scope: parameters["scope"] ?? `repository:${this.reference.repository}:pull`,
-      basic,
-      identityToken: credentials?.identityToken ?? "",
-      dispatcher: this.#dispatcher(new URL(realm).origin),
-      signal,
-    });
-    this.#tokens.set(host.base, `Bearer ${token}`);
+    throw failure;
   }
 }
 
-async function fetchToken(
-  realm: string,
-  options: {
-    service: string;
-    scope: string;
-    basic: string | undefined;
-    identityToken: string;
-    dispatcher: Dispatcher;
-    signal: AbortSignal;
-  },
-): Promise<string> {
-  let response: Response;
-  if (options.identityToken !== "") {
-    const form = new URLSearchParams({
-      grant_type: "refresh_token",
-      service: options.service,
-      client_id: "lenj",
-      scope: options.scope,
-      refresh_token: options.identityToken,
-    });
-    response = await fetch(realm, { method: "POST", body: form, signal: options.signal, dispatcher: options.dispatcher });
-  } else {
-    const url = new URL(realm);
-    if (options.service !== "") url.searchParams.set("service", options.service);
-    url.searchParams.set("scope", options.scope);
-    response = await fetch(url, {
-      headers: options.basic === undefined ? {} : { authorization: options.basic },
-      signal: options.signal,
-      dispatcher: options.dispatcher,
-    });
+const hasResponse = (error: unknown): error is RegistryError & { status: number } =>
+  error instanceof RegistryError && error.status !== undefined;
+
+const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+
+const digestOf = (hash: Hash): string => `sha256:${hash.digest("hex")}`;
+
+async function retrying<T>(signal: AbortSignal, attempt: () => Promise<T>): Promise<T> {
+  for (let failures = 1; ; failures++) {
+    try {
+      return await attempt();
+    } catch (error) {
+      await backOff(error, failures, signal);
+    }
   }
-  if (!response.ok)
-    throw new RuntimeError(
-      "UNKNOWN",
-      `failed to authorize: failed to fetch oauth token: unexpected status: ${response.status} ${response.statusText}`,
-    );
-  const answer = (await response.json()) as { token?: string; access_token?: string };
-  const token = answer.token ?? answer.access_token;
-  if (token === undefined) throw new RuntimeError("UNKNOWN", "failed to authorize: no token in response");
-  return token;
 }
 
-function describeDenial(text: string, response: Response): string {
-  return `server message: ${messageOf(text) ?? `${response.status} ${response.statusText}`}`;
-}
-
-const messageOf = (text: string): string | undefined => /"message"\s*:\s*"([^"]*)"/.exec(text)?.[1];
-
-function describeFetchError(error: unknown): string {
-  const cause = (error as { cause?: { code?: string; message?: string } }).cause;
-  return cause?.message ?? cause?.code ?? (error as Error).message;
+/** Throws `error` if it is not to be retried. */
+async function backOff(error: unknown, failures: number, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  const delayMs = planRetry(error, failures);
+  if (delayMs === undefined) throw error;
+  await sleep(delayMs, undefined, { signal });
 }

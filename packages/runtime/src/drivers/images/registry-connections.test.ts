@@ -1,4 +1,4 @@
-import { proxyFor } from "./registry-connections.js";
+import { isListed, isLoopback, proxyFor } from "./registry-connections.js";
 
 describe("proxyFor()", () => {
   const environment = { HTTPS_PROXY: "proxy.example:3128", http_proxy: "http://plain.example:8080" };
@@ -28,4 +28,20 @@ describe("proxyFor()", () => {
   ])("%s with NO_PROXY=%s goes direct: %s", (url, exceptions, isDirect) => {
     expect(proxyFor(new URL(url), { ...environment, NO_PROXY: exceptions }) === undefined).toBe(isDirect);
   });
+});
+
+it.each([
+  ["registry.test:5000", "registry.test:5000", true],
+  ["registry.test:5000", "http://Registry.test:5000/", true],
+  ["registry.test:5000", "registry.test", false],
+  ["10.1.2.3:5000", "10.1.0.0/16", true],
+  ["10.2.2.3:5000", "10.1.0.0/16", false],
+  ["[fd00::1]:5000", "fd00::/8", true],
+])("%s is insecure by the entry %s: %s", (registry, entry, expected) => {
+  expect(isListed(registry, [entry])).toBe(expected);
+});
+
+it("counts only loopback addresses and names below localhost as loopback", () => {
+  const hosts = ["localhost", "k3d.localhost:5000", "127.8.0.1", "[::1]:5000", "127.example.com", "localhost.example.com"];
+  expect(hosts.map((host) => isLoopback(new URL(`http://${host}`)))).toEqual([true, true, true, true, false, false]);
 });

@@ -1,9 +1,10 @@
 // How registries are reached: by way of the machine's proxies, trusting the certificate authorities that the machine trusts.
 //
 // Source: Go's net/http ProxyFromEnvironment and crypto/x509, whose rules operators know from docker and containerd.
+import { lookup } from "node:dns";
 import { existsSync, readFileSync } from "node:fs";
-import { BlockList, isIP } from "node:net";
-import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
+import { BlockList, isIP, type LookupFunction } from "node:net";
+import { createSecureContext, rootCertificates } from "node:tls";
 import { setFlagsFromString } from "node:v8";
 import { Agent, type Dispatcher, ProxyAgent } from "undici";
 
@@ -33,9 +34,29 @@ export function proxyFor(url: URL, environment: Environment = process.env): stri
   return proxy.includes("://") ? proxy : `http://${proxy}`;
 }
 
+const hostnameOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
+
+export function isLoopback(url: URL): boolean {
+  const host = hostnameOf(url);
+  return host === "localhost" || host.endsWith(".localhost") || host === "::1" || isInRange(host, "127.0.0.0", 8);
+}
+
+/** Whether `registry` ("host[:port]") is in a list like docker's insecure-registries: by name, or by a CIDR that contains its IP address. */
+export function isListed(registry: string, list: readonly string[]): boolean {
+  return list.some((entry) => {
+    const name = entry.replace(/^https?:\/\/|\/$/g, "").toLowerCase();
+    const range = /^(.+)\/(\d+)$/.exec(name);
+    if (range === null) return name === registry.toLowerCase();
+    return isInRange(hostnameOf(new URL(`http://${registry}`)), range[1] ?? "", Number(range[2]));
+  });
+}
+
+/** Names below localhost are loopback addresses (RFC 6761), but not every resolver knows that. */
+const lookupHost: LookupFunction = (name, options, done) => lookup(name.endsWith(".localhost") ? "localhost" : name, options, done);
+
 function isExempt(url: URL, exceptions: string): boolean {
-  const host = url.hostname.replace(/^\[|\]$/g, "").toLowerCase();
-  if (host === "localhost" || host === "::1" || /^127\./.test(host)) return true;
+  if (isLoopback(url)) return true;
+  const host = hostnameOf(url);
   const port = url.port || (url.protocol === "https:" ? "443" : "80");
   return exceptions
     .split(",")
@@ -60,18 +81,24 @@ function isInRange(host: string, network: string, prefix: number): boolean {
   return list.check(host, family);
 }
 
-/** Connections of one pull. `authority`: a registry's own, PEM, trusted beside the machine's. */
+export interface RegistryTLS {
+  readonly client?: { readonly cert: string; readonly key: string } | undefined;
+  /** The server's certificate is not verified. */
+  readonly isInsecure?: boolean;
+}
+
+/** Connections of one pull. `authority` is the registry's own CA, PEM, trusted in addition to the host's CAs. */
 export class RegistryConnections {
-  readonly #plain = new Agent();
+  readonly #plain = new Agent({ connect: { lookup: lookupHost } });
   /** By the proxy that they go through; "" for none. */
   readonly #agents = new Map<string, Dispatcher>();
-  #secureContext: SecureContext | undefined;
   /** Chooses the way anew for each request: a redirect may lead to where another one counts. */
   readonly dispatcher: Dispatcher;
 
   constructor(
     private readonly authority: string | undefined,
     private readonly environment: Environment = process.env,
+    private readonly tls: RegistryTLS = {},
   ) {
     // The library parses HTTP in WebAssembly. V8 would spend a quarter of a second and 35 MB on optimising that, for a few headers.
     setFlagsFromString("--no-wasm-dynamic-tiering --no-wasm-tier-up");
@@ -94,13 +121,16 @@ export class RegistryConnections {
     if (known !== undefined) return known;
     // Only now: reading the machine's authorities takes a sixth of a second, and a lab's mirror needs none.
     const { authority, environment } = this;
-    this.#secureContext ??= createSecureContext({
-      ca: [...systemAuthorities(environment), ...(authority === undefined ? [] : [authority])],
+    const { client, isInsecure = false } = this.tls;
+    const secureContext = createSecureContext({
+      ca: isInsecure && proxy === "" ? [] : [...systemAuthorities(environment), ...(authority === undefined ? [] : [authority])],
+      ...client,
     });
-    const tls = { secureContext: this.#secureContext };
+    const proxyTls = { secureContext };
+    const tls = { ...proxyTls, rejectUnauthorized: !isInsecure, lookup: lookupHost };
     // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.
     const agent =
-      proxy === "" ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls: tls, proxyTunnel: false });
+      proxy === "" ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls, proxyTunnel: false });
     this.#agents.set(proxy, agent);
     return agent;
   }
