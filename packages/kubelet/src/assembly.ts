@@ -14,7 +14,7 @@ import { isMirrorOf, withMirrorStatus } from "./core/pod/static-pod.js";
 import type { CPUManager } from "./cpus/cpu-manager.js";
 import { ImageCollector } from "./images/image-collector.js";
 import { ImageList } from "./images/image-list.js";
-import { ImagePuller, type PullRecords } from "./images/image-puller.js";
+import { type FindPreloaded, ImagePuller, type PullRecords } from "./images/image-puller.js";
 import type { MemoryManager } from "./memory/memory-manager.js";
 import type { NodeMeter } from "./node/node-meter.js";
 import { NodePressure, type NodePressureOptions } from "./node/node-pressure.js";
@@ -51,6 +51,8 @@ export interface KubeletPorts
   readonly pullRecords: PullRecords;
   /** For registries, by image, as texts of docker config files; undefined: the node has none. */
   readonly nodeCredentials?: ((image: string) => Promise<readonly string[]>) | undefined;
+  /** Undefined: the node has only the images that its runtime lists. */
+  readonly findPreloaded?: FindPreloaded | undefined;
   /** Of which containers have a part each; undefined: as the runtime has it. */
   readonly swapBytes?: number | undefined;
   /** A container that runs out of memory loses all its processes, not only the largest. */
@@ -375,6 +377,7 @@ export class Kubelet {
         serialize: config.serializeImagePulls,
         records: ports.pullRecords,
         nodeCredentials: ports.nodeCredentials,
+        findPreloaded: ports.findPreloaded,
       }),
       probes: this.probes,
       events,

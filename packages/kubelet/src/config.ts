@@ -53,6 +53,7 @@ export interface KubeletConfig {
   readonly hasLimitedSwap: boolean;
   readonly singleProcessOOMKill: boolean;
   readonly credentialPrograms: { readonly file: string; readonly folder: string } | undefined;
+  readonly preloadedImagesURL?: string | undefined;
   /** When the node goes down; empty: pods are not ended. */
   readonly shutdown: readonly ShutdownPeriod[];
   readonly allowedUnsafeSysctls: readonly string[];
@@ -134,6 +135,7 @@ export function decideConfig(options: KubeletOptions): KubeletConfig {
       options.imageCredentialProviderConfig === ""
         ? undefined
         : { file: options.imageCredentialProviderConfig, folder: options.imageCredentialProviderBinDir },
+    preloadedImagesURL: options.preloadedImagesUrl === "" ? undefined : options.preloadedImagesUrl,
     singleProcessOOMKill: options.singleProcessOomKill,
     hasLimitedSwap: options.memorySwapBehavior === "LimitedSwap",
     shutdown: shutdownPeriods(options),

@@ -56,6 +56,7 @@ export const kubeletFlags = {
   "serialize-image-pulls": boolFlag("Pull one image at a time", true),
   "image-credential-provider-config": stringFlag("File with a CredentialProviderConfig: programs that know the credentials of registries"),
   "image-credential-provider-bin-dir": stringFlag("Folder of these programs"),
+  "preloaded-images-url": stringFlag("HTTP endpoint of a lab's registry that says which images count as present on every node"),
   "image-gc-high-threshold": intFlag("Percent of disk in use from which on images are removed", 85),
   "image-gc-low-threshold": intFlag("Percent of disk in use down to which images are removed", 80),
   "container-log-max-size": stringFlag("Size from which on a container's log is rotated", "10Mi"),
@@ -117,6 +118,8 @@ export function validateOptions(options: KubeletOptions): string[] {
   problems.push(...processorProblems(options), ...memoryProblems(options));
   if ((options.imageCredentialProviderConfig === "") !== (options.imageCredentialProviderBinDir === ""))
     problems.push("--image-credential-provider-config and --image-credential-provider-bin-dir must both be set");
+  if (options.preloadedImagesUrl !== "" && !(options.preloadedImagesUrl.startsWith("http://") && URL.canParse(options.preloadedImagesUrl)))
+    problems.push(`--preloaded-images-url must be an http URL, got ${JSON.stringify(options.preloadedImagesUrl)}`);
   if (!["", "NoSwap", "LimitedSwap"].includes(options.memorySwapBehavior))
     problems.push(
       `--memory-swap-behavior: memorySwap.swapBehavior ${JSON.stringify(options.memorySwapBehavior)} must be one of: "", "LimitedSwap" or "NoSwap"`,

@@ -27,6 +27,7 @@ import { chooseCgroupDriver } from "./cgroup/choose-driver.js";
 import { CRIClient } from "./cri/cri-client.js";
 import { PodObserver } from "./cri/pod-observer.js";
 import { openCredentialPrograms } from "./images/credential-programs.js";
+import { askForPreloadedImages } from "./images/preloaded-images.js";
 import { PullRecordStore } from "./images/pull-record-store.js";
 import { rotateLogsLoop } from "./logs/log-rotation.js";
 import { KubeletMetrics } from "./metrics/kubelet-metrics.js";
@@ -120,6 +121,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     files: openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logger }),
     users: new UserRanges(`${rootDirectory}/pods`),
     pullRecords: new PullRecordStore(rootDirectory),
+    findPreloaded: config.preloadedImagesURL === undefined ? undefined : askForPreloadedImages(config.preloadedImagesURL, logger),
     nodeCredentials: async (image) => [
       ...((await programs?.configsFor(image)) ?? []),
       // Read for each pull: logins expire.

@@ -58,3 +58,30 @@ it.each([
   expect(await puller.ensure({ ...wanted, event: () => undefined, signal: new AbortController().signal })).toMatchObject(outcome);
   expect(pulls).toEqual(expected);
 });
+
+it.each([
+  ["Never", undefined, { digest: "sha256:new" }, 1],
+  ["Never", "web@sha256:old", { digest: "sha256:new" }, 1],
+  ["IfNotPresent", "web@sha256:old", { digest: "sha256:new" }, 1],
+  ["IfNotPresent", "web@sha256:new", { digest: "sha256:new" }, 0],
+  ["IfNotPresent", "web@sha256:old", {}, 0],
+] as const)(
+  "with the policy %s and %s on the node, copies the preloaded image %j %d times",
+  async (imagePullPolicy, onNode, preloaded, copies) => {
+    let pulls = 0;
+    const reasons: string[] = [];
+    const puller = new ImagePuller({
+      ...{ clock: new ManualClock(), random: new SeededRandom(1), serialize: true, objects: {} as never },
+      // An earlier pull with a secret does not restrict a preloaded image.
+      records: { read: async () => undefined, wasBegun: async () => true } as never,
+      findPreloaded: async () => preloaded,
+      cri: {
+        imageStatus: async (name: string) => (name === "sha256:2" ? { id: name } : onNode && { id: "sha256:1", repoDigests: [onNode] }),
+        pullImage: async () => `sha256:${++pulls + 1}`,
+      } as never,
+    });
+    const wanted = { pod: pod({}), container: container("app", { image: "web:1", imagePullPolicy }), sandboxConfig: {} };
+    const found = await puller.ensure({ ...wanted, event: (_, reason) => reasons.push(reason), signal: new AbortController().signal });
+    expect({ found, pulls, reasons }).toMatchObject({ found: { id: `sha256:${copies + 1}` }, pulls: copies, reasons: ["Pulled"] });
+  },
+);

@@ -4,6 +4,7 @@
 // M1. At most one pull runs at a time (serializeImagePulls), and a container never waits without its status saying so.
 // M2. A failed pull is tried again after 10 s doubling to 5 min; meanwhile the container waits as ImagePullBackOff.
 // M3. A pod does not use an image that was pulled with credentials it does not have (core/images/pull-records.ts).
+// M4. A preloaded image counts as present for every pod. The node copies it when a pod first needs it, and again when it was replaced.
 import { createHash } from "node:crypto";
 import type { Clock, Random } from "@lenj/base";
 import { resources } from "@lenj/client";
@@ -32,6 +33,14 @@ export interface PullRecords {
   keepOnly(imageRefs: readonly string[]): Promise<void>;
 }
 
+export interface PreloadedImage {
+  /** Of its manifest. Undefined: any version that the node has will do. */
+  readonly digest?: string;
+}
+
+/** Resolves with undefined if the image is not preloaded. */
+export type FindPreloaded = (image: string, signal: AbortSignal) => Promise<PreloadedImage | undefined>;
+
 type SecretCredential = RegistryCredential & { readonly secret: PullSecret };
 type EnsureInput = Parameters<PodImages["ensure"]>[0];
 
@@ -49,6 +58,7 @@ export class ImagePuller implements PodImages {
       readonly records: PullRecords;
       /** Credentials of the node, for all its pods, as texts of docker config files. */
       readonly nodeCredentials?: ((image: string) => Promise<readonly string[]>) | undefined;
+      readonly findPreloaded?: FindPreloaded | undefined;
     },
   ) {}
 
@@ -72,7 +82,20 @@ export class ImagePuller implements PodImages {
       event("Warning", "InspectFailed", message);
       return { reason: "ImageInspectError", message };
     }
-    if (present !== undefined && policy !== "Always" && (await this.#mayUse(image, present.id, input))) {
+    const preloaded = policy === "Always" ? undefined : await this.options.findPreloaded?.(image, signal);
+    if (preloaded !== undefined && !isCopyOf(preloaded, present)) {
+      try {
+        // Not queued behind other pulls (M1): the image is on this host already.
+        const id = await this.options.cri.pullImage(image, undefined, input.sandboxConfig, { signal });
+        present = await this.options.cri.imageStatus(id, { signal });
+      } catch (error) {
+        if (signal.aborted) throw error;
+        const message = describeCRIError(error);
+        event("Warning", "Failed", `Failed to copy preloaded image ${JSON.stringify(image)} to the node: ${message}`);
+        return { reason: "ErrImagePull", message };
+      }
+    }
+    if (present !== undefined && policy !== "Always" && (preloaded !== undefined || (await this.#mayUse(image, present.id, input)))) {
       event("Normal", "Pulled", `Container image ${JSON.stringify(image)} already present on machine and can be accessed by the pod`);
       return toPulled(present);
     }
@@ -223,6 +246,9 @@ export class ImagePuller implements PodImages {
     return result;
   }
 }
+
+const isCopyOf = ({ digest }: PreloadedImage, image: wire.Image | undefined): boolean =>
+  image !== undefined && (digest === undefined || image.repoDigests.some((name) => name.endsWith(`@${digest}`)));
 
 const decodeBase64 = (text: string): string => Buffer.from(text, "base64").toString("utf8");
 
