@@ -88,7 +88,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     supervisor.addCloser(
       await serveRegistry({
         ...{ address: fabric.address, port: fabric.registryPort, folder: `${paths.state}/registry`, advice: imageAdvice },
-        fetch: (name) => wishes.want(name),
+        fetch: (request) => wishes.want(request),
       }),
     );
     const published = config.published ?? [];

@@ -493,6 +493,7 @@ function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, pat
       `--root=${folder}/runtime`,
       "--state=/run/lenj/runtime",
       `--registry-mirror=http://${fabric.address}:${fabric.registryPort}`,
+      "--registry-mirror-auth",
       `--shared-image-root=${paths.hosts}/images`,
       `--cni-conf-dir=${paths.state}/cni`,
       "--health-port=10351",
@@ -521,6 +522,7 @@ function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, pat
       // How full the machine's own disk is, is no reason to end the lab's pods.
       `--eviction-hard=memory.available<${keptMemory}${config.nodeDiskBytes === undefined ? "" : ",nodefs.available<10%,nodefs.inodesFree<5%"}`,
       "--image-gc-high-threshold=100",
+      `--preloaded-images-url=http://${fabric.address}:${fabric.registryPort}/preloaded`,
       ...(group === undefined ? [] : kubeletArgsOf(group)),
       // Where there is no authority that a start could renew certificates with.
       ...(config.member === undefined ? [] : ["--rotate-certificates"]),

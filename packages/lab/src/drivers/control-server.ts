@@ -90,7 +90,7 @@ async function handle(
       answer(response, {});
       return;
     case "POST /image":
-      wishes.answer(parameter("name") ?? "", parameter("error"));
+      wishes.answer(parameter("id") ?? "", parameter("result"));
       answer(response, {});
       return;
     case "GET /progress":

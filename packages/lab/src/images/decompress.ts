@@ -1,26 +1,19 @@
-// Archives as plain bytes, whatever they are compressed with: by Node.js where it can, else by the machine's own programs.
+// Archives as plain bytes, whatever they are compressed with: gzip and zstd like layers, other formats by the host's commands.
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { closeSync, createReadStream, openSync, readSync } from "node:fs";
-import { PassThrough, type Readable, type Transform } from "node:stream";
-import { pipeline } from "node:stream/promises";
-import zlib from "node:zlib";
+import { PassThrough, Readable } from "node:stream";
+import { decompress } from "@lenj/runtime/registry";
 import { findProgram } from "../drivers/programs.js";
 
 interface Compression {
   readonly name: string;
   /** The first bytes of such a file, in hexadecimal. */
   readonly magic: string;
-  readonly create?: (() => Transform) | undefined;
   /** Decompresses standard input to standard output with `-dc`. */
   readonly program?: string;
 }
 
-/** Node.js 20 has no zstd; later versions do. */
-const createZstd = (zlib as unknown as { createZstdDecompress?: () => Transform }).createZstdDecompress;
-
 const compressions: readonly Compression[] = [
-  { name: "gzip", magic: "1f8b", create: () => zlib.createGunzip() },
-  { name: "zstd", magic: "28b52ffd", create: createZstd, program: "zstd" },
   { name: "xz", magic: "fd377a585a00", program: "xz" },
   { name: "bzip2", magic: "425a68", program: "bzip2" },
   { name: "lz4", magic: "04224d18", program: "lz4" },
@@ -32,9 +25,8 @@ const compressions: readonly Compression[] = [
 export function openDecompressed(file: string): Readable {
   const head = readHead(file);
   const compression = compressions.find(({ magic }) => head.startsWith(magic));
-  if (compression === undefined) return createReadStream(file);
-  const { name, create, program } = compression;
-  if (create !== undefined) return through(createReadStream(file), create());
+  if (compression === undefined) return Readable.from(decompress(createReadStream(file)), { objectMode: false });
+  const { name, program } = compression;
   const path = program === undefined ? undefined : findProgram(program);
   if (path === undefined) {
     const way = program === undefined ? "unpack it" : `install the program ${program}, or decompress it`;
@@ -51,12 +43,6 @@ function readHead(file: string): string {
   } finally {
     closeSync(descriptor);
   }
-}
-
-function through(source: Readable, transform: Transform): Readable {
-  // A failure destroys both, and whoever reads sees it.
-  pipeline(source, transform).catch(() => {});
-  return transform;
 }
 
 function throughProgram(file: string, program: string, name: string): Readable {

@@ -1,15 +1,8 @@
 // Logins that `docker login` keeps: in its file, or with the helper that the file names.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { homedir } from "node:os";
-
-export interface RegistryLogin {
-  readonly username: string;
-  readonly password: string;
-  /** Instead of a password, for a registry that gave one. */
-  readonly identityToken: string;
-  readonly registryToken: string;
-}
+import type { RegistryCredentials } from "@lenj/runtime/registry";
+import { dockerDirectory } from "./docker-settings.js";
 
 interface DockerConfig {
   readonly auths?: Readonly<
@@ -24,8 +17,8 @@ const helperMsMax = 30_000;
 const dockerHub = "https://index.docker.io/v1/";
 
 /** The login for a registry ("docker.io", "quay.io", "127.0.0.1:5000"); undefined where there is none. Throws Error when the file cannot be read. */
-export function loginFor(registry: string, environment: NodeJS.ProcessEnv = process.env): RegistryLogin | undefined {
-  const file = `${environment["DOCKER_CONFIG"] || `${environment["HOME"] ?? homedir()}/.docker`}/config.json`;
+export function loginFor(registry: string, environment: NodeJS.ProcessEnv = process.env): RegistryCredentials | undefined {
+  const file = `${dockerDirectory(environment)}/config.json`;
   if (!existsSync(file)) return undefined;
   let config: DockerConfig;
   try {
@@ -53,7 +46,7 @@ export function loginFor(registry: string, environment: NodeJS.ProcessEnv = proc
 const hostOf = (name: string): string => name.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
 
 /** Source: docker-credential-helpers. A helper that knows nothing ends with an error, which is no login. */
-function askHelper(helper: string, key: string, env: NodeJS.ProcessEnv): RegistryLogin | undefined {
+function askHelper(helper: string, key: string, env: NodeJS.ProcessEnv): RegistryCredentials | undefined {
   if (!/^[\w.-]+$/.test(helper)) throw new Error(`Cannot run the credential helper ${JSON.stringify(helper)}: it is no name of a program`);
   const { status, stdout } = spawnSync(`docker-credential-${helper}`, ["get"], { input: key, env, encoding: "utf8", timeout: helperMsMax });
   if (status !== 0) return undefined;

@@ -1,7 +1,8 @@
 // Images of a lab on disk: content by digest, names in one small file. Served by registry.ts, filled by the builders and by `lenj image load`.
 //
 // I1. A blob's file name is the SHA-256 of its bytes; it appears under that name only when it is complete.
-// I2. A name points at a manifest whose blobs are all present.
+// I2. A name is set only when all blobs of the image for this platform are present.
+// I3. Commands and the helper change the names one at a time.
 import { createHash, randomUUID } from "node:crypto";
 import {
   closeSync,
@@ -20,26 +21,33 @@ import {
 import type { Readable } from "node:stream";
 import { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { type Descriptor, formatImageReference, isSha256, type Manifest, parseImageReference, resolveImage } from "@lenj/runtime/core";
 
-export interface Descriptor {
-  readonly mediaType: string;
-  readonly digest: string;
-  readonly size: number;
+export type { Descriptor, Manifest };
+
+/** What a name points at, and how it got there. */
+export interface NamedImage extends Descriptor {
+  /**
+   * "load" and "pull" are the commands; "cache" is a pull on behalf of a node.
+   * Undefined for Lenj's own images and for names stored before origins were recorded, which count as loaded.
+   */
+  readonly origin?: "load" | "pull" | "cache";
+  /** Hashes of the pod credentials that the registry accepted for it. Undefined: any pod may have it. */
+  readonly logins?: readonly string[];
 }
 
-/** An image, or with `manifests` an index of images. */
-export interface Manifest {
-  readonly config?: Descriptor;
-  readonly layers?: readonly Descriptor[];
-  readonly manifests?: readonly Descriptor[];
-}
+/** The registry name of Lenj's own images. No such host exists. */
+export const ownRegistry = "lenj.local";
+
+const manifestBytesMax = 8 * 1024 * 1024;
+/** A lock on the names that is held this long belongs to a process that was killed. */
+const lockMsMax = 10_000;
 
 export const mediaTypes = {
   manifest: "application/vnd.oci.image.manifest.v1+json",
   index: "application/vnd.oci.image.index.v1+json",
   config: "application/vnd.oci.image.config.v1+json",
   layerTar: "application/vnd.oci.image.layer.v1.tar",
-  layerGzip: "application/vnd.oci.image.layer.v1.tar+gzip",
 } as const;
 
 export class ImageStore {
@@ -48,7 +56,7 @@ export class ImageStore {
   }
 
   blobPath(digest: string): string {
-    if (!/^sha256:[0-9a-f]{64}$/.test(digest)) throw new Error(`Cannot read blob ${JSON.stringify(digest)}: must be a sha256 digest`);
+    if (!isSha256(digest)) throw new Error(`Cannot read blob ${JSON.stringify(digest)}: must be a sha256 digest`);
     return `${this.folder}/blobs/${digest.slice("sha256:".length)}`;
   }
 
@@ -74,8 +82,24 @@ export class ImageStore {
     rmSync(this.blobPath(digest), { force: true });
   }
 
-  /** Digests of everything that an image with a name consists of. */
-  usedDigests(): Set<string> {
+  /** Digests of the manifests from `digest` down to the image for this platform. Undefined unless all of that image is present. */
+  async manifestsOf(digest: string): Promise<string[] | undefined> {
+    const manifests: string[] = [];
+    const read = (next: string): string => {
+      if (this.blobSize(next) > manifestBytesMax) throw new Error(`${next} is not a manifest`);
+      manifests.push(next);
+      return this.readBlob(next).toString("utf8");
+    };
+    try {
+      const { config, layers } = await resolveImage(read(digest), process.arch, (entry) => read(entry.digest));
+      return [config, ...layers].every((blob) => this.hasBlob(blob.digest)) ? manifests : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Digests of everything that `images` consist of; by default, all named images. */
+  usedDigests(images: readonly Descriptor[] = Object.values(this.names())): Set<string> {
     const used = new Set<string>();
     const visit = ({ digest }: Descriptor): void => {
       if (used.has(digest)) return;
@@ -85,12 +109,12 @@ export class ImageStore {
       for (const { digest: part } of [...(config === undefined ? [] : [config]), ...layers]) used.add(part);
       manifests.forEach(visit);
     };
-    Object.values(this.names()).forEach(visit);
+    images.forEach(visit);
     return used;
   }
 
-  streamBlob(digest: string): Readable {
-    return createReadStream(this.blobPath(digest), { highWaterMark: 1024 * 1024 });
+  streamBlob(digest: string, start = 0): Readable {
+    return createReadStream(this.blobPath(digest), { start, highWaterMark: 1024 * 1024 });
   }
 
   blobSize(digest: string): number {
@@ -133,25 +157,58 @@ export class ImageStore {
   }
 
   /** All names: "registry/repository:tag" to manifest descriptor. */
-  names(): Readonly<Record<string, Descriptor>> {
+  names(): Readonly<Record<string, NamedImage>> {
     const file = `${this.folder}/names.json`;
-    return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Record<string, Descriptor>) : {};
+    return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Record<string, NamedImage>) : {};
   }
 
-  setName(name: string, manifest: Descriptor): void {
+  setName(name: string, image: NamedImage): void {
+    this.updateName(name, () => image);
+  }
+
+  /** I3. `change` returns undefined to remove the name. */
+  updateName(name: string, change: (current: NamedImage | undefined) => NamedImage | undefined): void {
     const file = `${this.folder}/names.json`;
-    writeFileSync(`${file}.tmp`, JSON.stringify({ ...this.names(), [name]: manifest }, null, 1));
-    renameSync(`${file}.tmp`, file);
+    withLock(`${file}.lock`, () => {
+      const names = this.names();
+      writeFileSync(`${file}.tmp`, JSON.stringify({ ...names, [name]: change(names[name]) }, null, 1));
+      renameSync(`${file}.tmp`, file);
+    });
+  }
+
+  /** Removes a name, and the blobs that no other name needs. Throws Error if there is no such image, or if it is one of Lenj's own. */
+  remove(name: string): void {
+    const image = this.names()[name];
+    if (image === undefined) throw new Error(`Cannot remove ${name}: the lab has no such image. \`lenj image list\` shows the names.`);
+    if (isBuiltIn(name, image)) throw new Error(`Cannot remove ${name}: it is built into every lab.`);
+    this.updateName(name, () => undefined);
+    const used = this.usedDigests();
+    for (const digest of this.usedDigests([image])) if (!used.has(digest)) this.removeBlob(digest);
   }
 }
 
-/** "nginx" → "docker.io/library/nginx:latest", as every docker-like tool reads names. */
+export const isBuiltIn = (name: string, { origin }: NamedImage): boolean =>
+  origin === undefined && /^lenj\.local\/(pause|web|store):/.test(name);
+
+/** "nginx" → "docker.io/library/nginx:latest". A digest replaces the tag. Throws RangeError for a malformed name. */
 export function normalizeImageName(name: string): string {
-  const slash = name.indexOf("/");
-  const first = slash === -1 ? "" : name.slice(0, slash);
-  const hasRegistry = first.includes(".") || first.includes(":") || first === "localhost";
-  const registry = hasRegistry ? first : "docker.io";
-  let rest = hasRegistry ? name.slice(slash + 1) : name;
-  if (registry === "docker.io" && !rest.includes("/")) rest = `library/${rest}`;
-  return `${registry}/${rest}${rest.includes(":") ? "" : ":latest"}`;
+  const reference = parseImageReference(name);
+  return formatImageReference(reference.digest === undefined ? reference : { ...reference, tag: undefined });
+}
+
+function withLock(file: string, work: () => void): void {
+  const pause = new Int32Array(new SharedArrayBuffer(4));
+  for (const startMs = performance.now(); performance.now() - startMs < lockMsMax; Atomics.wait(pause, 0, 0, 10)) {
+    try {
+      closeSync(openSync(file, "wx"));
+      break;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+    }
+  }
+  try {
+    work();
+  } finally {
+    rmSync(file, { force: true });
+  }
 }

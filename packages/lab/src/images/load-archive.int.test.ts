@@ -106,6 +106,9 @@ it("checks the layers of docker's archives, whose names say nothing, against the
   const manifest = Buffer.from(JSON.stringify([{ Config: "c.json", RepoTags: ["t:2"], Layers: ["a/layer.tar"] }]));
   const archive = (bytes: Buffer): Promise<Buffer> => tarOf({ "c.json": config, "a/layer.tar": bytes, "manifest.json": manifest });
   expect(await load(write("docker.tar", await archive(gzipSync(layer))))).toEqual(["docker.io/library/t:2"]);
+  const zstd = spawnSync("zstd", ["-c"], { input: layer }).stdout;
+  expect(await load(write("zstd.tar", await archive(zstd)))).toEqual(["docker.io/library/t:2"]);
+  await expect(loadArchive(store, `${folder}/docker.tar`, "My App")).rejects.toThrow('failed to parse image reference "My App"');
   await expect(load(write("other.tar", await archive(await tarOf({ other: layer }))))).rejects.toThrow("layer a/layer.tar is damaged");
 });
 

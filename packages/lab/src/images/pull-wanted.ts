@@ -1,37 +1,26 @@
-// Pulls the images that a lab's nodes ask for, on the machine's side.
+// The helper's side of wishes.ts: pulls the images that a lab's nodes ask for.
 import { createInterface } from "node:readline";
 import type { ControlClient } from "../drivers/control-client.js";
 import { ImageStore } from "./image-store.js";
-import { pullImage } from "./pull.js";
+import { pullForNode } from "./pull.js";
+import type { PullRequest } from "./wishes.js";
 
-/** Further ones wait. */
-const pullsAtOnce = 4;
+/** The result travels in a URL, which has a size limit. */
+const messageLengthMax = 1_500;
 
-/** Resolves when the supervisor has ended. */
+/** Resolves when the supervisor has exited. */
 export async function pullWanted(control: ControlClient, say: (text: string) => void): Promise<void> {
   const store = new ImageStore(`${control.lab.paths.state}/registry`);
-  const waiting: string[] = [];
-  let pulling = 0;
-  const pull = async (name: string): Promise<void> => {
-    say(`pulling ${name}`);
-    try {
-      await pullImage(name, { store, signal: new AbortController().signal, onProgress: (text) => say(`${name}: ${text}`) });
-      say(`pulled ${name}`);
-      await control.post("/image", { name });
-    } catch (error) {
-      const words = error instanceof Error ? error.message : String(error);
-      say(`cannot pull ${name}: ${words}`);
-      await control.post("/image", { name, error: words });
-    }
+  const pull = async ({ id, ...request }: PullRequest & { readonly id: string }): Promise<void> => {
+    const { name, login } = request;
+    say(`pulling ${name}${login === undefined ? "" : " with a pod's credentials"}`);
+    const onProgress = (text: string): void => say(`${name}: ${text}`);
+    const result = await pullForNode(request, { store, signal: new AbortController().signal, onProgress });
+    say("manifest" in result ? `pulled ${name}: ${result.manifest.digest}` : `cannot pull ${name}: ${result.message}`);
+    const sent = "manifest" in result ? result : { ...result, message: result.message.slice(0, messageLengthMax) };
+    await control.post("/image", { id, result: JSON.stringify(sent) });
   };
-  const pullAll = async (): Promise<void> => {
-    if (pulling === pullsAtOnce) return;
-    pulling++;
-    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) await pull(name);
-    pulling--;
-  };
-  for await (const name of createInterface({ input: await control.wanted("images") })) {
-    waiting.push(name);
-    pullAll().catch(() => {}); // The supervisor is gone, and with it who wanted to know.
-  }
+  // The post fails only if the supervisor is gone, and with it the node that was waiting.
+  for await (const line of createInterface({ input: await control.wanted("images") }))
+    pull(JSON.parse(line) as PullRequest & { id: string }).catch(() => {});
 }

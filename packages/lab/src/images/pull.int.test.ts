@@ -1,5 +1,5 @@
 // Images from a registry that wants a login, on this machine: by name, and when a node asks for one.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -50,7 +50,7 @@ describe("an image in a registry", () => {
     const name = `${registry.host}/shop/web:1`;
     expect(await pull(name)).toBe(name);
     expect([...store.usedDigests()].every((digest) => store.hasBlob(digest))).toBe(true);
-    expect(said[0]).toMatch(/^\d parts, /);
+    expect(said[0]).toMatch(/^downloading \d blobs, /);
     await expect(pull(`${registry.host}/shop/nothing:1`)).rejects.toThrow("not found");
     expect(loginFor("elsewhere.example")).toBeUndefined();
   }, 90_000);
@@ -76,15 +76,18 @@ describe("an image in a registry", () => {
     startMachineHelper(lab);
     const port = await freePort();
     const options = { address: "127.0.0.1", port, folder: store.folder, advice: "type this" };
-    const close = await serveRegistry({ ...options, fetch: (name) => wishes.want(name) });
+    const close = await serveRegistry({ ...options, fetch: (request) => wishes.want(request) });
     try {
-      // An empty answer: the helper is not there yet.
-      while ((await wishes.want(`${registry.host}/shop/other:1`)) === "") await new Promise((resolve) => setTimeout(resolve, 50));
+      const isHelperThere = async (): Promise<boolean> => {
+        const result = await wishes.want({ name: `${registry.host}/shop/nothing:1` });
+        return "failure" in result && result.failure !== "disabled";
+      };
+      while (!(await isHelperThere())) await new Promise((resolve) => setTimeout(resolve, 50));
       const ask = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}/v2/${path}?ns=${registry.host}`);
       expect((await ask("shop/other/manifests/1")).status).toBe(200);
       const missing = await ask("shop/nothing/manifests/1");
       expect(missing.status).toBe(404);
-      expect(await missing.text()).toMatch(/manifest unknown: .*shop\/nothing:1: .*not found.*: type this/);
+      expect(await missing.text()).toMatch(/shop\/nothing\/manifests\/1: not found: manifest unknown/);
     } finally {
       await close();
       await closeControl();
@@ -94,7 +97,7 @@ describe("an image in a registry", () => {
 });
 
 describe("the command", () => {
-  it("pulls by the machine's proxy and authorities", async () => {
+  it("pulls with the host's proxy and CAs, removes, and refuses a Compose lab", async () => {
     const folder = mkdtempSync(`${tmpdir()}/lenj-pull-`);
     const registry = new TestRegistry();
     const { ca, tls } = makeCertificates(folder);
@@ -123,6 +126,11 @@ describe("the command", () => {
       expect(await reader.type("lenj image pull nginx:1.27")).toBe("docker.io/library/nginx:1.27\n");
       expect(await reader.type("lenj image list")).toBe("docker.io/library/nginx:1.27\n");
       expect(registry.requests[0]).toBe("GET /v2/library/nginx/manifests/1.27");
+      expect(await reader.type("lenj image remove nginx:1.27")).toBe("docker.io/library/nginx:1.27\n");
+      expect([await reader.type("lenj image list"), readdirSync(`${folder}/registry/blobs`)]).toEqual(["", []]);
+      await expect(reader.type("lenj image remove nginx:1.27")).rejects.toThrow("the lab has no such image");
+      writeLab({ config: { id: labIdentity(folder), containers: {} } as LabConfig, paths });
+      await expect(reader.type("lenj image load web.tar")).rejects.toThrow("does not work in a Compose lab");
     } finally {
       proxy.closeAllConnections();
       proxy.close();

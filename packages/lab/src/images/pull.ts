@@ -1,105 +1,112 @@
-// Brings an image from its registry into the lab, on the machine's side: with its proxies, its authorities and its docker logins.
-import { Readable } from "node:stream";
-import type { ReadableStream } from "node:stream/web";
-import { formatImageReference, type ImageReference, parseImageReference } from "@lenj/runtime/core";
-import { hostsFor, RegistryClient, registryCA } from "@lenj/runtime/registry";
+// Pulls an image from its registry into the lab. Runs on the host, with the host's proxy settings, CAs and docker credentials.
+import { parseImageReference, resolveImage } from "@lenj/runtime/core";
+import { RegistryClient, RegistryError, serverOf } from "@lenj/runtime/registry";
 import { loginFor } from "./docker-credentials.js";
-import type { Descriptor, ImageStore, Manifest } from "./image-store.js";
+import { settingsFor } from "./docker-settings.js";
+import { type Descriptor, type ImageStore, mediaTypes, type NamedImage, normalizeImageName } from "./image-store.js";
+import { hashLogin, type PodLogin, type PullRequest, type PullResult } from "./wishes.js";
 
-/** Where docker keeps the authorities of registries. */
-const certificatesFolder = "/etc/docker/certs.d";
-const layersAtOnce = 3;
-const attempts = 3;
-const indexDepthMax = 4;
-const architecture = process.arch === "x64" ? "amd64" : process.arch;
-
-interface IndexEntry extends Descriptor {
-  readonly platform?: { readonly os: string; readonly architecture: string };
-}
+const blobsAtOnce = 3;
+/** Remembered for one name. Pods with other credentials need the registry. */
+const loginsMax = 100;
 
 export interface PullOptions {
   readonly store: ImageStore;
   readonly signal: AbortSignal;
-  /** Told of each part that is there. */
   readonly onProgress: (text: string) => void;
 }
 
-/** Resolves with the image's full name. Throws Error in the registry's words. */
-export async function pullImage(name: string, { store, signal, onProgress }: PullOptions): Promise<string> {
-  const reference = parseImageReference(name);
-  const { registry } = reference;
-  const own = registry === "docker.io" ? "registry-1.docker.io" : registry;
-  const hosts = hostsFor(registry, [], registryCA(own, certificatesFolder) !== undefined);
-  const client = new RegistryClient(reference, hosts, loginFor(registry), certificatesFolder);
+/** `lenj image pull`. Resolves with the image's full name. Throws Error with the registry's message. */
+export async function pullImage(name: string, options: PullOptions): Promise<string> {
+  const full = normalizeImageName(name);
+  const manifest = await withClient(full, undefined, async (client) => download(client, await lookUp(client, full, options), options));
+  options.store.setName(full, { ...manifest, origin: "pull" });
+  return full;
+}
+
+/** Pulls on behalf of a node. Never rejects. */
+export async function pullForNode({ name, login }: PullRequest, options: PullOptions): Promise<PullResult> {
+  let isLookedUp = false;
   try {
-    const manifest = await pullManifest(client, store, reference.digest ?? reference.tag ?? "latest", signal, 0);
-    const parts = partsOf(store, manifest).filter(({ digest }) => !store.hasBlob(digest));
-    const bytes = parts.reduce((sum, { size }) => sum + size, 0);
-    const [all, waiting] = [parts.length, [...parts]];
-    if (all > 0) onProgress(`${all} parts, ${formatSize(bytes)}`);
-    const pullNext = async (): Promise<void> => {
-      for (let part = waiting.shift(); part !== undefined; part = waiting.shift()) {
-        await pullBlob(client, store, part, signal);
-        onProgress(`${formatSize(part.size)} of ${formatSize(bytes)} more is here`);
-      }
-    };
-    await Promise.all(Array.from({ length: layersAtOnce }, pullNext));
-    const full = fullName(reference);
-    store.setName(full, manifest);
-    return full;
+    const manifest = await withClient(name, login, async (client) => {
+      const found = await lookUp(client, name, options);
+      isLookedUp = true;
+      return download(client, found, options);
+    });
+    options.store.updateName(name, (current) => recordPull(current, manifest, login));
+    return { manifest };
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    if (error instanceof RegistryError && error.isDenied) return { failure: "denied", message };
+    // After the lookup, a cached image is known to be out of date.
+    if (isLookedUp || !(error instanceof RegistryError)) return { failure: "failed", message };
+    return { failure: error.isOutage ? "unreachable" : error.status === 404 ? "not-found" : "failed", message };
+  }
+}
+
+function recordPull(current: NamedImage | undefined, manifest: Descriptor, login: PodLogin | undefined): NamedImage {
+  // Loaded while the pull was running.
+  if (current !== undefined && current.origin !== "pull" && current.origin !== "cache") return current;
+  const origin = current?.origin ?? "cache";
+  const wasOpen = current?.digest === manifest.digest && current.logins === undefined;
+  if (login === undefined || origin === "pull" || wasOpen) return { ...manifest, origin };
+  return { ...manifest, origin, logins: [...new Set([hashLogin(login), ...(current?.logins ?? [])])].slice(0, loginsMax) };
+}
+
+/** A pod's credentials replace those of the host, so that wrong ones fail. */
+async function withClient<T>(name: string, login: PodLogin | undefined, work: (client: RegistryClient) => Promise<T>): Promise<T> {
+  const reference = parseImageReference(name);
+  const credentials = login === undefined ? loginFor(reference.registry) : { ...login, identityToken: "", registryToken: "" };
+  const client = RegistryClient.open(reference, credentials, settingsFor(serverOf(reference.registry)));
+  try {
+    return await work(client);
   } finally {
     await client.close();
   }
 }
 
-/** As the lab's registry is asked for it. */
-const fullName = (reference: ImageReference): string =>
-  reference.digest === undefined ? formatImageReference(reference) : formatImageReference({ ...reference, tag: undefined });
-
-/** Stores the manifest, and of an index those for this machine. */
-async function pullManifest(
-  client: RegistryClient,
-  store: ImageStore,
-  which: string,
-  signal: AbortSignal,
-  depth: number,
-): Promise<Descriptor> {
-  const { body, mediaType } = await client.manifest(which, signal);
-  const descriptor = store.putBytes(body, mediaType);
-  const { manifests } = JSON.parse(body.toString("utf8")) as { manifests?: readonly IndexEntry[] };
-  if (manifests === undefined) return descriptor;
-  if (depth >= indexDepthMax) throw new Error(`its indexes lie more than ${indexDepthMax} deep in each other`);
-  const own = manifests.filter(({ platform }) => isOwn(platform));
-  if (own.length === 0) {
-    const others = manifests.map(({ platform }) => `${platform?.os}/${platform?.architecture}`).join(", ");
-    throw new Error(`it has no image for linux/${architecture}, only for ${others}`);
+/** Asks the registry what `name` is now, and stores that manifest. */
+async function lookUp(client: RegistryClient, name: string, { store, signal }: PullOptions): Promise<Descriptor> {
+  const { digest, tag = "latest" } = parseImageReference(name);
+  const known = store.names()[name];
+  if (known !== undefined && store.hasBlob(known.digest)) {
+    const current = await client.manifestDigest(digest ?? tag, signal).catch((error: unknown) => {
+      // The response to HEAD has no message, so a refusal is repeated with GET.
+      if (error instanceof RegistryError && !error.isOutage) return undefined;
+      throw error;
+    });
+    if (current === known.digest) return { mediaType: known.mediaType, digest: known.digest, size: known.size };
   }
-  for (const { digest } of own) await pullManifest(client, store, digest, signal, depth + 1);
-  return descriptor;
+  const { body, mediaType } = await client.manifest(digest ?? tag, signal);
+  return store.putBytes(body, mediaType);
 }
 
-const isOwn = (platform: IndexEntry["platform"]): boolean =>
-  platform === undefined || (platform.os === "linux" && platform.architecture === architecture);
-
-function partsOf(store: ImageStore, { digest }: Descriptor): Descriptor[] {
-  const { config, layers = [], manifests = [] } = JSON.parse(store.readBlob(digest).toString("utf8")) as Manifest;
-  const inner = manifests.filter((entry) => isOwn((entry as IndexEntry).platform)).flatMap((entry) => partsOf(store, entry));
-  return [...new Map([...(config === undefined ? [] : [config]), ...layers, ...inner].map((part) => [part.digest, part])).values()];
-}
-
-async function pullBlob(client: RegistryClient, store: ImageStore, { digest, mediaType }: Descriptor, signal: AbortSignal): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      const { body } = await client.blob(digest, 0, signal);
-      const found = await store.putStream(Readable.fromWeb(body as ReadableStream), mediaType);
-      if (found.digest === digest) return;
-      store.removeBlob(found.digest);
-      throw new Error(`the registry sent ${found.digest} for ${digest}`);
-    } catch (error) {
-      signal.throwIfAborted();
-      if (attempt === attempts) throw error;
+/** Downloads what the store lacks of the image for this platform. */
+async function download(client: RegistryClient, manifest: Descriptor, { store, signal, onProgress }: PullOptions): Promise<Descriptor> {
+  const read = async ({ digest }: Descriptor): Promise<string> => {
+    if (!store.hasBlob(digest)) store.putBytes((await client.manifest(digest, signal)).body, mediaTypes.manifest);
+    return store.readBlob(digest).toString("utf8");
+  };
+  const { config, layers } = await resolveImage(await read(manifest), process.arch, read);
+  const waiting = [...new Map([config, ...layers].map((blob) => [blob.digest, blob])).values()].filter(
+    ({ digest }) => !store.hasBlob(digest),
+  );
+  const totalBytes = waiting.reduce((sum, { size }) => sum + size, 0);
+  if (waiting.length > 0) onProgress(`downloading ${waiting.length} blobs, ${formatSize(totalBytes)}`);
+  // The first failure stops the other downloads. The next pull resumes them.
+  const failed = new AbortController();
+  const stop = AbortSignal.any([signal, failed.signal]);
+  let doneBytes = 0;
+  const work = async (): Promise<void> => {
+    for (let blob = waiting.shift(); blob !== undefined; blob = waiting.shift()) {
+      await client.download(blob, store.blobPath(blob.digest), stop);
+      doneBytes += blob.size;
+      onProgress(`${formatSize(doneBytes)} of ${formatSize(totalBytes)}`);
     }
-  }
+  };
+  await Promise.all(Array.from({ length: blobsAtOnce }, () => work().catch((error: unknown) => failed.abort(error))));
+  stop.throwIfAborted();
+  return manifest;
 }
 
 const formatSize = (bytes: number): string => (bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`);

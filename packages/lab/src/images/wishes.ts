@@ -1,57 +1,66 @@
-// Images that nodes ask for and the lab does not have: told to the helper on the machine's side, which can reach their registries.
+// Pulls that the lab's registry hands to the helper on the host, which can reach other registries.
 //
-// Owns:  the list of wishes and who waits for them. The helper's connection is its life: it ends when the supervisor does.
+// Owns:  the pending requests. The helper's connection is its life: it exits when the supervisor does.
+// W1. Each request is looked up by itself, with its own credentials, so it sees every push that preceded it. Downloads are shared.
+// W2. A request has no time limit: the pod stays in Pulling while the download makes progress.
+import { createHash } from "node:crypto";
 import type { ServerResponse } from "node:http";
+import type { Descriptor } from "./image-store.js";
 
-/** A runtime gives up on a registry that says nothing for longer; its next attempt finds the image, or the same wish. */
-const waitMsMax = 240_000;
-/** Of different images at once; further ones are refused, and asked for again by their nodes. */
-const wishesMax = 1_000;
-
-interface Wish {
-  readonly done: Promise<string | undefined>;
-  readonly resolve: (error: string | undefined) => void;
+/** Credentials from a pod's imagePullSecrets. */
+export interface PodLogin {
+  readonly username: string;
+  readonly password: string;
 }
 
-export class ImageWishes {
-  readonly #wishes = new Map<string, Wish>();
-  #helper: ServerResponse | undefined;
+export interface PullRequest {
+  /** Full name, with either a tag or a digest. */
+  readonly name: string;
+  readonly login?: PodLogin | undefined;
+}
 
-  /** The helper reads names from `response`, one a line, for as long as the lab lives. */
+/** "unreachable": the registry said nothing about the name. "disabled": no helper runs, so nobody was asked. */
+export type PullFailure = "not-found" | "denied" | "unreachable" | "failed" | "disabled";
+
+export type PullResult = { readonly manifest: Descriptor } | { readonly failure: PullFailure; readonly message: string };
+
+/** Further requests fail, and their kubelets retry. */
+const pendingMax = 1_000;
+
+export const hashLogin = ({ username, password }: PodLogin): string =>
+  createHash("sha256")
+    .update(JSON.stringify([username, password]))
+    .digest("hex");
+
+export class ImageWishes {
+  readonly #pending = new Map<string, (result: PullResult) => void>();
+  #helper: ServerResponse | undefined;
+  #count = 0;
+
+  /** The helper reads requests from `response`, one JSON object with an `id` on each line, for as long as the lab runs. */
   serve(response: ServerResponse): void {
-    this.#helper = response.writeHead(200, { "content-type": "text/plain" });
+    this.#helper = response.writeHead(200, { "content-type": "application/x-ndjson" });
     response.flushHeaders();
-    for (const name of this.#wishes.keys()) response.write(`${name}\n`);
     response.once("close", () => {
       if (this.#helper !== response) return;
       this.#helper = undefined;
-      for (const name of [...this.#wishes.keys()]) this.answer(name, "the lab's helper for images has ended");
+      for (const resolve of this.#pending.values()) resolve({ failure: "failed", message: "the lab's image helper has exited" });
+      this.#pending.clear();
     });
   }
 
-  /** Resolves with why the image is not there; undefined when it is. */
-  async want(name: string): Promise<string | undefined> {
-    if (this.#helper === undefined) return "";
-    let wish = this.#wishes.get(name);
-    if (wish === undefined) {
-      if (this.#wishes.size >= wishesMax) return `${wishesMax} others are being pulled; wait for the next attempt`;
-      let resolve: Wish["resolve"] = () => {};
-      const done = new Promise<string | undefined>((settle) => {
-        resolve = settle;
-      });
-      wish = { done, resolve };
-      this.#wishes.set(name, wish);
-      this.#helper.write(`${name}\n`);
-    }
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<string>((resolve) => {
-      timer = setTimeout(() => resolve("it is still being pulled; wait for the next attempt"), waitMsMax);
-    });
-    return Promise.race([wish.done, late]).finally(() => clearTimeout(timer));
+  async want(request: PullRequest): Promise<PullResult> {
+    const helper = this.#helper;
+    if (helper === undefined) return { failure: "disabled", message: "" };
+    if (this.#pending.size >= pendingMax) return { failure: "failed", message: `the lab is already running ${pendingMax} pulls` };
+    const id = String(++this.#count);
+    helper.write(`${JSON.stringify({ id, ...request })}\n`);
+    return new Promise((resolve) => this.#pending.set(id, resolve));
   }
 
-  answer(name: string, error: string | undefined): void {
-    this.#wishes.get(name)?.resolve(error);
-    this.#wishes.delete(name);
+  /** `result` is a PullResult as JSON. */
+  answer(id: string, result: string | undefined): void {
+    this.#pending.get(id)?.(JSON.parse(result ?? "") as PullResult);
+    this.#pending.delete(id);
   }
 }

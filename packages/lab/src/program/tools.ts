@@ -1,8 +1,8 @@
 // Commands that help other programs to use the lab: kubectl, etcdctl, runtimes, test suites, shells.
 import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
-import { readOwnLab } from "../drivers/lab-state.js";
-import { type ProgramContext, withPatience } from "./context.js";
+import type { ProgramContext } from "./context.js";
+import { addImageCommands } from "./images.js";
 
 export function addTools(program: Command, context: ProgramContext): void {
   program
@@ -21,40 +21,7 @@ export function addTools(program: Command, context: ProgramContext): void {
       copyExamples(folder);
     });
 
-  const image = program.command("image").description("images that the lab's nodes can pull");
-  image
-    .command("load <archive>")
-    .description("load what `docker save` or an OCI tool wrote: an archive, compressed or not, or an OCI layout folder")
-    .option("--name <name>", "name to give the image")
-    .action(async (archive: string, options: { name?: string }) => {
-      const [{ loadArchive }, { ImageStore }] = await Promise.all([
-        import("../images/load-archive.js"),
-        import("../images/image-store.js"),
-      ]);
-      const store = new ImageStore(`${readOwnLab(context.state()).paths.state}/registry`);
-      const names = await withPatience(loadArchive(store, archive, options.name));
-      process.stdout.write(names.map((name) => `${name}\n`).join(""));
-    });
-  image
-    .command("pull <name>")
-    .description("pull an image from its registry into the lab, with this machine's proxies, authorities and docker logins")
-    .action(async (name: string) => {
-      const [{ pullImage }, { ImageStore }] = await Promise.all([import("../images/pull.js"), import("../images/image-store.js")]);
-      const store = new ImageStore(`${readOwnLab(context.state()).paths.state}/registry`);
-      const onProgress = (text: string): void => void process.stderr.write(`${name}: ${text}\n`);
-      const pulled = await pullImage(name, { store, signal: new AbortController().signal, onProgress }).catch((error: Error) => {
-        throw new Error(`Cannot pull ${name}: ${error.message}`, { cause: error });
-      });
-      process.stdout.write(`${pulled}\n`);
-    });
-  image
-    .command("list")
-    .description("list them")
-    .action(async () => {
-      const { ImageStore } = await import("../images/image-store.js");
-      const names = Object.keys(new ImageStore(`${readOwnLab(context.state()).paths.state}/registry`).names()).sort();
-      process.stdout.write(names.map((name) => `${name}\n`).join(""));
-    });
+  addImageCommands(program, context);
 
   program
     .command("kubectl [args...]")
