@@ -26,6 +26,8 @@ export interface ClientConnectionOptions {
   /** "host:port". */
   readonly target: string;
   readonly tls?: ClientTLS | undefined;
+  /** Default: the largest that HTTP/2 allows. */
+  readonly streamIDMax?: number;
   /** Until the server's SETTINGS have come. */
   readonly connectTimeoutMs: number;
   /** How long the server may be silent before it is asked for a sign of life, and then how long until it is given up. */
@@ -128,6 +130,8 @@ export class ClientConnection implements FrameSink {
   open(side: ClientSide, block: Buffer, isWhole = false): void {
     if (this.#streams.size === 0) this.#heardMs = this.options.clock.monotonicMs();
     this.#streams.set(side.id, side);
+    // RFC 9113, 5.1.1: a client that runs out of stream identifiers opens a new connection.
+    if (this.#nextID > (this.options.streamIDMax ?? 2 ** 31 - 1)) this.#isLeaving = true;
     if (isWhole) this.sender.last(side, block);
     else this.sender.headers(side, block);
   }

@@ -101,8 +101,19 @@ it("keeps calls back that a server does not take yet", async () => {
   await server.close();
 });
 
-function clientOf(port: number): UnaryClient {
+it("opens a new connection when it runs out of stream identifiers", async () => {
+  const server = await startTextServer(createLeanDriver, { ask: async (_, call) => call.peer.address });
+  const client = clientOf(server.port, { streamIDMax: 5 });
+  const peers: string[] = [];
+  for (let n = 0; n < 7; n++) peers.push(String(await client.call(pathOf("Ask"), Buffer.from(""), { timeoutMs: 20_000 })));
+  expect(peers.map((peer) => peers.indexOf(peer))).toEqual([0, 0, 0, 3, 3, 3, 6]);
+  client.close();
+  await server.close();
+});
+
+function clientOf(port: number, options: { streamIDMax?: number } = {}): UnaryClient {
   return new UnaryClient({
+    ...options,
     ...{ target: `127.0.0.1:${port}`, connectTimeoutMs: 10_000, clock: new SystemClock() },
     keepAlive: { timeMs: 10_000, timeoutMs: 10_000 },
   });
