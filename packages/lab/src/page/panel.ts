@@ -1,8 +1,10 @@
 // The side panel: what one can do to the chosen card or pod, always with the command that does the same, and lives lit up step by step.
+
 import { type Action, actionsOn } from "../core/dashboard/actions.js";
 import { demonstrations } from "../core/dashboard/demonstrations.js";
 import { type LifeStep, lifeOfPod, lifeOfWrite } from "../core/dashboard/lives.js";
 import type { PodView, WriteTrace } from "../core/dashboard/messages.js";
+import { podProblemsOf } from "../core/dashboard/pod-problems.js";
 import { formatDistance } from "../core/dashboard/story.js";
 import type { World } from "../core/dashboard/world.js";
 import { element, find, marked, setAttribute, setText } from "./dom.js";
@@ -211,7 +213,7 @@ export class Panel {
 /** The page's head: whether all is well, and what not. */
 export function showHealth({ look, nodes, pods }: World): void {
   const health = find("health");
-  const problems = look?.problems ?? [];
+  const problems = [...(look?.problems ?? []), ...podProblemsOf(pods.values())];
   setAttribute(health, "data-is", look === undefined ? undefined : problems.length === 0 ? "well" : "unwell");
   const more = problems.length > 1 ? `, and ${problems.length - 1} more` : "";
   const text = look === undefined ? "Looking at the lab …" : problems.length === 0 ? "All is well" : `${problems[0]}${more}`;
