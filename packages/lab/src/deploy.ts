@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 // One-shot and supporting services of set-ups whose processes the lab's supervisor does not start: containers, or a host a process.
 //
 // The addresses are those of the lab's plan (core/topology.ts), so that its certificates fit.
@@ -11,9 +11,11 @@ import { Command, InvalidArgumentError } from "commander";
 import { clusterObjects } from "./core/cluster-objects.js";
 import type { LabConfig, LabPaths } from "./core/topology.js";
 import { ensureObject } from "./drivers/ensure-object.js";
+import { findLab } from "./drivers/lab-state.js";
 import { ensureCredentials, makeNodeCredentials } from "./drivers/pki.js";
 
 const retryMs = 500;
+const exportedKeys = ["ca.crt", "admin.crt", "admin.key"];
 
 const program = new Command("lenj-deploy")
   .description("services for clusters that run as containers or on hosts of their own")
@@ -98,6 +100,7 @@ async function makeCredentials({ state, kubeconfig, storeReplicas, nodes, port, 
     hosts: `${state}/hosts`,
     sockets: `${state}/sockets`,
   };
+  if (kubeconfig !== undefined) checkExportTarget(kubeconfig, state);
   mkdirSync(state, { recursive: true, mode: 0o700 });
   await ensureCredentials(config, paths, new SystemClock().wallMs());
   if (kubeconfig === undefined) return;
@@ -116,7 +119,19 @@ async function makeCredentials({ state, kubeconfig, storeReplicas, nodes, port, 
   const folder = dirname(kubeconfig);
   writeFileSync(`${folder}/lab.json`, `${JSON.stringify({ ...config, containers: true }, null, 2)}\n`);
   mkdirSync(`${folder}/pki`, { recursive: true, mode: 0o700 });
-  for (const file of ["ca.crt", "admin.crt", "admin.key"]) writeFileSync(`${folder}/pki/${file}`, pem(file), { mode: 0o600 });
+  for (const file of exportedKeys) writeFileSync(`${folder}/pki/${file}`, pem(file), { mode: 0o600 });
+}
+
+/** The exported files replace only those of an earlier export. */
+function checkExportTarget(kubeconfig: string, state: string): void {
+  const folder = dirname(kubeconfig);
+  const lab = findLab(folder);
+  if (lab?.config.containers === true) return;
+  if (lab !== undefined) throw new Error(`Cannot write ${kubeconfig}: ${folder} holds another lab`);
+  const isOwn = existsSync(kubeconfig) && readFileSync(kubeconfig, "utf8").includes("lenj.dev/grpc");
+  const others = resolve(folder) === resolve(state) ? [] : exportedKeys.map((file) => `${folder}/pki/${file}`);
+  const taken = [...(isOwn ? [] : [kubeconfig]), ...others].find((file) => existsSync(file));
+  if (taken !== undefined) throw new Error(`Cannot overwrite ${taken}: Lenj did not create it`);
 }
 
 async function addAddons({ kubeconfig }: { kubeconfig: string }): Promise<void> {

@@ -104,6 +104,19 @@ it("edits only a kubeconfig, and only its own entries", () => {
   expect(read()).toMatchObject({ ...files, "config.lenj": "mine", config: expect.stringContaining("namespace: shop") });
 });
 
+it("exports a deployment's credentials over its own files only", () => {
+  write({ "user/config": "mine" });
+  const deploy = (kubeconfig: string) =>
+    spawnSync(
+      process.execPath,
+      [main.replace(/main\.js$/, "deploy.js"), "credentials", "--state", `${directory}/state`, "--kubeconfig", kubeconfig],
+      { encoding: "utf8" },
+    );
+  expect(deploy(`${directory}/user/config`).stderr).toContain("Lenj did not create it");
+  expect(read()).toEqual({ "user/config": "mine" });
+  expect([deploy(`${directory}/kubeconfig`).status, deploy(`${directory}/kubeconfig`).status]).toEqual([0, 0]);
+});
+
 it.each([
   [["--config", "/dev/zero"], "larger than the limit of 64 KiB"],
   [["--nodes", "100000"], "Must be at most 250"],
