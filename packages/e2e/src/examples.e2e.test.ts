@@ -34,7 +34,7 @@ describeLab("the examples", () => {
   beforeAll(async () => {
     lab = await Lab.shared();
     reader = new Reader(lab);
-    await reader.type("export KUBECONFIG=.lenj/kubeconfig");
+    await reader.type("export KUBECONFIG=$PWD/.lenj/kubeconfig");
     const { ports } = JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")) as { ports: { ingress: [number, number] } };
     const node = await lab.must(["get", "node", "node-2", "-o", "jsonpath={.status.addresses[0].address}"]);
     given = { "NODE-IP": node, 9080: ports.ingress[0] };

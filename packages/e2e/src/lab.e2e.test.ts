@@ -101,7 +101,7 @@ describeLab("a lab", () => {
     expect(await lab.must(["get", "--raw", "/api/v1/nodes/node-1/proxy/healthz"])).toBe("ok");
     await lab.must(["get", "configmap", "kept"]);
     await lab.must(["create", "namespace", "shop"]);
-    await reader.type("export KUBECONFIG=.lenj/kubeconfig");
+    await reader.type("export KUBECONFIG=$PWD/.lenj/kubeconfig");
     expect(await reader.type("lenj snapshot save before")).toContain("Saved");
     await reader.type("kubectl delete namespace shop");
     expect(await reader.type('lenj complete -- rewind ""')).toBe("before\n");

@@ -54,7 +54,7 @@ describeLab("the manual", () => {
     // The lab of this test is up already, which is where a first start ends, too.
     const here = `LENJ_STATE=$PWD/.lenj npm --prefix ${repository} start`;
     expect(await reader.type("npm start", { "npm start": here })).toMatch(/lab is already up\n[\s\S]*npx lenj dashboard/);
-    await reader.type("export KUBECONFIG=.lenj/kubeconfig");
+    await reader.type("export KUBECONFIG=$PWD/.lenj/kubeconfig");
     expect(await reader.type("kubectl apply -f examples/deployment.yaml -f examples/service.yaml")).toMatch(
       /deployment.apps\/web .*\nservice\/web /,
     );

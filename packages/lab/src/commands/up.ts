@@ -293,8 +293,7 @@ function nodeDiskOf({ nodeDiskBytes: asked }: UpOptions, last: LabConfig | undef
 
 function printNextSteps(lab: Lab): void {
   const relative = process.env["INIT_CWD"] ?? process.cwd();
-  const absolute = kubeconfigVariableOf(lab.paths);
-  const kubeconfig = absolute.startsWith(`${relative}/`) ? absolute.slice(relative.length + 1) : absolute;
+  const kubeconfig = kubeconfigVariableOf(lab.paths);
   process.stdout.write(`
 Use it:
   export KUBECONFIG=${/^[\w./-]+$/.test(kubeconfig) ? kubeconfig : quoteForShell(kubeconfig)}
