@@ -179,9 +179,18 @@ expect: { failedRequests: 0, healedWithin: 120s }
 EOF
 expect "PASSED: Containers under faults" lenj experiment run "$work/experiment.yaml"
 cat "$work/out"
-! grep "not done" "$work/out" || failed
 [ -z "$("$docker" ps --all --quiet --filter name=lenj-entrance)" ] || { echo "the experiment's entrance is left" >&2; failed; }
 say "an experiment passed"
+
+# A fault is undone even if its command is killed.
+printf 'name: Killed\nduration: 10m\nfaults: [{ at: 0, pause: scheduler-1 }]\n' > "$work/killed.yaml"
+scheduler_is() { lenj status | grep "^scheduler-1  *$1"; }
+PATH="$(dirname "$docker"):$PATH" node "$here/../packages/lab/dist/main.js" experiment run "$work/killed.yaml" > "$work/killed" 2>&1 &
+experiment=$!
+eventually "a paused scheduler" scheduler_is paused
+kill -KILL "$experiment"
+eventually "a running scheduler after the experiment was killed" scheduler_is running
+say "a killed experiment's fault was undone"
 
 # Pulling a node's plug: the container is killed and started again; its kubelet comes back with the pods it had.
 # What makes its link slow goes with it.

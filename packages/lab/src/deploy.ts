@@ -75,6 +75,16 @@ program
     process.stdout.write(`${device} is slow\n`);
   });
 
+program
+  .command("faults", { hidden: true })
+  .description("inject, time and undo faults in a Compose lab for the lenj command that started this process")
+  .requiredOption("--state <directory>", "the lab's state directory")
+  .action(async ({ state }: { state: string }) => {
+    const lab = (await import("./drivers/lab-state.js")).readLab(state);
+    const control = new (await import("./drivers/containers/container-control.js")).ContainerControl(lab);
+    (await import("./drivers/containers/fault-process.js")).serveFaults(lab, (path, parameters) => control.change(path, parameters));
+  });
+
 interface CredentialsOptions {
   readonly state: string;
   readonly kubeconfig?: string;

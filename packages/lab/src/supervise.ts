@@ -71,6 +71,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     wishes,
     ports,
     refusals,
+    client,
     groupNodes,
     status,
     progress: () => progress.follow(),

@@ -40,6 +40,10 @@ export interface LabStatus {
   readonly links: readonly ({ readonly host: string } & LinkQuality)[];
   /** What else is hard on purpose, and for whom: "store-1", "has a disk that is full". */
   readonly hardships?: readonly (readonly [string, string])[];
+  /** The hosts that a partition or a link fault can name. Absent: every process and node is a host, as in a Compose lab. */
+  readonly hosts?: readonly string[];
+  /** One sentence for each fault whose undo failed and is being retried. */
+  readonly failedUndos?: readonly string[];
 }
 
 /** One step of coming up. The last event of a start is "ready" or "failed". */
@@ -55,3 +59,6 @@ export interface SupervisorStart {
   /** Names of the listeners handed over, in the order of the messages that follow. */
   readonly listeners: readonly string[];
 }
+
+/** The response header of `GET /session` that holds the session's ID. */
+export const sessionHeader = "lenj-session";

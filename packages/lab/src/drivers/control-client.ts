@@ -2,7 +2,7 @@
 
 import { request } from "node:http";
 import { createInterface } from "node:readline";
-import type { LabStatus, ProgressEvent } from "../core/control.js";
+import { type LabStatus, type ProgressEvent, sessionHeader } from "../core/control.js";
 import type { HostFlow } from "../core/host-flows.js";
 import { type Lab, readWorldPid } from "./lab-state.js";
 import { descendantsOf } from "./process-tree.js";
@@ -11,6 +11,16 @@ import type { Entrance } from "./tunnels.js";
 /** The supervisor did not answer: the lab is down, or crashed. */
 export class LabDownError extends Error {
   override readonly name = "LabDownError";
+}
+
+export type RequestParameters = Readonly<Record<string, string | undefined>>;
+
+/** Changes that the lab undoes when the session is closed or this process dies. */
+export interface Session {
+  /** Returns a description of what was done. With the parameter `forMs`, the lab undoes the change after that time at the latest. */
+  post(path: string, parameters?: RequestParameters): Promise<string>;
+  /** Resolves when the lab has tried each undo once; it keeps retrying those that failed. Idempotent. */
+  close(): Promise<void>;
 }
 
 export class ControlClient {
@@ -50,7 +60,7 @@ export class ControlClient {
   }
 
   /** Returns what was done, in words. */
-  async post(path: string, parameters: Readonly<Record<string, string | undefined>> = {}): Promise<string> {
+  async post(path: string, parameters: RequestParameters = {}): Promise<string> {
     const given = Object.entries(parameters).filter((entry): entry is [string, string] => entry[1] !== undefined);
     const { text = "" } = (await this.#call("POST", `${path}?${new URLSearchParams(given).toString()}`)) as { text?: string };
     return text;
@@ -58,8 +68,29 @@ export class ControlClient {
 
   /** A way to the cluster's Services, whose addresses mean nothing outside the lab. */
   async enter(): Promise<Entrance> {
-    await this.post("/gateway");
-    return { server: this.server, close: async () => void (await this.post("/gateway", { to: "off" })) };
+    const session = await this.openSession();
+    try {
+      await session.post("/gateway");
+    } catch (error) {
+      await session.close();
+      throw error;
+    }
+    return { server: this.server, close: () => session.close() };
+  }
+
+  async openSession(): Promise<Session> {
+    const response = await this.#open("GET", "/session");
+    response.resume().on("error", () => {}); // The lab stopped; the next request reports that.
+    const session = response.headers[sessionHeader];
+    if (typeof session !== "string")
+      throw new Error("The lab was started by an older version of Lenj. Restart it with `lenj down` and `lenj up`.");
+    return {
+      post: (path, parameters) => this.post(path, { ...parameters, session }),
+      close: async () => {
+        if (response.destroyed) return;
+        await this.post("/session-end", { session }).finally(() => response.destroy());
+      },
+    };
   }
 
   /** What the lab wants of its helper, one a line; ends with the supervisor. */

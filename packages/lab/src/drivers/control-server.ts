@@ -3,12 +3,16 @@ import { chmodSync, mkdirSync, rmSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { dirname } from "node:path";
-import type { LabStatus, ProgressEvent } from "../core/control.js";
+import { SystemClock } from "@lenj/base";
+import type { ApiClient } from "@lenj/client";
+import { type LabStatus, type ProgressEvent, sessionHeader } from "../core/control.js";
+import { FaultKeeper, type LabChange } from "../core/fault-keeper.js";
 import type { ImageWishes } from "../images/wishes.js";
 import type { GroupNodes } from "./group-nodes.js";
-import { changeLab, type LabChange } from "./lab-changes.js";
+import { changeLab, type Parameters } from "./lab-changes.js";
 import type { LoadBalancerPorts } from "./load-balancer-ports.js";
 import type { Refusals } from "./refusals.js";
+import { sessionObject } from "./session-objects.js";
 import { type Supervisor, UnknownNameError } from "./supervisor.js";
 import { openTunnel } from "./tunnels.js";
 
@@ -21,6 +25,8 @@ export interface ControlHandlers {
   readonly wishes: ImageWishes;
   readonly ports: Pick<LoadBalancerPorts, "serve">;
   readonly refusals: Pick<Refusals, "refuse" | "accept">;
+  /** Deletes the objects of experiments. Absent on a node that joined another host's lab. */
+  readonly client?: Pick<ApiClient, "delete">;
   /** Says what the lab has then. */
   readonly scale: (nodes: number) => Promise<string>;
   /** Absent: this is a node of another machine's lab. */
@@ -31,10 +37,10 @@ export interface ControlHandlers {
 export async function serveControl(socketPath: string, handlers: ControlHandlers): Promise<() => Promise<void>> {
   mkdirSync(dirname(socketPath), { recursive: true, mode: 0o700 });
   rmSync(socketPath, { force: true });
-  const undoing = new Set<NodeJS.Timeout>();
+  const keeper = new FaultKeeper({ clock: new SystemClock(), log: (subject, text) => handlers.supervisor.events.add(subject, text) });
   const tunnels = new Set<Socket>();
   const server = createServer((request, response) => {
-    handle(request, response, handlers, undoing).catch((error: unknown) => {
+    handle(request, response, handlers, keeper).catch((error: unknown) => {
       const code = error instanceof UnknownNameError ? 404 : 409;
       if (response.headersSent) response.destroy();
       else
@@ -51,19 +57,15 @@ export async function serveControl(socketPath: string, handlers: ControlHandlers
   chmodSync(socketPath, 0o600);
   return () =>
     new Promise((resolve) => {
-      for (const timer of undoing) clearTimeout(timer);
+      keeper.close();
       for (const tunnel of tunnels) tunnel.destroy();
       server.close(() => resolve());
       server.closeAllConnections();
     });
 }
 
-async function handle(
-  request: IncomingMessage,
-  response: ServerResponse,
-  { supervisor, status, progress, stop, scale, wishes, ports, refusals, groupNodes }: ControlHandlers,
-  undoing: Set<NodeJS.Timeout>,
-): Promise<void> {
+async function handle(request: IncomingMessage, response: ServerResponse, handlers: ControlHandlers, keeper: FaultKeeper): Promise<void> {
+  const { supervisor, status, progress, stop, wishes, ports, groupNodes } = handlers;
   const url = new URL(request.url ?? "/", "http://lab");
   const parameter = (name: string): string | undefined => url.searchParams.get(name) ?? undefined;
   if (url.pathname === "/group-nodes" && groupNodes !== undefined) {
@@ -74,7 +76,22 @@ async function handle(
   }
   switch (`${request.method} ${url.pathname}`) {
     case "GET /status":
-      answer(response, await status());
+      answer(response, {
+        ...(await status()),
+        hosts: supervisor.hosts.map(({ name }) => name),
+        failedUndos: keeper.failures,
+      } satisfies LabStatus);
+      return;
+    // The response stays open. The kernel closes it when the command dies, which ends the session.
+    case "GET /session": {
+      const id = keeper.openSession();
+      response.once("close", () => void keeper.endSession(id));
+      response.writeHead(200, { [sessionHeader]: id }).flushHeaders();
+      return;
+    }
+    case "POST /session-end":
+      await keeper.endSession(parameter("session") ?? "");
+      answer(response, {});
       return;
     case "GET /flows":
       answer(response, await supervisor.flows());
@@ -116,46 +133,29 @@ async function handle(
       await supervisor.routePods((parameter("podCIDRs") ?? "").split(","), parameter("address") ?? "");
       answer(response, {});
       return;
-    case "POST /gateway":
-      await (parameter("to") === "off" ? supervisor.gateway.release() : supervisor.gateway.acquire());
-      answer(response, {});
-      return;
   }
-  const change =
-    request.method !== "POST"
-      ? undefined
-      : url.pathname === "/scale"
-        ? { subject: "lab", text: await scale(Number(parameter("nodes"))) }
-        : url.pathname === "/refuse"
-          ? await refuse(refusals, parameter("name") ?? "", parameter("to") === "on")
-          : await changeLab(supervisor, url.pathname, parameter);
-  if (change === undefined) {
-    response.writeHead(404).end();
-    return;
-  }
-  const forMs = Number(parameter("forMs") ?? 0);
-  const text = forMs > 0 && "undo" in change && change.undo !== undefined ? `${change.text} (for ${forMs / 1_000} s)` : change.text;
-  supervisor.events.add(change.subject, text);
-  if (forMs > 0) undoLater(supervisor, change, forMs, undoing);
-  answer(response, { text: `${change.subject} ${text}` });
+  if (request.method !== "POST") response.writeHead(404).end();
+  else answer(response, { text: await keeper.apply(url.pathname, parameter, () => change(handlers, url.pathname, parameter)) });
 }
 
-async function refuse(refusals: ControlHandlers["refusals"], subject: string, isOn: boolean): Promise<LabChange> {
-  if (!isOn) return { subject, text: await refusals.accept(subject) };
-  return { subject, text: await refusals.refuse(subject), undo: () => refusals.accept(subject) };
-}
-
-/** Takes a fault back after its time. Whatever the user did meanwhile stands: what cannot be undone is told in the record. */
-function undoLater({ events }: Supervisor, { subject, undo }: LabChange, forMs: number, undoing: Set<NodeJS.Timeout>): void {
-  if (undo === undefined) return;
-  const timer = setTimeout(() => {
-    undoing.delete(timer);
-    undo().then(
-      (text) => events.add(subject, text),
-      (error: unknown) => events.add(subject, `stays as it is: ${error instanceof Error ? error.message : String(error)}`),
-    );
-  }, forMs);
-  undoing.add(timer);
+async function change({ supervisor, scale, refusals, client }: ControlHandlers, path: string, parameter: Parameters): Promise<LabChange> {
+  if (path === "/scale") return { subject: "lab", text: await scale(Number(parameter("nodes"))) };
+  if (path === "/session-object" && client !== undefined) return sessionObject(client, parameter);
+  if (path === "/gateway") {
+    const release = (): Promise<string> => supervisor.gateway.release().then(() => "closed its route to Services");
+    if (parameter("to") === "off") return { subject: "lab", text: await release() };
+    await supervisor.gateway.acquire();
+    return { subject: "lab", text: "opened a route to Services", undo: release };
+  }
+  if (path === "/refuse") {
+    const subject = parameter("name") ?? "";
+    if (parameter("to") !== "on") return { subject, text: await refusals.accept(subject) };
+    if (supervisor.config.member === undefined) supervisor.process(subject);
+    return { subject, text: await refusals.refuse(subject), undo: () => refusals.accept(subject) };
+  }
+  const changed = await changeLab(supervisor, path, parameter);
+  if (changed === undefined) throw new UnknownNameError(`Unknown request ${path}. If Lenj was upgraded, restart the lab.`);
+  return changed;
 }
 
 function answer(response: ServerResponse, body: unknown): void {

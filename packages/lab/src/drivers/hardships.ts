@@ -2,6 +2,7 @@
 //
 // Owns:  the programs that do it. H1. A hardship belongs to a name: who is started again under it has it again, until it is taken back.
 import { type ChildProcess, spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { programFile } from "@lenj/base/programs";
 import { describeDisk, planDiskFault } from "../core/disk-plan.js";
 import type { DiskQuality, Pressure } from "../core/experiment/experiment.js";
@@ -70,7 +71,24 @@ export class Hardships {
       throw new Error("Bad disks are made with the program strace, which is missing (Debian package strace)");
     this.#disks.set(name, { quality });
     await this.onStarted(name);
+    await this.#confirmAttached(name);
     return `has ${describeDisk(quality)}`;
+  }
+
+  /** Throws Error, and forgets the fault, if strace cannot attach to a running process: the host may forbid ptrace. */
+  async #confirmAttached(name: string): Promise<void> {
+    const disk = this.#disks.get(name);
+    const [tracer, pid] = [disk?.tracer, this.ports.pidOf(name)];
+    if (tracer === undefined || pid === undefined) return;
+    // A process that the fault itself has ended is no failure.
+    while (this.ports.pidOf(name) === pid && disk?.tracer === tracer && this.#disks.get(name) === disk && !isTracedBy(pid, tracer)) {
+      if (tracer.pid === undefined || (tracer.exitCode ?? 0) !== 0) {
+        this.#disks.delete(name);
+        throw new Error(`Cannot inject a disk fault into ${name}: strace cannot attach to it. Check that the host allows ptrace.`);
+      }
+      if (tracer.exitCode !== null || tracer.signalCode !== null) return;
+      await new Promise((resolve) => setTimeout(resolve, pollMs));
+    }
   }
 
   /** To be told of every start. */
@@ -101,8 +119,8 @@ export class Hardships {
     program.start();
     const parts = [
       ...(cpus === 0 ? [] : [`${cpus} busy processors`]),
-      ...(memoryBytes === 0 ? [] : [`${memoryBytes / 2 ** 20} MiB less memory`]),
-      ...(diskBytes === 0 ? [] : [`${diskBytes / 2 ** 20} MiB less disk`]),
+      ...(memoryBytes === 0 ? [] : [`${Math.round(memoryBytes / 2 ** 20)} MiB less memory`]),
+      ...(diskBytes === 0 ? [] : [`${Math.round(diskBytes / 2 ** 20)} MiB less disk`]),
     ];
     const text = `is short of room: ${parts.join(" and ")}`;
     this.#presses.set(node, { program, text });
@@ -137,6 +155,14 @@ export class Hardships {
     await Promise.allSettled([...this.#frozen.keys()].map((node) => this.thaw(node)));
     await Promise.all([...this.#disks.values()].map(({ tracer }) => endOf(tracer)));
     await Promise.all([...this.#presses.values()].map(({ program }) => program.stop(0)));
+  }
+}
+
+function isTracedBy(pid: number, tracer: ChildProcess): boolean {
+  try {
+    return readFileSync(`/proc/${pid}/status`, "utf8").includes(`TracerPid:\t${tracer.pid}\n`);
+  } catch {
+    return false;
   }
 }
 

@@ -1,17 +1,10 @@
 // What the user may change about a running lab: faults, and their undoing. Each says what it did, for the user and the record.
 
 import { diskErrors, type LinkQuality } from "../core/experiment/experiment.js";
+import type { LabChange } from "../core/fault-keeper.js";
 import { describeLink } from "../core/link-plan.js";
 import { describeSkew } from "../core/skewed-clock.js";
-import type { Supervisor } from "./supervisor.js";
-
-export interface LabChange {
-  /** The process or host that it happened to, or "lab". */
-  readonly subject: string;
-  readonly text: string;
-  /** Takes a fault back; says what it did, to follow the subject. Absent: there is nothing to take back. */
-  readonly undo?: () => Promise<string>;
-}
+import { type Supervisor, UnknownNameError } from "./supervisor.js";
 
 export type Parameters = (name: string) => string | undefined;
 
@@ -19,6 +12,19 @@ const signals: readonly string[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "S
 
 /** Does what a request to `path` asks for; undefined for a path that changes nothing. Throws Error, in the user's words, when it cannot be done. */
 export async function changeLab(supervisor: Supervisor, path: string, parameter: Parameters): Promise<LabChange | undefined> {
+  const change = await executeChange(supervisor, path, parameter);
+  const undo = change?.undo;
+  if (change === undefined || undo === undefined) return change;
+  // A failed undo is retried forever, so a target that was removed meanwhile must count as success.
+  const undoUnlessGone = (): Promise<string> =>
+    undo().catch((error: unknown) => {
+      if (error instanceof UnknownNameError) return "is no longer part of the lab";
+      throw error;
+    });
+  return { ...change, undo: undoUnlessGone };
+}
+
+async function executeChange(supervisor: Supervisor, path: string, parameter: Parameters): Promise<LabChange | undefined> {
   switch (path) {
     case "/partition":
       return await cutOff(supervisor, required(parameter, "a"), parameter("b"), parameter("oneWay") === "true");
@@ -68,7 +74,11 @@ export async function changeLab(supervisor: Supervisor, path: string, parameter:
         return "has the right time again";
       };
       if (skewMs === 0) return { subject: name, text: await restore() };
-      await supervisor.skew(name, skewMs);
+      await supervisor.skew(name, skewMs).catch((error: unknown) => {
+        // Otherwise a process on a node that is off would start with the wrong clock later.
+        supervisor.hardships.skewsMs.delete(name);
+        throw error;
+      });
       return { subject: name, text: `has ${describeSkew(skewMs)}`, undo: restore };
     }
     case "/power":
@@ -108,7 +118,9 @@ async function power(supervisor: Supervisor, node: string, isOff: boolean, isGra
   if (isGraceful) await supervisor.hardships.thaw(node);
   await supervisor.powerOff(node, isGraceful);
   supervisor.hardships.onPoweredOff(node);
-  return { subject: node, text: isGraceful ? "shut down in order" : "powered off", undo: on };
+  const isOn = (): boolean => supervisor.status("ready", new Map(), undefined).nodes.some((one) => one.name === node && one.power === "on");
+  const undo = async (): Promise<string> => (isOn() ? "is already powered on" : await on());
+  return { subject: node, text: isGraceful ? "shut down in order" : "powered off", undo };
 }
 
 async function freeze({ hardships }: Supervisor, node: string, isToFreeze: boolean): Promise<LabChange> {
@@ -129,7 +141,8 @@ async function onProcess(
   signal: string,
 ): Promise<Pick<LabChange, "text" | "undo">> {
   const process = supervisor.process(name);
-  const start = (): Promise<string> => Promise.resolve(process.start() ? "started by the user" : "runs already");
+  // Looked up again: by the time of an undo, the process's node may have been removed.
+  const start = async (): Promise<string> => (supervisor.process(name).start() ? "started by the user" : "runs already");
   switch (verb) {
     case "kill":
       if (!signals.includes(signal)) throw new Error(`Unknown signal ${JSON.stringify(signal)}: must be one of ${signals.join(", ")}`);
@@ -138,9 +151,10 @@ async function onProcess(
       return { text: `killed with ${signal}; it stays down until \`lenj start ${name}\``, undo: start };
     case "pause": {
       await process.pause(isHeld);
-      const resume = (): Promise<string> => {
+      const resume = async (): Promise<string> => {
+        if (process.pid() === undefined) return "exited while it was paused";
         process.resume();
-        return Promise.resolve("goes on");
+        return "goes on";
       };
       return { text: `paused until \`lenj resume ${name}\``, undo: resume };
     }

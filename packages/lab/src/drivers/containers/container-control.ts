@@ -1,22 +1,27 @@
 // What the supervisor is for a lab of namespaces, for one of containers: says how it is, and breaks and mends it.
+
+import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock } from "@lenj/base";
-import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
+import { type ApiClient, createApiClient, loadKubeconfig, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { everybody, healed } from "../../core/containers/network-rules.js";
 import { addressOf, type Container, isNode, lasting, nameOf, statusOfContainers } from "../../core/containers/status.js";
 import type { LabStatus } from "../../core/control.js";
+import type { LabChange } from "../../core/fault-keeper.js";
 import type { HostFlow } from "../../core/host-flows.js";
 import { describeLink } from "../../core/link-plan.js";
 import { parseStoreStatus, type StoreStatus } from "../../core/store-status.js";
 import { storePorts } from "../../core/topology.js";
 import { isNodeReady } from "../bring-up.js";
-import { ControlClient } from "../control-client.js";
+import { ControlClient, type RequestParameters, type Session } from "../control-client.js";
 import { EventLog } from "../event-log.js";
-import { type LabChange, linkOf } from "../lab-changes.js";
+import { linkOf } from "../lab-changes.js";
 import type { Lab } from "../lab-state.js";
+import { sessionObject } from "../session-objects.js";
 import type { Entrance } from "../tunnels.js";
 import { ContainerEngine, readPage } from "./engine.js";
 import { openEntrance } from "./entrance.js";
+import { readFailedUndos, startFaultProcess } from "./fault-process.js";
 import { ContainerNetwork } from "./network.js";
 
 const apiMsMax = 2_000;
@@ -44,7 +49,8 @@ export class ContainerControl extends ControlClient {
   override async look(): Promise<LabStatus> {
     const containers = await this.#engine.containers();
     const [stores, readyNodes] = await Promise.all([storesAmong(containers), this.#readyNodes()]);
-    return statusOfContainers(this.lab.config.id, { containers, stores, readyNodes, ...this.#network.faults });
+    const status = statusOfContainers(this.lab.config.id, { containers, stores, readyNodes, ...this.#network.faults });
+    return { ...status, failedUndos: readFailedUndos(this.lab) };
   }
 
   override flows(): Promise<HostFlow[]> {
@@ -55,20 +61,31 @@ export class ContainerControl extends ControlClient {
     return openEntrance(await this.#engine.containers());
   }
 
-  /** A fault with an end is waited for: nobody else would take it back. */
-  override async post(path: string, parameters: Readonly<Record<string, string | undefined>> = {}): Promise<string> {
-    const { subject, text, undo } = await this.#change(path, parameters);
-    this.#events.add(subject, text);
-    const forMs = Number(parameters["forMs"] ?? 0);
-    if (forMs === 0 || undo === undefined) return `${subject} ${text}`;
-    await new Promise((resolve) => setTimeout(resolve, forMs));
-    const after = await undo();
-    this.#events.add(subject, after);
-    return `${subject} ${text}; after ${forMs / 1_000} s ${after}`;
+  override openSession(): Promise<Session> {
+    return Promise.resolve(startFaultProcess(this.lab));
   }
 
-  async #change(path: string, given: Readonly<Record<string, string | undefined>>): Promise<LabChange> {
+  /** Waits for the end of a fault that has a duration. If this process dies meanwhile, the fault is undone at once. */
+  override async post(path: string, parameters: RequestParameters = {}): Promise<string> {
+    const forMs = Number(parameters["forMs"] ?? 0);
+    if (forMs === 0) {
+      const { subject, text } = await this.change(path, parameters);
+      this.#events.add(subject, text);
+      return `${subject} ${text}`;
+    }
+    const session = await this.openSession();
+    const text = await session
+      .post(path, parameters)
+      .then((described) => sleep(forMs, described))
+      .finally(() => session.close());
+    return [text, ...readFailedUndos(this.lab)].join("\n");
+  }
+
+  /** Makes a change without recording or timing it. */
+  async change(path: string, given: RequestParameters): Promise<LabChange> {
     switch (path) {
+      case "/session-object":
+        return sessionObject({ delete: (...args) => this.#withClient((client) => client.delete(...args)) }, (name) => given[name]);
       case "/process":
         return this.#onContainer(given["name"] ?? "", given["verb"] ?? "", { isHeld: given["hold"] === "true", signal: given["signal"] });
       case "/power": {
@@ -126,11 +143,15 @@ export class ContainerControl extends ControlClient {
       await docker("start");
       return "started by the user";
     };
+    // An undo is retried until it succeeds, so it must accept a container that was restored or removed meanwhile.
+    const statusNow = async (): Promise<string | undefined> =>
+      (await this.#engine.containers()).find((container) => container.Id === Id)?.State.Status;
+    const startAgain = async (): Promise<string> => ([undefined, "paused"].includes(await statusNow()) ? "needs no start" : await start());
     switch (verb) {
       case "kill":
         await docker("kill", `--signal=${signal}`);
         this.#network.forget(name);
-        if (isHeld) return { subject: name, text: `killed with ${signal}; it stays down until \`lenj start ${name}\``, undo: start };
+        if (isHeld) return { subject: name, text: `killed with ${signal}; it stays down until \`lenj start ${name}\``, undo: startAgain };
         // The engine takes a kill by its user for a wish that it stays down.
         await docker("start");
         return { subject: name, text: `killed with ${signal}; it is started again` };
@@ -139,7 +160,7 @@ export class ContainerControl extends ControlClient {
         return {
           ...{ subject: name, text: `paused until \`lenj resume ${name}\`` },
           undo: async () => {
-            await docker("unpause");
+            if ((await statusNow()) === "paused") await docker("unpause");
             return "goes on";
           },
         };
@@ -175,7 +196,13 @@ export class ContainerControl extends ControlClient {
     if (verb === "resume") return { subject: name, text: await resume() };
     if (verb === "pause") {
       await send("SIGSTOP");
-      return { subject: name, text: `paused until \`lenj resume ${name}\``, undo: resume };
+      const undo = async (): Promise<string> => {
+        const status = (await this.#engine.containers()).find((container) => container.Id === Id)?.State.Status;
+        if (status !== "running" && status !== "paused") return "exited while it was paused";
+        await this.#engine.docker("exec", Id, "sh", "-c", `kill -CONT ${pid} 2>/dev/null || true`);
+        return "goes on";
+      };
+      return { subject: name, text: `paused until \`lenj resume ${name}\``, undo };
     }
     if (verb !== "kill" || isHeld) throw new Error(`${name} is started again as soon as it ends: kill, pause or resume it`);
     await send(signal);
@@ -190,12 +217,16 @@ export class ContainerControl extends ControlClient {
   }
 
   async #readyNodes(): Promise<ReadonlySet<string> | undefined> {
+    return await this.#withClient(async (client) => {
+      const list = await client.list<corev1.Node>(resources.nodes, { signal: AbortSignal.timeout(apiMsMax) }).catch(() => undefined);
+      return list && new Set(list.items.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
+    });
+  }
+
+  async #withClient<T>(use: (client: ApiClient) => Promise<T>): Promise<T> {
     const client = await createApiClient(await loadKubeconfig(`${this.lab.paths.state}/kubeconfig`), { clock: new SystemClock() });
     try {
-      const { items } = await client.list<corev1.Node>(resources.nodes, { signal: AbortSignal.timeout(apiMsMax) });
-      return new Set(items.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
-    } catch {
-      return undefined;
+      return await use(client);
     } finally {
       await client.close();
     }
