@@ -1,18 +1,23 @@
 // `lenj experiment run` on a real lab: faults are made and taken back, and the verdict says whether what was promised held.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { describeLab, eventually, Lab } from "./lab.js";
+import { describeLab, eventually, Lab, lenjProgram, repository, stop } from "./lab.js";
 import { readPage } from "./page.js";
 import { Reader } from "./reader.js";
 
 describeLab("experiments", () => {
   let lab: Lab;
   const folder = mkdtempSync(`${tmpdir()}/lenj-experiment-`);
-  const run = (name: string, text: string) => {
-    const file = `${folder}/${name}.yaml`;
-    writeFileSync(file, text);
-    return lab.lenj("experiment", "run", file, "--seed", "7", "--report", `${folder}/${name}.json`, "--report", `${folder}/${name}.html`);
+  const argsOf = (name: string, text: string): string[] => {
+    writeFileSync(`${folder}/${name}.yaml`, text);
+    return ["experiment", "run", `${folder}/${name}.yaml`, "--seed", "7", "--report", `${folder}/${name}.xml`];
   };
+  const run = (name: string, text: string) => lab.lenj(...argsOf(name, text));
+  const status = async () => JSON.parse(await lab.mustLenj("status", "-o", "json")) as { cuts: unknown[]; hardships: unknown[] };
+  const activeFaults = (): Promise<number> => status().then(({ cuts, hardships }) => cuts.length + hardships.length);
+  const namespacesAreEnding = async (): Promise<boolean> =>
+    (await lab.get<{ items: unknown[] }>("namespaces", "-l", "lenj.dev/experiment")).items.every(isEnding);
   const events = async (): Promise<string> => lab.mustLenj("events", "--tail", "60");
 
   beforeAll(async () => {
@@ -45,7 +50,7 @@ describeLab("experiments", () => {
       await reader.close();
     }
     expect(await events()).toMatch(/killed with SIGKILL; it is started again/);
-    expect((await lab.get<{ items: unknown[] }>("namespaces", "-l", "lenj.dev/experiment")).items.every(isEnding)).toBe(true);
+    expect(await namespacesAreEnding()).toBe(true);
   }, 300_000);
 
   it("fail, with the fault that did it, when something did not hold", async () => {
@@ -59,12 +64,66 @@ describeLab("experiments", () => {
     );
   }, 300_000);
 
-  it("name what is wrong with a file", async () => {
-    const outcome = await run("wrong", "name: x\nduration: 4s\nfaults: [{ at: 1s, kil: store-1 }]\n");
-    expect(outcome.code).toBe(1);
-    expect(outcome.stderr).toContain(
-      "wrong.yaml: faults[0] must have one of kill, pause, restart, powerOff, cut, slow, disk, press, skew, refuse, has 0",
-    );
+  it("fail on 404 unless it is expected, and delete only the objects that they created", async () => {
+    const namespace = await lab.namespace("judged");
+    const inNamespace = (file: string): string =>
+      readFileSync(`${repository}examples/${file}`, "utf8").replace(/^metadata:\n/m, `metadata:\n  namespace: ${namespace}\n`);
+    writeFileSync(`${folder}/web,app.yaml`, `${inNamespace("deployment.yaml")}---\n${inNamespace("service.yaml")}`);
+    const requests = "service: judged/web, path: /file/none, timeout: 20s, perSecond: 2";
+    try {
+      await lab.apply(inNamespace("service.yaml"));
+      const { code, stdout } = await run(
+        "not-found",
+        `name: Not found\nduration: 1s\nmanifests: ["web,app.yaml"]\nload: { requests: [{ ${requests} }, { ${requests}, status: 404 }] }\nexpect: { failedRequests: 0 }`,
+      );
+      expect(stdout).toMatch(/requests to judged\/web: (\d+), \1 failed.*\nrequests to judged\/web: \d+, 0 failed/);
+      expect(stdout).toContain('failed, first with "status 404"');
+      expect(code).toBe(1);
+      expect(await lab.must(["-n", namespace, "get", "deployments,services", "-o", "name"])).toBe("service/web\n");
+    } finally {
+      await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+    }
+  }, 300_000);
+
+  it("are inconclusive when a fault cannot be injected", async () => {
+    // Whichever of the two comes second finds the node off until the run is over.
+    const faults = "[{ at: 0, powerOff: node-3, for: 2s }, { at: 0, powerOff: node-3, for: 2s }]";
+    const { code, stdout } = await run("missed", `name: Missed\nduration: 2s\nfaults: ${faults}\nexpect: { healedWithin: 120s }`);
+    expect(stdout).toContain('UNPROVEN: the fault "powerOff: node-3" at 0.0 s was not injected: node-3 is already powered off');
+    expect(readFileSync(`${folder}/missed.xml`, "utf8")).toContain('errors="1"');
+    expect(stdout).toContain("INCONCLUSIVE: Missed");
+    expect(code).toBe(2);
+  }, 300_000);
+
+  it("have their faults undone by the lab after SIGKILL, even if the api-server is down at first", async () => {
+    const text =
+      "name: Killed\nduration: 10m\nload: { writes: {} }\nfaults: [{ at: 0, cut: node-2, from: node-3, for: 5m }, { at: 0, refuse: scheduler-1 }]";
+    const command = spawn(process.execPath, [lenjProgram, "--state", lab.state, ...argsOf("killed", text)], { stdio: "ignore" });
+    try {
+      await eventually("both faults", async () => (await activeFaults()) === 2, 120_000);
+      await lab.mustLenj("kill", "apiserver-1", "--hold");
+      await stop(command, "SIGKILL");
+      await eventually("the partition to end", async () => (await status()).cuts.length === 0);
+      await eventually("the failed undo to show", async () => /cannot undo "scheduler-1 is refused/.test(await lab.mustLenj("status")));
+    } finally {
+      await stop(command, "SIGKILL");
+      await lab.mustLenj("start", "apiserver-1");
+    }
+    await eventually("the undo to succeed", async () => (await activeFaults()) === 0 && (await namespacesAreEnding()));
+    const again = await run("again", "name: Again\nduration: 1s\nload: { writes: { timeout: 20s } }\nexpect: { healedWithin: 120s }");
+    expect(again).toMatchObject({ code: 0, stdout: expect.stringContaining("PASSED: Again") });
+  }, 300_000);
+
+  it("are refused before the load begins if a target is unknown, or a report would overwrite another file", async () => {
+    const text = '{ "name": "x", "duration": "4s",\n  "faults": [{ "at": "1s", "kill": "stor-1" }] }';
+    const outcome = await run("wrong", text);
+    expect(outcome).toMatchObject({ code: 1, stdout: "" });
+    expect(outcome.stderr).toContain('wrong.yaml:2: unknown target "stor-1". Did you mean "store-1"?');
+    expect(existsSync(`${folder}/wrong.xml`)).toBe(false);
+    const file = `${folder}/own.json`;
+    writeFileSync(file, text);
+    expect((await lab.lenj("experiment", "run", file, "--report", file)).stderr).toContain("the file exists and is not a Lenj report");
+    expect(readFileSync(file, "utf8")).toBe(text);
   });
 });
 

@@ -1,14 +1,13 @@
 // `lenj experiment run`: an experiment from its file to its verdict.
-import { writeFileSync } from "node:fs";
-import { dirname, extname, resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { SystemRandom } from "@lenj/base";
-import type { Experiment } from "../core/experiment/experiment.js";
-import { judge } from "../core/experiment/judge.js";
-import { formatPage } from "../core/experiment/page.js";
-import { parseExperiment } from "../core/experiment/parse-experiment.js";
-import { formatEntry, formatJSON, formatJUnit, formatText, type Outcome } from "../core/experiment/report.js";
+import { checkTargets } from "../core/experiment/check-targets.js";
+import { refuseProblems } from "../core/experiment/file-problems.js";
+import { judge, type Verdict } from "../core/experiment/judge.js";
+import { experimentBytesMax, parseExperiment } from "../core/experiment/parse-experiment.js";
+import { formatEntry, formatText } from "../core/experiment/report.js";
 import { controlOf } from "../drivers/control-of.js";
-import { applyManifests } from "../drivers/experiment/manifests.js";
+import { checkReportFile, writeReportFile } from "../drivers/experiment/report-files.js";
 import { runExperiment } from "../drivers/experiment/run-experiment.js";
 import { readOwnLab } from "../drivers/lab-state.js";
 import { readUserText } from "../drivers/user-file.js";
@@ -17,58 +16,38 @@ export interface ExperimentOptions {
   readonly state: string;
   /** Draws random faults and targets; absent: the file's, else any. */
   readonly seed?: number;
-  /** Files for the report; the ending says the form. */
+  /** Report files. The extension selects the form. */
   readonly report: readonly string[];
 }
 
-const forms: Readonly<Record<string, (outcome: Outcome) => string>> = {
-  ".json": formatJSON,
-  ".xml": formatJUnit,
-  ".html": formatPage,
-  ".txt": formatText,
-};
+const exitCodes: Readonly<Record<Verdict["result"], number>> = { PASSED: 0, FAILED: 1, INCONCLUSIVE: 2 };
+const interruptions = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** Resolves with whether everything held that the experiment says must hold. */
-export async function runExperimentFile(file: string, options: ExperimentOptions): Promise<boolean> {
-  for (const report of options.report) {
-    if (forms[extname(report)] === undefined) throw new Error(`Cannot write ${report}: a report ends in ${Object.keys(forms).join(", ")}`);
-  }
-  const experiment = readExperiment(file);
+/** Resolves with the exit code for the verdict. */
+export async function runExperimentFile(name: string, options: ExperimentOptions): Promise<number> {
+  for (const report of options.report) checkReportFile(report);
+  const file = { name, text: readUserText(name, experimentBytesMax) };
+  const parsed = parseExperiment(file);
+  const experiment = { ...parsed, manifests: parsed.manifests.map((manifest) => resolve(dirname(name), manifest)) };
   const lab = readOwnLab(options.state);
   const control = await controlOf(lab);
+  refuseProblems(file, checkTargets(experiment, { ...lab.config, ...(await control.look()) }));
   const seed = options.seed ?? experiment.seed ?? new SystemRandom().below(2 ** 31);
   const say = (text: string): void => void process.stdout.write(`${text}\n`);
   const interrupted = new AbortController();
-  const onSignal = (): void => interrupted.abort(new Error("interrupted; faults are taken back"));
-  for (const name of ["SIGINT", "SIGTERM"] as const) process.once(name, onSignal);
-  const manifests = experiment.manifests.map((name) => resolve(dirname(file), name));
+  const onSignal = (): void => interrupted.abort(new Error("Interrupted. The lab undoes the experiment's faults."));
+  for (const signal of interruptions) process.once(signal, onSignal);
+  // A closed pipe ends the command at any moment, and that must not look like PASSED.
+  process.exitCode = exitCodes.INCONCLUSIVE;
   say(`${experiment.name}: ${experiment.durationMs / 1_000} s, seed ${seed}`);
-  const removeManifests = await applyManifests(control.lab, manifests);
   try {
-    const record = await runExperiment({
-      experiment,
-      control,
-      seed,
-      onEntry: (entry) => say(formatEntry(entry)),
-      signal: interrupted.signal,
-    });
+    const { signal } = interrupted;
+    const record = await runExperiment({ experiment, control, seed, onEntry: (entry) => say(formatEntry(entry)), signal });
     const outcome = { experiment, record, verdict: judge(record, experiment.expect) };
-    for (const report of options.report) writeFileSync(report, (forms[extname(report)] as typeof formatText)(outcome));
     say(formatText(outcome).trimEnd());
-    return outcome.verdict.passed;
+    for (const report of options.report) writeReportFile(report, outcome);
+    return exitCodes[outcome.verdict.result];
   } finally {
-    await removeManifests();
-    for (const name of ["SIGINT", "SIGTERM"] as const) process.off(name, onSignal);
-  }
-}
-
-function readExperiment(file: string): Experiment {
-  const text = readUserText(file);
-  try {
-    return parseExperiment(text);
-  } catch (error) {
-    throw new Error(`${file}: ${(error instanceof Error ? error.message : String(error)).replaceAll("\n", `\n${file}: `)}`, {
-      cause: error,
-    });
+    for (const signal of interruptions) process.off(signal, onSignal);
   }
 }

@@ -28,7 +28,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     .command("experiment")
     .description("faults, load and what must hold, from a file to a verdict")
     .command("run <file>")
-    .description("run an experiment on the lab; the exit code is 1 when something did not hold")
+    .description("run an experiment on the lab; exit code 0: PASSED, 1: FAILED or an error, 2: INCONCLUSIVE")
     .option("--seed <number>", "draws random faults and targets; the same number, the same choices", parseCount)
     .option(
       "--report <file>",
@@ -38,7 +38,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     )
     .action(async (file: string, options: { seed?: number; report: string[] }) => {
       const { runExperimentFile } = await import("../commands/experiment.js");
-      if (!(await runExperimentFile(file, { state: context.state(), ...options }))) process.exitCode = 1;
+      process.exitCode = await runExperimentFile(file, { state: context.state(), ...options });
     });
 
   program
@@ -63,7 +63,7 @@ export function addLook(program: Command, context: ProgramContext): void {
 
   program
     .command("why <object>")
-    .description("say why something is as it is: pod/NAME, deployment/NAME, pvc/NAME, service/NAME, hpa/NAME, ...")
+    .description("say why something is as it is: pod/NAME, deployment/NAME, pvc/NAME, service/NAME, ingress/NAME, node/NAME, ...")
     .option("-n, --namespace <name>", "its namespace", "default")
     .action(async (about: string, options: { namespace: string }) => {
       const { why } = await importBundled("lab/dist/commands/why.js", () => import("../commands/why.js"));

@@ -1,4 +1,4 @@
-// What to ask a lab's supervisor for a fault, and to take it back. Pure.
+// The request to a lab that injects a fault. The lab itself undoes it. Pure.
 import type { Fault } from "./experiment.js";
 
 export interface Call {
@@ -6,46 +6,33 @@ export interface Call {
   readonly parameters: Readonly<Record<string, string | undefined>>;
 }
 
-/** `back` is absent where a fault ends by itself. */
-export function callsOf(fault: Fault, target: string): Call & { readonly back?: Call } {
+/** Whether a fault lasts until it is undone. A restart, and a kill without `for`, end by themselves. */
+export const isLasting = ({ verb, forMs }: Fault): boolean => verb !== "restart" && (verb !== "kill" || forMs !== undefined);
+
+export function callOf(fault: Fault, target: string): Call {
   switch (fault.verb) {
-    case "kill": {
-      const isHeld = fault.forMs !== undefined;
-      const kill = { path: "/process", parameters: { name: target, verb: "kill", hold: String(isHeld) } };
-      return isHeld ? { ...kill, back: { path: "/process", parameters: { name: target, verb: "start" } } } : kill;
-    }
+    case "kill":
+      return call("/process", { name: target, verb: "kill", hold: isLasting(fault) });
     case "pause":
-      return {
-        ...{ path: "/process", parameters: { name: target, verb: "pause" } },
-        back: { path: "/process", parameters: { name: target, verb: "resume" } },
-      };
     case "restart":
-      return { path: "/process", parameters: { name: target, verb: "restart" } };
+      return call("/process", { name: target, verb: fault.verb });
     case "powerOff":
-      return { path: "/power", parameters: { node: target, to: "off" }, back: { path: "/power", parameters: { node: target, to: "on" } } };
+      return call("/power", { node: target, to: "off" });
     case "cut":
-      return {
-        ...{ path: "/partition", parameters: { a: target, b: fault.from, oneWay: String(fault.oneWay === true) } },
-        back: { path: "/heal", parameters: { a: target, b: fault.from } },
-      };
+      return call("/partition", { a: target, ...(fault.from !== undefined && { b: fault.from }), oneWay: fault.oneWay === true });
     case "slow":
-      return worse("/link", "host", target, fault.link);
+      return call("/link", { host: target, ...fault.link });
     case "disk":
-      return worse("/disk", "name", target, fault.disk);
+      return call("/disk", { name: target, ...fault.disk });
     case "press":
-      return worse("/press", "node", target, fault.pressure);
+      return call("/press", { node: target, ...fault.pressure });
     case "skew":
-      return worse("/skew", "name", target, { skewMs: fault.skewMs ?? 0 });
+      return call("/skew", { name: target, skewMs: fault.skewMs ?? 0 });
     case "refuse":
-      return worse("/refuse", "name", target, { to: "on" });
+      return call("/refuse", { name: target, to: "on" });
   }
 }
 
-/** The same path without a word of how restores what it made worse. */
-function worse(path: string, what: string, target: string, how: object = {}): Call & { readonly back: Call } {
-  const words = Object.entries(how).map(([name, value]) => [name, String(value)] as const);
-  return {
-    ...{ path, parameters: { [what]: target, ...Object.fromEntries(words) } },
-    back: { path, parameters: { [what]: target } },
-  };
+function call(path: string, parameters: Readonly<Record<string, string | number | boolean>>): Call {
+  return { path, parameters: Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, String(value)])) };
 }

@@ -66,12 +66,14 @@ export interface RequestLoad {
   readonly service: string;
   readonly port: number;
   readonly path: string;
+  /** The status codes that count as success. Absent: 200 to 399, as for a kubelet's HTTP probe. */
+  readonly statuses?: readonly number[];
   readonly perSecond: number;
   readonly timeoutMs: number;
 }
 
 export interface WriteLoad {
-  /** Writers at a time, each with an object of its own. */
+  /** Concurrent writers. Each alternates between a counter of its own and one that all share. */
   readonly clients: number;
   /** Of all writers together, where answers come in time. */
   readonly perSecond: number;

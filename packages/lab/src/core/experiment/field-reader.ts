@@ -1,7 +1,10 @@
-// Reads fields of data that a person wrote, and gathers all that is wrong with it. Pure.
+// Reads the fields of an experiment file and collects every problem. A key without a value counts as absent. Pure.
+import { suggest } from "../suggest.js";
+import { readBitsPerSecond, readBytes, readDurationMs } from "../units.js";
+import { type FieldPath, type FileProblem, formatPath } from "./file-problems.js";
 
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-const unitsBits: Readonly<Record<string, number>> = { "": 1, k: 1e3, m: 1e6, g: 1e9 };
+const durationMsMax = 24 * 3_600_000;
+const quotedLengthMax = 60;
 
 export class FieldReader {
   readonly #seen = new Set<string>();
@@ -9,12 +12,21 @@ export class FieldReader {
 
   constructor(
     value: unknown,
-    readonly path: string,
-    readonly problems: string[],
+    readonly path: FieldPath,
+    readonly problems: FileProblem[],
   ) {
     const isMapping = typeof value === "object" && value !== null && !Array.isArray(value);
-    if (!isMapping) problems.push(`${path || "the file"} must be a mapping, is ${describe(value)}`);
     this.#fields = isMapping ? (value as Record<string, unknown>) : {};
+    if (isMapping) return;
+    this.report([], `must be a mapping, is ${describe(value)}`);
+    // Its missing fields would only repeat that.
+    this.problems = [];
+  }
+
+  /** Records a problem of the field at `below`, which is relative to this mapping. `text` follows the field's path. */
+  report(below: FieldPath, text: string): void {
+    const path = [...this.path, ...below];
+    this.problems.push({ path, text: `${formatPath(path)} ${text}` });
   }
 
   has(name: string): boolean {
@@ -22,117 +34,126 @@ export class FieldReader {
   }
 
   text(name: string): string | undefined {
-    return this.#read(name, "a text", (value) => (typeof value === "string" && value !== "" ? value : undefined));
+    return this.read(name, "a string", (value) => (typeof value === "string" && value !== "" ? value : undefined));
   }
 
   flag(name: string): boolean | undefined {
-    return this.#read(name, "true or false", (value) => (typeof value === "boolean" ? value : undefined));
+    return this.read(name, "true or false", (value) => (typeof value === "boolean" ? value : undefined));
   }
 
-  /** A whole number in the range. */
+  /** An integer in the range. */
   count(name: string, min: number, max: number): number | undefined {
-    return this.#read(name, `a whole number from ${min} to ${max}`, (value) =>
-      Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max ? (value as number) : undefined,
+    return this.read(name, `an integer from ${min} to ${max}`, (value) =>
+      Number.isSafeInteger(value) ? within(value as number, min, max) : undefined,
     );
   }
 
   /** In milliseconds. */
-  duration(name: string): number | undefined {
-    return this.#read(name, "a duration such as 500ms, 10s or 2m", (value) => {
-      const match = typeof value === "string" ? /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(value) : null;
-      return match === null ? undefined : Math.round(Number(match[1]) * (unitsMs[match[2] as string] as number));
-    });
+  duration(name: string, minMs: 0 | 1 = 1): number | undefined {
+    return this.#quantity(name, `a duration from ${minMs}ms to 24h, such as 500ms, 10s or 1m30s`, (text) =>
+      within(Math.round(readDurationMs(text) ?? -1), minMs, durationMsMax),
+    );
   }
 
-  /** In milliseconds; -5s is less than nothing. */
+  /** In milliseconds, positive or negative. */
   signedDuration(name: string): number | undefined {
-    return this.#read(name, "a duration such as 30s or -5m", (value) =>
-      typeof value === "string" ? parseSignedDuration(value) : undefined,
+    return this.#quantity(
+      name,
+      "a duration other than 0, such as 30s or -5m",
+      (text) => Math.round(readDurationMs(text) ?? 0) || undefined,
     );
   }
 
   bytes(name: string): number | undefined {
-    return this.#read(name, "a size such as 512Mi or 2Gi", (value) => {
-      const match = typeof value === "string" ? /^(\d+)(Mi|Gi)$/.exec(value) : null;
-      return match === null ? undefined : Number(match[1]) * (match[2] === "Mi" ? 2 ** 20 : 2 ** 30);
-    });
+    return this.#quantity(name, "a size from 1M to 1Ti, such as 512Mi or 1.5Gi", (text) => within(readBytes(text) ?? 0, 1e6, 2 ** 40));
+  }
+
+  /** In bits per second. */
+  rate(name: string): number | undefined {
+    return this.#quantity(name, "a rate such as 1.5mbit or 500kbit", readBitsPerSecond);
   }
 
   oneOf<T extends string>(name: string, choices: readonly T[]): T | undefined {
-    return this.#read(name, `one of ${choices.join(", ")}`, (value) => choices.find((choice) => choice === value));
+    return this.read(name, `one of ${choices.join(", ")}`, (value) => choices.find((choice) => choice === value));
   }
 
   percent(name: string): number | undefined {
-    return this.#read(name, "a percentage such as 5%", parsePercent);
+    return this.read(name, "a percentage above 0, such as 5%", (value) => parsePercent(value) || undefined);
   }
 
-  /** A count, or a share of all. */
   countOrPercent(name: string): { count: number } | { percent: number } | undefined {
-    return this.#read(name, "a whole number or a percentage such as 1%", (value) => {
+    return this.read(name, "an integer or a percentage such as 1%", (value) => {
       if (Number.isSafeInteger(value) && (value as number) >= 0) return { count: value as number };
       const percent = parsePercent(value);
       return percent === undefined ? undefined : { percent };
     });
   }
 
-  /** In bits a second. */
-  rate(name: string): number | undefined {
-    return this.#read(name, "a rate such as 10mbit or 500kbit", (value) => {
-      const match = typeof value === "string" ? /^(\d+)([kmg]?)bit$/i.exec(value) : null;
-      const bits = match === null ? 0 : Number(match[1]) * (unitsBits[(match[2] as string).toLowerCase()] as number);
-      return bits > 0 ? bits : undefined;
-    });
+  list(name: string, lengthMax: number): readonly unknown[] {
+    const items = this.read(name, "a list", (value) => (Array.isArray(value) ? (value as unknown[]) : undefined)) ?? [];
+    if (items.length <= lengthMax) return items;
+    this.report([name], `has ${items.length} entries; the limit is ${lengthMax}`);
+    return items.slice(0, 1);
   }
 
-  list(name: string): readonly unknown[] {
-    return this.#read(name, "a list", (value) => (Array.isArray(value) ? (value as unknown[]) : undefined)) ?? [];
+  /** Reads each mapping of a list with `read`. */
+  mappings<T>(name: string, lengthMax: number, read: (reader: FieldReader) => T): T[] {
+    return this.list(name, lengthMax).map((item, index) => this.#nested(item, [name, index], read));
   }
 
-  /** The mapping under a name; undefined where there is none. */
-  mapping(name: string): FieldReader | undefined {
+  /** Reads the mapping under `name` with `read`. Undefined if it is absent. */
+  mapping<T>(name: string, read: (reader: FieldReader) => T): T | undefined {
     this.#seen.add(name);
-    return this.has(name) ? new FieldReader(this.#fields[name], this.pathOf(name), this.problems) : undefined;
+    return this.has(name) ? this.#nested(this.#fields[name], [name], read) : undefined;
   }
 
   required<T>(name: string, value: T | undefined): T | undefined {
-    if (value === undefined && !this.has(name)) this.problems.push(`${this.pathOf(name)} is required`);
+    if (!this.has(name)) this.report([name], "is required");
     return value;
   }
 
-  /** Tells of names that nothing has asked for: misspelt ones must not pass in silence. */
+  /** Reports the keys that nothing has read, so that a misspelled key is never ignored. */
   finish(): void {
-    for (const name of Object.keys(this.#fields)) {
-      if (!this.#seen.has(name))
-        this.problems.push(`${this.pathOf(name)} is unknown: fields here are ${[...this.#seen].sort().join(", ")}`);
-    }
+    const known = [...this.#seen].sort();
+    for (const name of Object.keys(this.#fields).filter((key) => !this.#seen.has(key)))
+      this.report([name], `is unknown.${suggest(name, known) || ` The fields here are ${known.join(", ")}.`}`);
   }
 
-  pathOf(name: string): string {
-    return this.path === "" ? name : `${this.path}.${name}`;
-  }
-
-  #read<T>(name: string, expected: string, parse: (value: unknown) => T | undefined): T | undefined {
+  /** `parse` returns undefined for a value that is not `expected`. */
+  read<T>(name: string, expected: string, parse: (value: unknown) => T | undefined): T | undefined {
     this.#seen.add(name);
     if (!this.has(name)) return undefined;
     const value = this.#fields[name];
     const parsed = parse(value);
-    if (parsed === undefined) this.problems.push(`${this.pathOf(name)} must be ${expected}, is ${describe(value)}`);
+    if (parsed === undefined) this.report([name], `must be ${expected}, is ${describe(value)}`);
     return parsed;
+  }
+
+  /** YAML reads `0` and `1e9` as numbers. */
+  #quantity(name: string, expected: string, parse: (text: string) => number | undefined): number | undefined {
+    return this.read(name, expected, (value) =>
+      typeof value === "string" || typeof value === "number" ? parse(String(value)) : undefined,
+    );
+  }
+
+  #nested<T>(value: unknown, below: FieldPath, read: (reader: FieldReader) => T): T {
+    const reader = new FieldReader(value, [...this.path, ...below], this.problems);
+    const result = read(reader);
+    reader.finish();
+    return result;
   }
 }
 
-/** Undefined for what is none. */
-export function parseSignedDuration(text: string): number | undefined {
-  const match = /^(-?\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
-  return match === null ? undefined : Math.round(Number(match[1]) * (unitsMs[match[2] as string] as number));
-}
+const within = (value: number, min: number, max: number): number | undefined => (value >= min && value <= max ? value : undefined);
 
 function parsePercent(value: unknown): number | undefined {
-  const match = typeof value === "string" ? /^(\d+(?:\.\d+)?)%$/.exec(value) : null;
-  return match !== null && Number(match[1]) <= 100 ? Number(match[1]) : undefined;
+  const match = typeof value === "string" ? /^(\d+(?:\.\d+)?) ?%$/.exec(value) : null;
+  return match === null ? undefined : within(Number(match[1]), 0, 100);
 }
 
 function describe(value: unknown): string {
   if (Array.isArray(value)) return "a list";
-  return value === undefined || value === null ? "empty" : typeof value === "object" ? "a mapping" : JSON.stringify(value);
+  if (value === undefined || value === null) return "empty";
+  const text = typeof value === "object" ? "a mapping" : JSON.stringify(value);
+  return text.length > quotedLengthMax ? `${text.slice(0, quotedLengthMax)}...` : text;
 }

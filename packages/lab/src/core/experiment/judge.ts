@@ -1,7 +1,7 @@
 // The verdict on an experiment: figures, what was broken, and what had happened just before. Pure.
-import { checkRegister, checkWatch } from "./check-history.js";
+import { checkHistory } from "./check-history.js";
 import type { Expectations } from "./experiment.js";
-import type { ExperimentRecord, RequestRecord, TimelineEntry } from "./record.js";
+import type { CounterWrite, ExperimentRecord, History, RequestRecord, TimelineEntry, WriteOutcome } from "./record.js";
 
 /** Of one kind that is broken often only the first are told. */
 const breachesShownMax = 20;
@@ -27,15 +27,27 @@ export interface RequestFigures {
 
 export interface WriteFigures {
   readonly acknowledged: number;
+  /** Expected: writers compete on purpose. */
+  readonly conflicts: number;
   readonly refused: number;
   readonly unknown: number;
   /** The longest time in which no write was acknowledged. */
   readonly longestGapMs: number;
+  readonly reads: number;
+  readonly watchEvents: number;
 }
 
 export interface Verdict {
+  /** FAILED if there are violations, otherwise INCONCLUSIVE if a fault did not happen or a check saw nothing. */
+  readonly result: "PASSED" | "FAILED" | "INCONCLUSIVE";
   readonly passed: boolean;
   readonly violations: readonly Violation[];
+  /** Why the run cannot prove what the file asks for. */
+  readonly inconclusive: readonly string[];
+  /** What the file did not ask for, and so the verdict does not cover. */
+  readonly notChecked: readonly string[];
+  readonly faultsInjected: number;
+  readonly workloadsChecked: number;
   readonly requests: readonly RequestFigures[];
   readonly writes: WriteFigures | undefined;
   /** From the end of the run until all was well. */
@@ -47,32 +59,73 @@ export function judge(record: ExperimentRecord, expect: Expectations): Verdict {
   const requests = record.requests.map(({ name, calls }) => requestFigures(name, calls));
   for (const [position, { name, calls }] of record.requests.entries())
     found.push(...judgeRequests(requests[position] as RequestFigures, name, calls, expect));
-  const writes = writeFigures(record);
+  const writes = record.history && writeFigures(record.history);
   if (writes !== undefined && expect.writeGapMsMax !== undefined && writes.longestGapMs > expect.writeGapMsMax)
     found.push({
       atMs: writes.gapStartMs,
       untilMs: writes.gapStartMs + writes.longestGapMs,
       text: `no write was acknowledged for ${seconds(writes.longestGapMs)}; at most ${seconds(expect.writeGapMsMax)} are allowed`,
     });
-  const breaches = [
-    ...[...record.registers].flatMap(([key, calls]) => checkRegister(key, calls, record.finalValues.get(key))),
-    ...record.watches.flatMap((watch) => checkWatch(watch, record.registers, record.finalValues)),
-  ];
+  const breaches = record.history === undefined ? [] : checkHistory(record.history);
   found.push(...breaches.slice(0, breachesShownMax));
   if (breaches.length > breachesShownMax)
-    found.push({ atMs: record.endedMs, text: `and ${breaches.length - breachesShownMax} more broken promises of the api-server` });
-  if (record.healedMs === undefined)
-    found.push({ atMs: record.endedMs, text: `not well ${seconds(expect.healedWithinMs)} after the end: ${record.problems.join("; ")}` });
+    found.push({ atMs: record.endedMs, text: `and ${breaches.length - breachesShownMax} more consistency violations` });
+  const healedAfterMs = record.healedMs === undefined ? undefined : record.healedMs - record.endedMs;
+  if (healedAfterMs === undefined)
+    found.push({
+      atMs: record.endedMs,
+      text: `not healthy ${seconds(expect.healedWithinMs)} after the end: ${record.problems.join("; ")}`,
+    });
+  else if (healedAfterMs > expect.healedWithinMs)
+    found.push({
+      atMs: record.endedMs,
+      text: `recovery took ${seconds(healedAfterMs)}; at most ${seconds(expect.healedWithinMs)} are allowed`,
+    });
   const violations = found
     .sort((a, b) => a.atMs - b.atMs)
     .map(({ atMs, untilMs, text }) => ({ atMs, text, causes: causesOf(atMs, record.timeline, untilMs) }));
+  const inconclusive = [
+    ...abridge(record.faultsMissed, breachesShownMax),
+    ...requests.flatMap((figures) => (figures.failed === figures.requests ? [`no request to ${figures.name} succeeded`] : [])),
+    ...(record.history === undefined ? [] : blindSpotsOf(record.history)),
+  ];
+  const result = violations.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
   return {
-    passed: violations.length === 0,
-    violations,
-    requests,
-    writes: writes === undefined ? undefined : withoutStart(writes),
-    healedAfterMs: record.healedMs === undefined ? undefined : record.healedMs - record.endedMs,
+    ...{ result, passed: result === "PASSED", violations, inconclusive, notChecked: notCheckedOf(record, expect) },
+    ...{ faultsInjected: record.faultsInjected, workloadsChecked: record.workloadsChecked },
+    ...{ requests, writes: writes && withoutStart(writes), healedAfterMs },
   };
+}
+
+/** The consistency checks that had nothing to work on. */
+function blindSpotsOf({ calls, watches, final }: History): string[] {
+  const all = [...calls.values()].flat();
+  if (!all.some((call) => call.type === "write" && call.outcome === "acknowledged"))
+    return ["no write was acknowledged, so consistency was not checked"];
+  const seen = {
+    "no read returned a written value, so reads were not checked": all.some((call) => call.type === "read" && (call.state?.value ?? 0) > 0),
+    "no competing update was refused with a conflict, so resourceVersion preconditions were not checked": all.some(
+      (call) => call.type === "write" && call.outcome === "conflict",
+    ),
+    "the watch delivered no event, so watches were not checked": watches.some(({ changes }) => changes.length > 0),
+    "the objects could not be read after the run, so the last writes were not checked": final !== undefined,
+  };
+  return Object.entries(seen).flatMap(([text, isSeen]) => (isSeen ? [] : [text]));
+}
+
+function notCheckedOf({ history, requests, workloadsSkipped }: ExperimentRecord, expect: Expectations): string[] {
+  const hasRequestBound = (expect.failedRequestsMax ?? expect.failedRequestsPercentMax) !== undefined;
+  return [
+    ...(history === undefined ? ["API consistency (no load.writes)"] : []),
+    ...(history !== undefined && expect.writeGapMsMax === undefined ? ["the gap between writes (no expect.writeGap)"] : []),
+    ...(requests.length > 0 && !hasRequestBound ? ["the number of failed requests (no expect.failedRequests)"] : []),
+    ...(workloadsSkipped.length > 0 ? [`recovery of ${abridge(workloadsSkipped).join(", ")} (unhealthy before the run)`] : []),
+  ];
+}
+
+/** The first few entries, and a count of the rest. */
+export function abridge(texts: readonly string[], shownMax = 5): string[] {
+  return texts.length <= shownMax ? [...texts] : [...texts.slice(0, shownMax), `and ${texts.length - shownMax} more`];
 }
 
 function judgeRequests(
@@ -109,17 +162,22 @@ export function requestFigures(name: string, calls: readonly RequestRecord[]): R
   return { name, requests: calls.length, failed, longestOutageMs, medianMs: at(0.5), p99Ms: at(0.99) };
 }
 
-function writeFigures({ registers, endedMs }: ExperimentRecord): (WriteFigures & { readonly gapStartMs: number }) | undefined {
-  if (registers.size === 0) return undefined;
-  const writes = [...registers.values()].flat().filter((call) => call.type === "write");
-  const count = (outcome: string): number => writes.filter((write) => write.outcome === outcome).length;
-  const acknowledgedMs = writes.filter(({ outcome, endMs }) => outcome === "acknowledged" && endMs <= endedMs).map(({ endMs }) => endMs);
+function writeFigures({ calls, watches, stoppedMs }: History): WriteFigures & { readonly gapStartMs: number } {
+  const all = [...calls.values()].flat();
+  const writes = all.filter((call): call is CounterWrite => call.type === "write");
+  const count = (outcome: WriteOutcome): number => writes.filter((write) => write.outcome === outcome).length;
+  // A gap that begins during the run counts in full, even if it ends during recovery.
+  const acknowledgedMs = writes.filter(({ outcome, endMs }) => outcome === "acknowledged" && endMs <= stoppedMs).map(({ endMs }) => endMs);
   let [longestGapMs, gapStartMs, previousMs] = [0, 0, 0];
-  for (const atMs of [...acknowledgedMs.sort((a, b) => a - b), endedMs]) {
+  for (const atMs of [...acknowledgedMs.sort((a, b) => a - b), stoppedMs]) {
     if (atMs - previousMs > longestGapMs) [longestGapMs, gapStartMs] = [atMs - previousMs, previousMs];
     previousMs = atMs;
   }
-  return { acknowledged: count("acknowledged"), refused: count("refused"), unknown: count("unknown"), longestGapMs, gapStartMs };
+  return {
+    ...{ acknowledged: count("acknowledged"), conflicts: count("conflict"), refused: count("refused"), unknown: count("unknown") },
+    ...{ longestGapMs, gapStartMs, reads: all.length - writes.length },
+    watchEvents: watches.reduce((sum, { changes }) => sum + changes.length, 0),
+  };
 }
 
 function withoutStart({ gapStartMs: _, ...figures }: WriteFigures & { readonly gapStartMs: number }): WriteFigures {

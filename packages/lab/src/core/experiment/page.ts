@@ -1,7 +1,7 @@
 // An experiment's outcome as one HTML file: the verdict, a plot over time, the timeline. Needs no script and nothing from elsewhere. Pure.
 import { seconds, type Violation } from "./judge.js";
-import type { ExperimentRecord, RequestRecord, TimelineEntry } from "./record.js";
-import { escapeXML, formatMoment, type Outcome } from "./report.js";
+import type { ExperimentRecord, History, RequestRecord, TimelineEntry } from "./record.js";
+import { escapeXML, formatFigures, formatMoment, type Outcome } from "./report.js";
 
 const width = 960;
 const laneHeight = 110;
@@ -14,17 +14,18 @@ export function formatPage(outcome: Outcome): string {
   const { experiment, record, verdict } = outcome;
   const lanes = [
     ...record.requests.map(({ name, calls }) => ({ name, points: calls.map(pointOfRequest) })),
-    ...(record.registers.size === 0 ? [] : [{ name: "writes", points: pointsOfWrites(record) }]),
+    ...(record.history === undefined ? [] : [{ name: "writes", points: pointsOfWrites(record.history) }]),
   ];
+  const result = verdict.result.toLowerCase();
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
-<title>${escapeXML(experiment.name)}: ${verdict.passed ? "passed" : "failed"}</title>
+<title>${escapeXML(experiment.name)}: ${result}</title>
 <style>
 :root { color-scheme: light dark; --ok: #2a7d4f; --bad: #c0392b; --line: #8886; --fault: #e0a03040 }
 body { font: 16px/1.5 system-ui, sans-serif; max-width: 62rem; margin: 2rem auto; padding: 0 1rem }
-.passed { color: var(--ok) } .failed, .broken { color: var(--bad) }
+.passed { color: var(--ok) } .failed, .inconclusive, .broken { color: var(--bad) }
 svg { width: 100%; height: auto; font-size: 12px } svg text { fill: currentColor }
 .fault { fill: var(--fault) } .axis { stroke: var(--line) } .ok { fill: var(--ok) } .bad { fill: var(--bad) }
 table { border-collapse: collapse } td { padding: 0.1rem 1rem 0.1rem 0; vertical-align: top } td:first-child { text-align: right; white-space: nowrap }
@@ -32,8 +33,12 @@ tr.fault td { font-weight: 600 }
 </style>
 <h1>${escapeXML(experiment.name)}</h1>
 <p>${escapeXML(experiment.description)}</p>
-<p><strong class="${verdict.passed ? "passed" : "failed"}">${verdict.passed ? "Passed" : "Failed"}</strong>, ${escapeXML(record.startedAt)}, ${seconds(record.endedMs)}, seed ${record.seed}</p>
+<p><strong class="${result}">${verdict.result}</strong>, ${escapeXML(record.startedAt)}, ${seconds(record.endedMs)}, seed ${record.seed}</p>
 ${verdict.violations.map(formatViolation).join("\n")}
+${verdict.inconclusive.map((text) => `<p class="inconclusive">Unproven: ${escapeXML(text)}</p>`).join("\n")}
+<ul>${formatFigures(verdict)
+    .map((text) => `<li>${escapeXML(text)}</li>`)
+    .join("")}</ul>
 ${formatPlot(lanes, record)}
 <table>
 ${record.timeline.map(formatRow).join("\n")}
@@ -50,11 +55,13 @@ interface Point {
 
 const pointOfRequest = ({ atMs, tookMs, error }: RequestRecord): Point => ({ atMs, tookMs, isFailure: error !== undefined });
 
-function pointsOfWrites({ registers }: ExperimentRecord): Point[] {
-  return [...registers.values()]
+function pointsOfWrites({ calls }: History): Point[] {
+  return [...calls.values()]
     .flat()
     .flatMap((call) =>
-      call.type === "write" ? [{ atMs: call.atMs, tookMs: call.endMs - call.atMs, isFailure: call.outcome !== "acknowledged" }] : [],
+      call.type === "write" && call.outcome !== "conflict"
+        ? [{ atMs: call.atMs, tookMs: call.endMs - call.atMs, isFailure: call.outcome !== "acknowledged" }]
+        : [],
     )
     .sort((a, b) => a.atMs - b.atMs);
 }
@@ -80,7 +87,7 @@ function formatPlot(lanes: readonly { readonly name: string; readonly points: re
   );
   const drawn = lanes.map(({ name, points }, position) => {
     const bottom = (position + 1) * laneHeight - 10;
-    const slowest = Math.max(10, ...points.map(({ tookMs }) => tookMs));
+    const slowest = points.reduce((longest, { tookMs }) => Math.max(longest, tookMs), 10);
     // A logarithm shows both the usual milliseconds and the seconds of an outage.
     const y = (tookMs: number): string => (bottom - (Math.log1p(tookMs) / Math.log1p(slowest)) * (laneHeight - 25)).toFixed(1);
     const dots = thin(points, lengthMs).map(

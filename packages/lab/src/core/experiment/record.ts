@@ -8,26 +8,60 @@ export interface RequestRecord {
   readonly error?: string;
 }
 
-/** One call on an object that only one writer changes, in the order in which the writer made them. */
-export type RegisterCall =
-  | { readonly type: "write"; readonly atMs: number; readonly endMs: number; readonly value: number; readonly outcome: WriteOutcome }
-  | { readonly type: "read"; readonly atMs: number; readonly endMs: number; readonly value: number };
-
-/** `unknown`: no answer came, so it may have happened or may yet. */
-export type WriteOutcome = "acknowledged" | "refused" | "unknown";
-
-export interface WatchedChange {
-  readonly atMs: number;
-  readonly key: string;
+/** A counter at one moment. */
+export interface CounterState {
   readonly value: number;
   readonly resourceVersion: number;
 }
 
-/** What one watcher was told from the first to the last write. */
+/** An update to `value`, whose precondition is the resourceVersion at which the counter was read as `value - 1`. */
+export interface CounterWrite {
+  readonly type: "write";
+  readonly atMs: number;
+  readonly endMs: number;
+  readonly value: number;
+  readonly outcome: WriteOutcome;
+  /** Of an acknowledged write. */
+  readonly resourceVersion?: number;
+}
+
+/** A GET or LIST that was answered. */
+export interface CounterRead {
+  readonly type: "read";
+  readonly atMs: number;
+  readonly endMs: number;
+  /** Absent: the response said that the object does not exist. */
+  readonly state?: CounterState;
+}
+
+export type CounterCall = CounterWrite | CounterRead;
+
+/** `conflict`: 409. `refused`: another 4xx. `unknown`: a timeout or a 5xx; the write may have been applied, or may be applied later. */
+export type WriteOutcome = "acknowledged" | "conflict" | "refused" | "unknown";
+
+export interface WatchedChange extends CounterState {
+  readonly atMs: number;
+  readonly key: string;
+}
+
+/** What a watch delivered between one LIST and the next, across reconnections. */
 export interface WatchRecord {
+  /** The resourceVersion of the LIST. */
+  readonly fromVersion: number;
+  /** The watch must have delivered every change up to this resourceVersion. */
+  readonly untilVersion: number;
   readonly changes: readonly WatchedChange[];
-  /** When it had to list anew; what happened in between was not told to it, and need not have been. */
-  readonly relistedAtMs: readonly number[];
+}
+
+/** What the writers and the watcher saw of the API. */
+export interface History {
+  /** By object name. */
+  readonly calls: ReadonlyMap<string, readonly CounterCall[]>;
+  readonly watches: readonly WatchRecord[];
+  /** The counters in a LIST that began at `atMs`, after the writers had stopped. Absent: they could not be read. */
+  readonly final?: { readonly atMs: number; readonly values: ReadonlyMap<string, number> };
+  /** When the writers were told to stop. */
+  readonly stoppedMs: number;
 }
 
 export interface TimelineEntry {
@@ -42,11 +76,15 @@ export interface ExperimentRecord {
   readonly seed: number;
   readonly startedAt: string;
   readonly requests: readonly { readonly name: string; readonly calls: readonly RequestRecord[] }[];
-  /** By object. */
-  readonly registers: ReadonlyMap<string, readonly RegisterCall[]>;
-  readonly watches: readonly WatchRecord[];
-  /** Value by object, listed after everything had healed. */
-  readonly finalValues: ReadonlyMap<string, number>;
+  /** Absent: the experiment has no writes. */
+  readonly history?: History;
+  readonly faultsInjected: number;
+  /** One sentence for each planned fault that could not be injected. */
+  readonly faultsMissed: readonly string[];
+  /** Workloads that were healthy before the run, and so had to recover. */
+  readonly workloadsChecked: number;
+  /** Workloads that were unhealthy before the run. */
+  readonly workloadsSkipped: readonly string[];
   readonly timeline: readonly TimelineEntry[];
   readonly endedMs: number;
   /** When the lab was well again, and stayed so; undefined: not within the time it was given. */

@@ -1,4 +1,5 @@
 // An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
+import { plural } from "../topology.js";
 import type { Experiment } from "./experiment.js";
 import { seconds, type Verdict, type Violation } from "./judge.js";
 import type { ExperimentRecord, TimelineEntry } from "./record.js";
@@ -15,9 +16,10 @@ export function formatEntry({ atMs, subject, text }: TimelineEntry): string {
   return `${formatMoment(atMs)}  ${subject} ${text}`;
 }
 
-export function formatText({ experiment, record, verdict }: Outcome): string {
-  const lines = [
-    "",
+/** What was measured and checked, one line each. */
+export function formatFigures(verdict: Verdict): string[] {
+  return [
+    `faults injected: ${verdict.faultsInjected}`,
     ...verdict.requests.map(
       ({ name, requests, failed, longestOutageMs, medianMs, p99Ms }) =>
         `requests to ${name}: ${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}; half within ${Math.round(medianMs)} ms, 99 % within ${Math.round(p99Ms)} ms`,
@@ -25,12 +27,23 @@ export function formatText({ experiment, record, verdict }: Outcome): string {
     ...(verdict.writes === undefined
       ? []
       : [
-          `writes: ${verdict.writes.acknowledged} acknowledged, ${verdict.writes.unknown} without an answer, ${verdict.writes.refused} refused; longest gap ${seconds(verdict.writes.longestGapMs)}`,
+          `writes: ${verdict.writes.acknowledged} acknowledged, ${verdict.writes.conflicts} conflicts, ${verdict.writes.unknown} with unknown outcome, ${verdict.writes.refused} refused; longest gap ${seconds(verdict.writes.longestGapMs)}`,
+          `checked for consistency: these writes, ${verdict.writes.reads} reads, ${verdict.writes.watchEvents} watch events`,
         ]),
-    ...(verdict.healedAfterMs === undefined ? [] : [`well again ${seconds(verdict.healedAfterMs)} after the end`]),
-    "",
+    ...(verdict.healedAfterMs === undefined
+      ? []
+      : [`healthy ${seconds(verdict.healedAfterMs)} after the end: the lab and ${plural(verdict.workloadsChecked, "workload")}`]),
+    ...verdict.notChecked.map((text) => `not checked: ${text}`),
+  ];
+}
+
+/** What the command prints after the timeline. */
+export function formatText({ experiment, record, verdict }: Outcome): string {
+  const lines = [
+    ...["", ...formatFigures(verdict), ""],
     ...verdict.violations.flatMap((violation) => [...formatViolation(violation), ""]),
-    verdict.passed ? `PASSED: ${experiment.name}` : `FAILED: ${experiment.name} (again with the same choices: --seed ${record.seed})`,
+    ...verdict.inconclusive.flatMap((text) => [`UNPROVEN: ${text}`, ""]),
+    `${verdict.result}: ${experiment.name}${verdict.passed ? "" : ` (again with the same choices: --seed ${record.seed})`}`,
   ];
   return lines.map((line) => `${line}\n`).join("");
 }
@@ -47,17 +60,25 @@ export function formatJSON({ experiment, record, verdict }: Outcome): string {
   return `${JSON.stringify({ name: experiment.name, seed, startedAt, durationMs: endedMs, ...verdict, timeline }, null, 2)}\n`;
 }
 
-/** One case for what was judged of each load, so that a CI page names what broke. */
+/** One test case: violations are its failures. An inconclusive run is an error, because CI systems treat a skipped test as green. */
 export function formatJUnit({ experiment, record, verdict }: Outcome): string {
   const time = (record.endedMs / 1_000).toFixed(3);
   const failures = verdict.violations.map(
     (violation) => `    <failure message="${escapeXML(violation.text)}">${escapeXML(formatViolation(violation).join("\n"))}</failure>`,
   );
+  const errors = verdict.inconclusive.map((text) => `    <error type="INCONCLUSIVE" message="${escapeXML(text)}"/>`);
+  const output = `    <system-out>${escapeXML(formatFigures(verdict).join("\n"))}</system-out>`;
   const name = escapeXML(experiment.name);
-  const testcase = [`  <testcase classname="lenj.experiment" name="${name}" time="${time}">`, ...failures, "  </testcase>"];
+  const testcase = [
+    `  <testcase classname="lenj.experiment" name="${name}" time="${time}">`,
+    ...failures,
+    ...errors,
+    output,
+    "  </testcase>",
+  ];
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuite name="${name}" tests="1" failures="${verdict.passed ? 0 : 1}" time="${time}" timestamp="${record.startedAt}">`,
+    `<testsuite name="${name}" tests="1" failures="${Number(verdict.result === "FAILED")}" errors="${Number(verdict.result === "INCONCLUSIVE")}" time="${time}" timestamp="${record.startedAt}">`,
     ...testcase,
     "</testsuite>",
     "",

@@ -1,6 +1,7 @@
 // When which fault happens, and to whom. Pure: the same seed and the same lab give the same faults.
 import type { Random } from "@lenj/base";
 import type { LabStatus } from "../control.js";
+import { isLasting } from "./calls.js";
 import type { Experiment, ScheduledFault } from "./experiment.js";
 
 /** All faults of a run in order of time; random ones are drawn here. */
@@ -13,6 +14,14 @@ export function planFaults({ faults, random }: Experiment, chance: Random): Sche
     }
   }
   return [...faults, ...drawn].sort((a, b) => a.atMs - b.atMs);
+}
+
+/** A fault without `for` lasts at least this long, even if it begins at the very end. */
+const lastingMsMin = 1_000;
+
+/** When the run ends: after its duration, or when its last fault does. */
+export function planEndMs(durationMs: number, faults: readonly ScheduledFault[]): number {
+  return faults.reduce((endMs, fault) => Math.max(endMs, fault.atMs + (fault.forMs ?? (isLasting(fault) ? lastingMsMin : 0))), durationMs);
 }
 
 /** A fault's target cannot be resolved now. */

@@ -1,18 +1,39 @@
-// The objects that an experiment needs, made for it and removed after it.
+// Applies an experiment's manifests, and has the lab delete exactly those objects that did not exist before.
+import { parseAPIVersion } from "@lenj/apimachinery";
+import { createDiscoveryClient, type KubeObject, loadKubeconfig } from "@lenj/client";
+import type { Session } from "../control-client.js";
 import { resolveKubectl } from "../kubectl-program.js";
 import type { Lab } from "../lab-state.js";
-import { run } from "../run.js";
+import { tryRun } from "../run.js";
+import { deleteWithSession } from "../session-objects.js";
 
-/** Applies the files. Returns the function that deletes their objects; what was there before stays. */
-export async function applyManifests(lab: Lab, files: readonly string[]): Promise<() => Promise<void>> {
-  if (files.length === 0) return () => Promise.resolve();
+/** Returns the UIDs of all objects in the files. Those that it creates are deleted with `session`, even if others are refused. */
+export async function applyManifests(lab: Lab, files: readonly string[], session: Session): Promise<ReadonlySet<string>> {
+  if (files.length === 0) return new Set();
   const program = await resolveKubectl(lab.paths.state);
-  const options = { env: { ...process.env, KUBECONFIG: `${lab.paths.state}/kubeconfig` } };
-  const named = files.flatMap((file) => ["-f", file]);
-  const present = await run(program, ["get", "--ignore-not-found", "--output=name", ...named], options);
-  await run(program, ["apply", ...named], options);
-  if (present.trim() !== "") return () => Promise.resolve();
-  return async () => {
-    await run(program, ["delete", "--ignore-not-found", "--wait=false", ...named], options);
+  const kubeconfig = `${lab.paths.state}/kubeconfig`;
+  // kubectl reads the value of --filename as CSV.
+  const named = files.map((file) => `--filename="${file.replaceAll('"', '""')}"`);
+  const kubectl = async (...args: string[]): Promise<string> => {
+    const { code, stdout, stderr } = await tryRun(program, [`--kubeconfig=${kubeconfig}`, ...args, ...named]);
+    if (code !== 0) throw new Error(`Cannot apply the experiment's manifests: ${stderr.trim()}`);
+    return stdout;
   };
+  const existing = async (): Promise<Map<string, KubeObject>> => {
+    const output = JSON.parse((await kubectl("get", "--ignore-not-found", "--output=json")).trim() || '{"kind":"List"}') as KubeObject;
+    const objects = output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
+    return new Map(objects.map((object) => [object.metadata?.uid ?? "", object]));
+  };
+  const before = await existing();
+  const [applied] = await Promise.allSettled([kubectl("apply")]);
+  const after = await existing();
+  const discovery = await createDiscoveryClient(await loadKubeconfig(kubeconfig));
+  const { resources } = await discovery.discover().finally(() => discovery.close());
+  for (const [uid, object] of after) {
+    const { group } = parseAPIVersion(object.apiVersion ?? "");
+    const resource = resources.find((served) => served.group === group && served.kind === object.kind);
+    if (!before.has(uid) && resource !== undefined) await deleteWithSession(session, resource, object);
+  }
+  if (applied.status === "rejected") throw applied.reason;
+  return new Set(after.keys());
 }

@@ -1,159 +1,207 @@
-// Writers and a watcher at the api-server, and the record from which it is judged whether it kept its word.
+// Writers, readers and a watcher at the api-server. They record the history that check-history.ts judges.
 //
-// Each writer has a ConfigMap of its own and writes 1, 2, 3, ... into it, naming the version that it read last: see check-history.ts.
-import { type ApiClient, ApiError, isExpired, type KubeObject, resources } from "@lenj/client";
+// Each writer alternates between a counter of its own and a counter that all share; each counter is a ConfigMap. A round reads the
+// counter, updates it and reads it again. The update of the shared counter is sent twice at once, with identical bodies: at most one may win.
+import { setMaxListeners } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type ApiClient, ApiError, isExpired, isNotFound, type ListResult, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { WriteLoad } from "../../core/experiment/experiment.js";
-import type { RegisterCall, WatchedChange, WatchRecord } from "../../core/experiment/record.js";
+import type { CounterCall, CounterState, History, WatchedChange, WriteOutcome } from "../../core/experiment/record.js";
 
 const retryMs = 50;
-const label = "lenj.dev/experiment";
+const sharedKey = "shared";
+/** How long a healthy cluster gets to answer the last LIST, and then for the watch to catch up with it. */
+const settleMsDefault = 30_000;
 
 export interface WriteLoadOptions {
   readonly load: WriteLoad;
   readonly client: ApiClient;
-  /** Holds the writers' objects; not there before. */
+  /** An empty namespace for the counters. */
   readonly namespace: string;
   readonly nowMs: () => number;
 }
 
+interface Watch {
+  readonly fromVersion: number;
+  untilVersion: number;
+  readonly changes: WatchedChange[];
+}
+
 export class Writers {
-  readonly registers = new Map<string, RegisterCall[]>();
-  readonly #changes: WatchedChange[] = [];
-  readonly #relistedAtMs: number[] = [];
+  readonly #calls = new Map<string, CounterCall[]>();
+  readonly #watches: Watch[] = [];
   readonly #stop = new AbortController();
   readonly #stopWatch = new AbortController();
   #writers: Promise<unknown> = Promise.resolve();
   #watcher: Promise<void> = Promise.resolve();
+  #acknowledgedMs: number | undefined;
 
   constructor(readonly options: WriteLoadOptions) {}
 
-  /** Makes the objects and begins. */
-  async start(): Promise<void> {
-    const { client, namespace, load } = this.options;
-    await client.create(resources.namespaces, {
-      apiVersion: "v1",
-      kind: "Namespace",
-      metadata: { name: namespace, labels: { [label]: "" } },
-    } as KubeObject);
-    const { resourceVersion } = await client.list(resources.configMaps, { namespace });
-    const made = await Promise.all(
-      Array.from({ length: load.clients }, (_, position) =>
-        client.create<corev1.ConfigMap>(resources.configMaps, {
-          ...{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: `writer-${position + 1}`, namespace }, data: { value: "0" } },
-        }),
-      ),
-    );
-    this.#watcher = this.#watch(resourceVersion);
-    this.#writers = Promise.all(made.map((object) => this.#write(object)));
+  /** When the latest acknowledgement arrived. */
+  get acknowledgedMs(): number | undefined {
+    return this.#acknowledgedMs;
   }
 
-  /** Resolves when no write is under way any more. */
-  async stop(): Promise<void> {
+  /** Creates the counters. */
+  async prepare(): Promise<void> {
+    const { client, namespace, load } = this.options;
+    const keys = [sharedKey, ...Array.from({ length: load.clients }, (_, index) => ownKey(index))];
+    await Promise.all(
+      keys.map((name) => {
+        this.#calls.set(name, []);
+        const counter = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data: { value: "0" } };
+        return client.create<corev1.ConfigMap>(resources.configMaps, counter);
+      }),
+    );
+    this.#beginWatch(await client.list(resources.configMaps, { namespace }));
+  }
+
+  start(): void {
+    setMaxListeners(0, this.#stop.signal);
+    this.#watcher = this.#watch();
+    this.#writers = Promise.all(Array.from({ length: this.options.load.clients }, (_, index) => this.#runWriter(index)));
+  }
+
+  /** Stops the load and returns what it saw. An unhealthy cluster gets one attempt at the last LIST, and its watch may lag. */
+  async finish(isHealthy: boolean, settleMs: number = settleMsDefault): Promise<History> {
+    const stoppedMs = this.options.nowMs();
     this.#stop.abort();
     await this.#writers;
+    const retry = async (isDone: () => Promise<boolean>): Promise<void> => {
+      const deadlineMs = performance.now() + (isHealthy ? settleMs : 0);
+      while (!(await isDone()) && performance.now() < deadlineMs) await sleep(retryMs);
+    };
+    const atMs = this.options.nowMs();
+    let counters: corev1.ConfigMap[] | undefined;
+    await retry(async () => {
+      counters = (await this.#list(undefined, isHealthy ? settleMs : this.options.load.timeoutMs))?.items;
+      return counters !== undefined;
+    });
+    const lastVersion = Math.max(0, ...(counters ?? []).map((counter) => stateOf(counter).resourceVersion));
+    await retry(() => Promise.resolve(this.#currentWatch.untilVersion >= lastVersion));
+    await this.close();
+    if (isHealthy) this.#currentWatch.untilVersion = Math.max(this.#currentWatch.untilVersion, lastVersion);
+    const values = counters && new Map(counters.map((counter) => [nameOf(counter), stateOf(counter).value]));
+    return { calls: this.#calls, watches: this.#watches, stoppedMs, ...(values && { final: { atMs, values } }) };
   }
 
-  /** To be called when all is well again: what the objects hold, and what the watcher was told until then. */
-  async finish(): Promise<{ finalValues: Map<string, number>; watch: WatchRecord }> {
-    const { client, namespace } = this.options;
-    const { items } = await client.list<corev1.ConfigMap>(resources.configMaps, { namespace });
-    const finalValues = new Map(
-      items.map((item) => [nameOf(item), valueOf(item)]).filter(([name]) => this.registers.has(name as string)) as [string, number][],
-    );
-    const deadlineMs = performance.now() + this.options.load.timeoutMs;
-    // The last changes may still be on their way to the watcher.
-    while (![...finalValues].every(([name, value]) => this.#lastTold(name) === value) && performance.now() < deadlineMs)
-      await pause(retryMs);
-    this.#stopWatch.abort();
-    await this.#watcher;
-    return { finalValues, watch: { changes: this.#changes, relistedAtMs: this.#relistedAtMs } };
-  }
-
-  /** Removes the objects. */
   async close(): Promise<void> {
     this.#stop.abort();
     this.#stopWatch.abort();
     await Promise.all([this.#writers, this.#watcher]);
-    await this.options.client.delete(resources.namespaces, { name: this.options.namespace }).catch((error: unknown) => {
-      if (!(error instanceof ApiError) || error.code !== 404) throw error;
-    });
   }
 
-  async #write(object: corev1.ConfigMap): Promise<void> {
+  get #currentWatch(): Watch {
+    return this.#watches.at(-1) as Watch;
+  }
+
+  async #runWriter(index: number): Promise<void> {
+    const { load, nowMs } = this.options;
+    const { signal } = this.#stop;
+    const intervalMs = (1_000 * load.clients) / load.perSecond;
+    const pause = (ms: number): Promise<void> => sleep(Math.max(0, ms), undefined, { signal }).catch(() => {}); // Stopped.
+    await pause((index * intervalMs) / load.clients);
+    for (let round = index; !signal.aborted; round++) {
+      const atMs = nowMs();
+      const key = round % 2 === 0 ? sharedKey : ownKey(index);
+      const counter = await this.#get(key);
+      if (counter !== undefined) {
+        await Promise.all(Array.from({ length: key === sharedKey ? 2 : 1 }, () => this.#increment(counter)));
+        // An api-server answers GET and LIST by different paths.
+        await (round % 4 < 2 ? this.#get(key) : this.#list(key, load.timeoutMs));
+      }
+      await pause(atMs + intervalMs - nowMs());
+    }
+  }
+
+  async #increment(counter: corev1.ConfigMap): Promise<void> {
     const { client, load, nowMs } = this.options;
-    const calls: RegisterCall[] = [];
-    this.registers.set(nameOf(object), calls);
-    let current = object;
-    for (let value = 1; !this.#stop.signal.aborted; value++) {
-      const atMs = nowMs();
-      const record = (outcome: "acknowledged" | "refused" | "unknown"): void =>
-        void calls.push({ type: "write", atMs, endMs: nowMs(), value, outcome });
-      try {
-        const wanted = { ...current, data: { value: String(value) } };
-        current = await client.update(resources.configMaps, wanted, { signal: AbortSignal.timeout(load.timeoutMs) });
-        record("acknowledged");
-        await pause((1_000 * load.clients) / load.perSecond);
-      } catch (error) {
-        // 5xx and no answer: it may have happened.
-        const isRefused = error instanceof ApiError && error.code >= 400 && error.code < 500 && error.code !== 408;
-        record(isRefused ? "refused" : "unknown");
-        current = (await this.#read(current, calls)) ?? current;
-      }
+    const [atMs, value] = [nowMs(), stateOf(counter).value + 1];
+    const record = (result: { outcome: WriteOutcome; resourceVersion?: number }): void =>
+      void this.#calls.get(nameOf(counter))?.push({ type: "write", atMs, endMs: nowMs(), value, ...result });
+    try {
+      const desired = { ...counter, data: { value: String(value) } };
+      const written = await client.update(resources.configMaps, desired, { signal: AbortSignal.timeout(load.timeoutMs) });
+      record({ outcome: "acknowledged", resourceVersion: stateOf(written).resourceVersion });
+      this.#acknowledgedMs = nowMs();
+    } catch (error) {
+      record({ outcome: outcomeOf(error) });
     }
   }
 
-  /** What the object holds now; undefined when the run ended before an answer came. */
-  async #read(object: corev1.ConfigMap, calls: RegisterCall[]): Promise<corev1.ConfigMap | undefined> {
+  /** Undefined if there is no response or no object. */
+  async #get(name: string): Promise<corev1.ConfigMap | undefined> {
     const { client, namespace, load, nowMs } = this.options;
-    while (!this.#stop.signal.aborted) {
-      const atMs = nowMs();
-      try {
-        const key = { namespace, name: nameOf(object) };
-        const found = await client.get<corev1.ConfigMap>(resources.configMaps, key, { signal: AbortSignal.timeout(load.timeoutMs) });
-        calls.push({ type: "read", atMs, endMs: nowMs(), value: valueOf(found) });
-        return found;
-      } catch {
-        await pause(retryMs);
-      }
+    const atMs = nowMs();
+    try {
+      const signal = AbortSignal.timeout(load.timeoutMs);
+      const counter = await client.get<corev1.ConfigMap>(resources.configMaps, { namespace, name }, { signal });
+      this.#recordRead(name, atMs, counter);
+      return counter;
+    } catch (error) {
+      if (isNotFound(error)) this.#recordRead(name, atMs, undefined);
+      return undefined;
     }
-    return undefined;
   }
 
-  async #watch(since: string): Promise<void> {
+  /** Lists one counter, or all. Undefined if there is no response. */
+  async #list(name: string | undefined, timeoutMs: number): Promise<ListResult<corev1.ConfigMap> | undefined> {
+    const { client, namespace, nowMs } = this.options;
+    const atMs = nowMs();
+    const options = {
+      namespace,
+      signal: AbortSignal.timeout(timeoutMs),
+      ...(name !== undefined && { fieldSelector: `metadata.name=${name}` }),
+    };
+    const list = await client.list<corev1.ConfigMap>(resources.configMaps, options).catch(() => undefined);
+    if (list === undefined) return undefined;
+    const counters = new Map(list.items.filter((item) => this.#calls.has(nameOf(item))).map((item) => [nameOf(item), item]));
+    for (const key of name === undefined ? this.#calls.keys() : [name]) this.#recordRead(key, atMs, counters.get(key));
+    return { ...list, items: [...counters.values()] };
+  }
+
+  #recordRead(key: string, atMs: number, counter: corev1.ConfigMap | undefined): void {
+    this.#calls.get(key)?.push({ type: "read", atMs, endMs: this.options.nowMs(), ...(counter && { state: stateOf(counter) }) });
+  }
+
+  #beginWatch({ resourceVersion }: ListResult<unknown>): void {
+    this.#watches.push({ fromVersion: Number(resourceVersion), untilVersion: Number(resourceVersion), changes: [] });
+  }
+
+  /** Resumes as an informer does, and relists after 410 Gone. */
+  async #watch(): Promise<void> {
     const { client, namespace, nowMs } = this.options;
     const { signal } = this.#stopWatch;
-    let resourceVersion = since;
     while (!signal.aborted) {
+      const watch = this.#currentWatch;
+      const options = { namespace, resourceVersion: String(watch.untilVersion), allowBookmarks: true, signal };
       try {
-        for await (const event of client.watch<corev1.ConfigMap>(resources.configMaps, {
-          namespace,
-          resourceVersion,
-          allowBookmarks: true,
-          signal,
-        })) {
+        for await (const event of client.watch<corev1.ConfigMap>(resources.configMaps, options)) {
           if (event.type === "ERROR") throw new ApiError(event.object);
-          resourceVersion = event.object.metadata?.resourceVersion ?? resourceVersion;
-          const key = event.object.metadata?.name ?? "";
-          if (event.type === "BOOKMARK" || !this.registers.has(key)) continue;
-          this.#changes.push({ atMs: nowMs(), key, value: valueOf(event.object), resourceVersion: Number(resourceVersion) });
+          const [key, state] = [nameOf(event.object), stateOf(event.object)];
+          watch.untilVersion = Math.max(watch.untilVersion, state.resourceVersion);
+          if (event.type !== "BOOKMARK" && this.#calls.has(key)) watch.changes.push({ atMs: nowMs(), key, ...state });
         }
       } catch (error) {
-        if (signal.aborted) return;
-        if (isExpired(error)) {
-          this.#relistedAtMs.push(nowMs());
-          resourceVersion = (await client.list(resources.configMaps, { namespace }).catch(() => ({ resourceVersion }))).resourceVersion;
-        }
+        const list = isExpired(error) ? await this.#list(undefined, this.options.load.timeoutMs) : undefined;
+        if (list !== undefined) this.#beginWatch(list);
       }
-      await pause(retryMs);
+      await sleep(retryMs);
     }
-  }
-
-  #lastTold(key: string): number | undefined {
-    return this.#changes.findLast((change) => change.key === key)?.value;
   }
 }
 
+/** Only a 4xx proves that a write was not applied; 408 and 499 report a timeout or a cancellation. */
+function outcomeOf(error: unknown): WriteOutcome {
+  if (!(error instanceof ApiError) || error.code < 400 || error.code >= 499 || error.code === 408) return "unknown";
+  return error.code === 409 ? "conflict" : "refused";
+}
+
+const ownKey = (index: number): string => `writer-${index + 1}`;
 const nameOf = (object: corev1.ConfigMap): string => object.metadata?.name ?? "";
-const valueOf = (object: corev1.ConfigMap): number => Number(object.data?.["value"]);
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const stateOf = ({ data, metadata }: corev1.ConfigMap): CounterState => ({
+  value: Number(data?.["value"]),
+  resourceVersion: Number(metadata?.resourceVersion),
+});

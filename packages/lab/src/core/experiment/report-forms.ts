@@ -1,0 +1,48 @@
+// The forms of a report file, and how to recognize one that Lenj wrote, in this or an earlier release. Pure.
+import { formatPage } from "./page.js";
+import { formatJSON, formatJUnit, formatText, type Outcome } from "./report.js";
+
+export interface ReportForm {
+  readonly format: (outcome: Outcome) => string;
+  readonly isReport: (text: string) => boolean;
+}
+
+/** By file extension. */
+export const reportForms: ReadonlyMap<string, ReportForm> = new Map<string, ReportForm>([
+  [".json", { format: formatJSON, isReport: isJSONReport }],
+  [
+    ".xml",
+    {
+      format: formatJUnit,
+      isReport: (text) =>
+        /^<\?xml [^>]*>\n<testsuite name="[^"]*" tests="1" [^>]*>\n {2}<testcase classname="lenj\.experiment" /.test(text),
+    },
+  ],
+  [
+    ".html",
+    {
+      format: formatPage,
+      isReport: (text) =>
+        /^<!doctype html>\n[\s\S]{0,200}<title>[^<]*: (passed|failed|inconclusive)<\/title>\n<style>\n:root \{ color-scheme/.test(text) &&
+        text.endsWith("</table>\n</html>\n"),
+    },
+  ],
+  [
+    ".txt",
+    {
+      format: formatText,
+      isReport: (text) =>
+        /^\n(faults injected: \d|requests to \S+: \d|writes: \d|well again -?\d|\n +\d+\.\d s {2}BROKEN: )/.test(text) &&
+        /\n\n(PASSED|FAILED|INCONCLUSIVE): .*\n+$/.test(text),
+    },
+  ],
+]);
+
+function isJSONReport(text: string): boolean {
+  try {
+    const keys = Object.keys(JSON.parse(text) as object);
+    return ["name", "seed", "startedAt", "durationMs", "passed", "violations", "timeline"].every((key) => keys.includes(key));
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,45 @@
+import type { corev1 } from "@lenj/proto/k8s";
+import { isHealthy, observeWorkloads, type Workload, workloadProblems } from "./workloads.js";
+
+const pod = (name: string, isReady: boolean, ownerKind?: string, namespace = "shop"): corev1.Pod => ({
+  metadata: {
+    ...{ name, namespace, uid: name, labels: { app: "web" } },
+    ownerReferences: ownerKind === undefined ? [] : [{ apiVersion: "v1", kind: ownerKind, name: "db", uid: ownerKind, controller: true }],
+  },
+  status: { phase: "Running", conditions: [{ type: "Ready", status: isReady ? "True" : "False" }] },
+});
+const observe = (replicas: number, ...pods: corev1.Pod[]): Workload[] =>
+  observeWorkloads({
+    deployments: [
+      {
+        metadata: { name: "web", namespace: "shop", uid: "d" },
+        spec: { replicas, selector: { matchLabels: { app: "web" } }, template: {} },
+        status: { readyReplicas: replicas },
+      },
+    ],
+    namespaces: [{ metadata: { name: "old", deletionTimestamp: "2026-01-01T00:00:00Z" } }],
+    ...{ statefulSets: [], daemonSets: [], pods },
+  });
+
+describe("workloads", () => {
+  const others = [pod("broken", false), pod("work", true, "Job"), pod("leaving", true, undefined, "old")];
+  const before = observe(1, pod("web-a", true, "ReplicaSet"), pod("db-1", true, "Cluster"), pod("bare", true), ...others).filter(isHealthy);
+
+  test("count if they were healthy before and are meant to stay", () => {
+    expect(before.map(({ name }) => name)).toEqual(["deployment shop/web", "cluster shop/db", "pod shop/bare"]);
+  });
+
+  test("have recovered when other pods have taken their place", () => {
+    expect(workloadProblems(before, observe(1, pod("web-b", true, "ReplicaSet"), pod("db-2", true, "Cluster"), pod("bare", true)))).toEqual(
+      [],
+    );
+  });
+
+  test("have not recovered while pods are missing, whatever their status says", () => {
+    expect(workloadProblems(before, observe(2, pod("web-a", true, "ReplicaSet"), pod("db-1", false, "Cluster")))).toEqual([
+      "deployment shop/web has 1 of 2 pods Ready",
+      "cluster shop/db has 0 of 1 pods Ready",
+      "pod shop/bare is gone",
+    ]);
+  });
+});

@@ -1,0 +1,79 @@
+// The health of the user's workloads, before an experiment and after it. Pure.
+import { compileLabelSelector } from "@lenj/apimachinery";
+import { type KubeObject, objectName } from "@lenj/client";
+import type { appsv1, corev1, metav1 } from "@lenj/proto/k8s";
+
+export interface WorkloadObjects {
+  readonly deployments: readonly appsv1.Deployment[];
+  readonly statefulSets: readonly appsv1.StatefulSet[];
+  readonly daemonSets: readonly appsv1.DaemonSet[];
+  readonly namespaces: readonly corev1.Namespace[];
+  readonly pods: readonly corev1.Pod[];
+}
+
+export interface Workload {
+  /** "deployment default/web" */
+  readonly name: string;
+  readonly uid: string;
+  readonly ready: number;
+  readonly desired: number;
+  /** False for a bare pod or the pods of an operator: `desired` is then only the number of pods that exist. */
+  readonly hasSpec: boolean;
+}
+
+export const isHealthy = ({ ready, desired }: Workload): boolean => ready >= desired;
+
+/** Counts Ready pods itself: a workload's status is stale while its controller is down. Jobs are meant to end, and are left out. */
+export function observeWorkloads({ deployments, statefulSets, daemonSets, namespaces, pods }: WorkloadObjects): Workload[] {
+  const terminating = new Set(namespaces.filter(isDeleted).map(({ metadata }) => metadata?.name));
+  const isKept = (object: KubeObject): boolean => !isDeleted(object) && !terminating.has(object.metadata?.namespace);
+  const kept = pods.filter(isKept);
+  const selected = new Set<corev1.Pod>();
+  const withSpec = (kind: string, owner: appsv1.Deployment | appsv1.StatefulSet | appsv1.DaemonSet, desired: number): Workload => {
+    const selector = compileLabelSelector(owner.spec?.selector ?? {});
+    const ownerKind = kind === "Deployment" ? "ReplicaSet" : kind;
+    const own = kept.filter(
+      (pod) =>
+        pod.metadata?.namespace === owner.metadata?.namespace &&
+        controllerOf(pod)?.kind === ownerKind &&
+        selector.matches(pod.metadata?.labels),
+    );
+    for (const pod of own) selected.add(pod);
+    const name = `${kind.toLowerCase()} ${objectName(owner)}`;
+    return { name, uid: owner.metadata?.uid ?? "", ready: own.filter(isReady).length, desired, hasSpec: true };
+  };
+  const declared = [
+    ...deployments.filter(isKept).map((one) => withSpec("Deployment", one, one.spec?.replicas ?? 1)),
+    ...statefulSets.filter(isKept).map((one) => withSpec("StatefulSet", one, one.spec?.replicas ?? 1)),
+    ...daemonSets.filter(isKept).map((one) => withSpec("DaemonSet", one, one.status?.desiredNumberScheduled ?? 0)),
+  ];
+  const others = new Map<string, Workload>();
+  for (const pod of kept) {
+    const owner = controllerOf(pod);
+    if (selected.has(pod) || owner?.kind === "Job" || (owner !== undefined && pod.status?.phase === "Failed")) continue;
+    const { uid = "", name = "", kind = "pod" } = owner ?? { ...pod.metadata, kind: "pod" };
+    const { ready = 0, desired = 0 } = others.get(uid) ?? {};
+    const isFine = isReady(pod) || pod.status?.phase === "Succeeded";
+    const about = `${kind.toLowerCase()} ${pod.metadata?.namespace ?? ""}/${name}`;
+    others.set(uid, { name: about, uid, ready: ready + Number(isFine), desired: desired + 1, hasSpec: false });
+  }
+  return [...declared, ...others.values()];
+}
+
+/** One sentence for each workload of `before` that has not recovered. */
+export function workloadProblems(before: readonly Workload[], now: readonly Workload[]): string[] {
+  const byUID = new Map(now.map((workload) => [workload.uid, workload]));
+  return before.flatMap(({ name, uid, desired, hasSpec }) => {
+    const current = byUID.get(uid);
+    if (current === undefined) return [`${name} is gone`];
+    // An autoscaler may have changed a spec meanwhile.
+    const needed = hasSpec ? current.desired : desired;
+    return current.ready >= needed ? [] : [`${name} has ${current.ready} of ${needed} pods Ready`];
+  });
+}
+
+const isDeleted = ({ metadata }: KubeObject): boolean => metadata?.deletionTimestamp !== undefined;
+const controllerOf = ({ metadata }: KubeObject): metav1.OwnerReference | undefined =>
+  metadata?.ownerReferences?.find(({ controller }) => controller === true);
+const isReady = ({ status }: corev1.Pod): boolean =>
+  status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") === true;
