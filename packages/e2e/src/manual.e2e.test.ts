@@ -76,7 +76,7 @@ describeLab("the manual", () => {
       ["deployment/shop", wrote("scheduler-1", "Unable to schedule pod .*unbound immediate")],
       ["deployment/shop", wrote("controller-manager-1", 'Decided controller="deployment"')],
       ["pvc/shop", wrote("controller-manager-1", "Decided .*ProvisioningFailed")],
-      ["service/shop", wrote("controller-manager-1", "Decided .*create endpointslices")],
+      ["service/shop", /^service shop.*\n +- /],
       ["hpa/shop", wrote("controller-manager-1", "Decided .*FailedGetResourceMetric")],
     ] as const)
       await eventually(`${line} of ${about}`, async () => line.test(await lab.mustLenj("why", about, "-n", "stuck")));

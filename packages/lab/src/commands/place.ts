@@ -1,5 +1,6 @@
 // `lenj place`: where the scheduler would put pods, on a snapshot of any cluster.
 import { SeededRandom } from "@lenj/base";
+import { resources } from "@lenj/client";
 import { formatCause } from "../core/why/cause.js";
 import { placeAll } from "../core/why/place.js";
 import { withPodsToCome } from "../core/why/pods-to-come.js";
@@ -7,9 +8,15 @@ import { readSnapshot } from "../core/why/snapshot.js";
 import { readUserText } from "../drivers/user-file.js";
 
 export function place(files: readonly string[]): void {
-  const view = withPodsToCome(readSnapshot(files.map((name) => ({ name, text: readUserText(name) }))));
+  const ignored = new Set<string>();
+  const texts = files.map((name) => ({ name, text: readUserText(name) }));
+  const snapshot = readSnapshot(texts, (what) => ignored.add(what));
+  for (const what of ignored) process.stderr.write(`Warning: ignored ${what}\n`);
+  if (snapshot.objects.size === 0)
+    throw new Error(`Cannot place anything: there is no Kubernetes object of a known kind in ${files.join(", ")}`);
+  const view = withPodsToCome(snapshot);
   const causes = placeAll(view, new SeededRandom(1));
-  process.stdout.write(
-    causes.length === 0 ? "No pod is without a node\n" : causes.map((cause) => formatCause(cause, () => undefined)).join(""),
-  );
+  const pods = view.list(resources.pods).length;
+  const nothing = pods === 0 ? "The files hold no pod and no workload that needs one" : `No pod is without a node (${pods} checked)`;
+  process.stdout.write(causes.length === 0 ? `${nothing}\n` : causes.map((cause) => formatCause(cause, () => undefined)).join(""));
 }

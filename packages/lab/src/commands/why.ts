@@ -1,29 +1,67 @@
 // `lenj why pod/web-0`: one chain of causes, down to the process and the line of its log.
 import { existsSync, readFileSync } from "node:fs";
 import { SystemClock, silentLogger } from "@lenj/base";
-import { createApiClient, type KubeObject, loadKubeconfig, qualifiedResource } from "@lenj/client";
-import { formatCause } from "../core/why/cause.js";
-import { explain } from "../core/why/index.js";
+import {
+  type ApiClient,
+  type ClientConfig,
+  createApiClient,
+  createDiscoveryClient,
+  type GroupVersionResource,
+  type KubeObject,
+  loadKubeconfig,
+  qualifiedResource,
+  resources,
+} from "@lenj/client";
+import { formatCause, outputSourcesOf } from "../core/why/cause.js";
+import { explain, parseAbout } from "../core/why/index.js";
 import { findLine } from "../core/why/log-line.js";
 import { ClusterView, viewed } from "../core/why/view.js";
+import { readContainerOutput } from "../drivers/container-output.js";
+import { controlOf } from "../drivers/control-of.js";
 import { readOwnLab } from "../drivers/lab-state.js";
 import { logFileOf } from "../drivers/supervisor.js";
 
+const listTimeoutMs = 30_000;
+
 export async function why(about: string, options: { readonly state: string; readonly namespace: string }): Promise<void> {
-  const { paths } = readOwnLab(options.state);
-  const client = await createApiClient(await loadKubeconfig(`${paths.state}/kubeconfig`), {
-    clock: new SystemClock(),
-    logger: silentLogger,
-  });
+  const { kind, name } = parseAbout(about);
+  const lab = readOwnLab(options.state);
+  const status = await (await controlOf(lab)).look();
+  const config = await loadKubeconfig(`${lab.paths.state}/kubeconfig`);
+  const client = await createApiClient(config, { clock: new SystemClock(), logger: silentLogger });
   try {
-    const lists = await Promise.all(
-      viewed.map(async (resource) => [qualifiedResource(resource), (await client.list<KubeObject>(resource)).items] as const),
+    const objects = new Map(await Promise.all(viewed.map((resource) => list(client, resource))));
+    const view = new ClusterView(objects, status);
+    if (kind.resource === resources.ingresses) objects.set(...(await list(client, resources.secrets, options.namespace)));
+    if (kind.resource === resources.namespaces && view.get(resources.namespaces, undefined, name)?.metadata?.deletionTimestamp)
+      for (const [id, items] of await listContent(client, config, name)) if (!objects.has(id)) objects.set(id, items);
+    const cause = explain(about, options.namespace, view);
+    const outputs = await Promise.all(
+      outputSourcesOf(cause).map(async (source) => [source, await readContainerOutput(config, source)] as const),
     );
-    const cause = explain(about, options.namespace, new ClusterView(new Map(lists)));
-    process.stdout.write(formatCause(cause, (decider) => findLine(readLog(logFileOf(paths, decider.process)), decider)));
+    process.stdout.write(
+      formatCause(cause, (decider) => findLine(readLog(logFileOf(lab.paths, decider.process)), decider), new Map(outputs)),
+    );
   } finally {
     await client.close();
   }
+}
+
+async function list(client: ApiClient, resource: GroupVersionResource, namespace?: string): Promise<[string, KubeObject[]]> {
+  const { items } = await client.list<KubeObject>(resource, {
+    signal: AbortSignal.timeout(listTimeoutMs),
+    ...(namespace && { namespace }),
+  });
+  return [qualifiedResource(resource), items];
+}
+
+/** Everything in a namespace that can be listed. The namespace's own conditions report an API that does not respond. */
+async function listContent(client: ApiClient, config: ClientConfig, namespace: string): Promise<[string, KubeObject[]][]> {
+  const discovery = await createDiscoveryClient(config);
+  const served = (await discovery.discover().finally(() => discovery.close())).resources;
+  const deletable = served.filter(({ namespaced, verbs }) => namespaced && verbs.includes("list") && verbs.includes("delete"));
+  const lists = await Promise.allSettled(deletable.map((resource) => list(client, resource, namespace)));
+  return lists.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
 }
 
 /** Pretend nodes, and those of other machines, have none here. */

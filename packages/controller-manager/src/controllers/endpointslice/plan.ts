@@ -55,7 +55,7 @@ export function planSliceWrites(observed: Omit<ObservedService, "service"> & { r
     (object: discoveryv1.EndpointSlice): Action => ({ verb, resource: resources.endpointSlices, object, because });
   return {
     actions: [
-      ...create.map(write("create", "no slice has room for these endpoints")),
+      ...create.map(write("create", "the Service needs a new slice for its endpoints")),
       ...update.map(write("update", "the Service or its pods changed")),
       ...remove.map(write("delete", "nothing of the Service is left in it")),
     ],

@@ -11,12 +11,30 @@ export interface Cause {
   readonly decidedBy?: Decider;
   /** What would help. */
   readonly remedies?: readonly string[];
+  /** A container whose last log lines help to explain it. */
+  readonly output?: OutputSource;
+  /** What this answer does not cover. Printed only for the object that was asked about. */
+  readonly notChecked?: string;
 }
+
+export interface OutputSource {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
+  /** Of the instance before the one that is running. */
+  readonly previous: boolean;
+}
+
+export const outputSourcesOf = ({ output, causes = [] }: Cause): OutputSource[] => [
+  ...(output === undefined ? [] : [output]),
+  ...causes.flatMap(outputSourcesOf),
+];
 
 /** `controllers`: those that count, where several look at the kind. */
 export function byController(kind: string, object: KubeObject, controllers?: readonly string[]): Decider {
   return {
     process: "controller-manager-1",
+    since: object.metadata?.creationTimestamp,
     fields: { kind: [kind], object: [objectName(object)], ...(controllers !== undefined && { controller: controllers }) },
   };
 }
@@ -26,25 +44,37 @@ export function sinceCreation({ metadata }: KubeObject): Pick<Cause, "since"> {
 }
 
 /** `lineOf` finds what the process that decided wrote about it last. */
-export function formatCause(cause: Cause, lineOf: (decider: Decider) => string | undefined, depth = 0): string {
+export function formatCause(
+  cause: Cause,
+  lineOf: (decider: Decider) => string | undefined,
+  outputs: ReadonlyMap<OutputSource, readonly string[]> = new Map(),
+  depth = 0,
+): string {
   const indent = "  ".repeat(depth);
   const line = cause.decidedBy && lineOf(cause.decidedBy);
   return [
     `${indent}${depth === 0 ? "" : "- "}${cause.text}${cause.since === undefined ? "" : `, since ${cause.since}`}\n`,
-    ...(cause.causes ?? []).map((next) => formatCause(next, lineOf, depth + 1)),
+    // A container's output must not control the terminal.
+    ...((cause.output && outputs.get(cause.output)) ?? []).map((text) => `${indent}  | ${text.replace(/(?!\t)\p{Cc}/gu, "\ufffd")}\n`),
+    ...(cause.causes ?? []).map((next) => formatCause(next, lineOf, outputs, depth + 1)),
     ...(cause.remedies ?? []).map((remedy) => `${indent}  > ${remedy}\n`),
     ...(line === undefined ? [] : [`${indent}  ${cause.decidedBy?.process ?? ""} wrote in ${line}\n`]),
+    ...(depth === 0 && cause.notChecked !== undefined ? [`  not checked: ${cause.notChecked}\n`] : []),
   ].join("");
 }
 
 const warningsMax = 3;
 
-/** The last things that somebody warned of, each reason once, and when. */
-export function warningCauses(object: KubeObject, view: ClusterView): Cause[] {
+/** The last things that somebody warned of, each reason (or message) once, and when. */
+export function warningCauses(
+  object: KubeObject,
+  view: ClusterView,
+  { max, by }: { max: number; by: "reason" | "message" } = { max: warningsMax, by: "reason" },
+): Cause[] {
   return view
     .warnings(object)
-    .filter((event, position, all) => all.findIndex(({ reason }) => reason === event.reason) === position)
-    .slice(0, warningsMax)
+    .filter((event, position, all) => all.findIndex((other) => other[by] === event[by]) === position)
+    .slice(0, max)
     .map(({ reason = "", message = "", count = 1, lastTimestamp, eventTime }) => {
       const times = [count > 1 ? `${count} times` : "", lastTimestamp ?? eventTime ?? ""].filter((part) => part !== "").join(", last ");
       return { text: `${reason}: ${message}${times === "" ? "" : ` (${times})`}` };

@@ -2,14 +2,24 @@
 import { claimNamesOf, selectedNode } from "@lenj/api/volume-matching";
 import { resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
-import { byController, type Cause, sinceCreation, warningCauses } from "./cause.js";
+import { byController, type Cause, conditionCause, sinceCreation, warningCauses } from "./cause.js";
 import type { ClusterView } from "./view.js";
 
 /** `whyPod` goes on from a claim that waits for its first pod to what that pod waits for. */
 export function whyClaim(claim: corev1.PersistentVolumeClaim, view: ClusterView, whyPod?: (pod: corev1.Pod) => Cause): Cause {
   const { metadata, spec, status } = claim;
   const about = `claim ${metadata?.name ?? ""}`;
-  if (status?.phase === "Bound") return { text: `${about} is bound to ${spec?.volumeName ?? ""}`, causes: [] };
+  if (status?.phase === "Bound") {
+    const isMissing = view.get(resources.persistentVolumes, undefined, spec?.volumeName ?? "") === undefined;
+    const causes = [
+      ...(isMissing ? [{ text: "that PersistentVolume does not exist" }] : []),
+      ...(metadata?.deletionTimestamp === undefined
+        ? []
+        : [{ text: `it is being deleted, and waits for ${metadata.finalizers?.join(", ")}` }]),
+      ...(status.conditions ?? []).map(conditionCause),
+    ];
+    return { text: `${about} is bound to ${spec?.volumeName ?? ""}`, causes, notChecked: "whether the volume can be mounted" };
+  }
   const className = spec?.storageClassName ?? "";
   const storageClass = view.get<storagev1.StorageClass>(resources.storageClasses, undefined, className);
   const node = metadata?.annotations?.[selectedNode];

@@ -3,6 +3,10 @@ import { type GroupVersionResource, resources } from "@lenj/client";
 import type { appsv1, autoscalingv2, batchv1, corev1 } from "@lenj/proto/k8s";
 import { byController, type Cause, conditionCause, conditionCauses, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
+import { daemonSetFit } from "./daemon-set.js";
+import { whyIngress } from "./ingress.js";
+import { whyNamespace } from "./namespace.js";
+import { whyNode } from "./node.js";
 import { isLive, isReady, podCauses, whyPod } from "./pod.js";
 import { whyService } from "./service.js";
 import type { ClusterView } from "./view.js";
@@ -10,6 +14,7 @@ import type { ClusterView } from "./view.js";
 interface Kind {
   readonly resource: GroupVersionResource;
   readonly names: readonly string[];
+  readonly isClusterScoped?: true;
   readonly why: (object: never, view: ClusterView) => Cause;
 }
 
@@ -27,10 +32,13 @@ const kinds: readonly Kind[] = [
     names: ["horizontalpodautoscaler", "horizontalpodautoscalers", "hpa"],
     why: whyAutoscaler,
   },
+  { resource: resources.ingresses, names: ["ingress", "ingresses", "ing"], why: whyIngress },
+  { resource: resources.nodes, names: ["node", "nodes", "no"], isClusterScoped: true, why: whyNode },
+  { resource: resources.namespaces, names: ["namespace", "namespaces", "ns"], isClusterScoped: true, why: whyNamespace },
 ];
 
 /** `about`: "pod/web-0", or "deployment.apps/web" as kubectl prints it. Throws an Error that says what is wrong with it. */
-export function explain(about: string, namespace: string, view: ClusterView): Cause {
+export function parseAbout(about: string): { readonly kind: Kind; readonly name: string } {
   const [kindName = "", name = "", ...more] = about.split("/");
   const wanted = kindName.toLowerCase();
   const kind = kinds.find(({ names, resource }) => names.some((known) => known === wanted || `${known}.${resource.group}` === wanted));
@@ -38,8 +46,17 @@ export function explain(about: string, namespace: string, view: ClusterView): Ca
     throw new Error(
       `Cannot explain ${JSON.stringify(about)}: must be KIND/NAME, with one of the kinds ${kinds.map(({ names }) => names[0]).join(", ")}`,
     );
-  const object = view.get(kind.resource, namespace, name);
-  if (object === undefined) throw new Error(`No ${kind.names[0]} ${JSON.stringify(name)} in namespace ${JSON.stringify(namespace)}`);
+  return { kind, name };
+}
+
+/** Throws Error if there is no such object. */
+export function explain(about: string, namespace: string, view: ClusterView): Cause {
+  const { kind, name } = parseAbout(about);
+  const object = view.get(kind.resource, kind.isClusterScoped ? undefined : namespace, name);
+  if (object === undefined)
+    throw new Error(
+      `No ${kind.names[0]} ${JSON.stringify(name)}${kind.isClusterScoped ? "" : ` in namespace ${JSON.stringify(namespace)}`}`,
+    );
   return kind.why(object as never, view);
 }
 
@@ -55,13 +72,19 @@ function whyDeployment(deployment: appsv1.Deployment, view: ClusterView): Cause 
   const isDone = isSeen && replicas === wanted && updatedReplicas === wanted && availableReplicas >= wanted;
   const old = replicas > updatedReplicas ? `, ${replicas - updatedReplicas} old` : "";
   const text = `deployment ${metadata?.name ?? ""}: ${updatedReplicas} of ${wanted} pods are up to date${old}, ${availableReplicas} available`;
-  if (isDone) return { text, causes: [] };
+  const paused = spec?.paused === true ? [{ text: "it is paused: kubectl rollout resume lets it go on" }] : [];
+  if (isDone) {
+    // The status is stale while the controller-manager is down, so the pods are checked too.
+    const pods = sets.flatMap((set) => view.ownedBy<corev1.Pod>(resources.pods, set)).filter(isActive);
+    const missing = pods.length < wanted ? [{ text: `that status is outdated: it has only ${pods.length} pods` }] : [];
+    return { text, causes: [...paused, ...missing, ...podCauses(pods, view)] };
+  }
   return {
     text,
     decidedBy: byController("Deployment", deployment),
     causes: [
       ...(isSeen ? [] : [{ text: "the controller-manager has not looked at its last change: lenj status says whether it runs" }]),
-      ...(spec?.paused === true ? [{ text: "it is paused: kubectl rollout resume lets it go on" }] : []),
+      ...paused,
       ...conditionCauses(status?.conditions, { ReplicaFailure: "True", Progressing: "False", Available: "False" }),
       ...(newest === undefined ? [{ text: "it has no ReplicaSet yet" }] : [whyOwner("ReplicaSet")(newest, view)]),
     ],
@@ -73,22 +96,25 @@ type Owner = appsv1.ReplicaSet | appsv1.StatefulSet | appsv1.DaemonSet;
 function whyOwner(kind: string): (owner: Owner, view: ClusterView) => Cause {
   return (owner, view) => {
     const pods = view.ownedBy<corev1.Pod>(resources.pods, owner).filter(isLive);
-    const replicas = owner.spec !== undefined && "replicas" in owner.spec ? owner.spec.replicas : undefined;
-    const wanted = replicas === undefined ? "" : ` of ${replicas}`;
-    return {
-      text: `${kind.toLowerCase()} ${owner.metadata?.name ?? ""} has ${pods.length}${wanted} pods, ${pods.filter(isReady).length} ready`,
-      decidedBy: byController(kind, owner),
-      causes: [...warningCauses(owner, view), ...podCauses(pods, view)],
-    };
+    const fit = kind === "DaemonSet" ? daemonSetFit(owner as appsv1.DaemonSet, view) : undefined;
+    const desired = fit?.desired ?? (owner as appsv1.ReplicaSet).spec?.replicas ?? 1;
+    const ready = pods.filter(isReady).length;
+    const text = `${kind.toLowerCase()} ${owner.metadata?.name ?? ""} has ${pods.length} of ${desired} pods, ${ready} ready`;
+    const causes = [...(fit?.causes ?? []), ...podCauses(pods, view)];
+    // Old warnings and log lines would only mislead about a workload that is healthy now.
+    if (ready === desired && pods.length === desired) return { text, causes };
+    return { text, decidedBy: byController(kind, owner), causes: [...warningCauses(owner, view), ...causes] };
   };
 }
+
+const isActive = (pod: corev1.Pod): boolean => isLive(pod) && pod.metadata?.deletionTimestamp === undefined;
 
 function whyJob(job: batchv1.Job, view: ClusterView): Cause {
   const { status, spec, metadata } = job;
   const text = `job ${metadata?.name ?? ""}: ${status?.succeeded ?? 0} of ${spec?.completions ?? 1} completions, ${status?.failed ?? 0} pods failed`;
   return {
     text,
-    decidedBy: byController("Job", job),
+    ...(status?.completionTime === undefined && { decidedBy: byController("Job", job) }),
     causes: [
       ...conditionCauses(status?.conditions, { Failed: "True", FailureTarget: "True", Suspended: "True" }),
       ...warningCauses(job, view),

@@ -5,7 +5,7 @@
 import { findUntolerated } from "@lenj/api/node-selection";
 import type { Random } from "@lenj/base";
 import { objectName, resources } from "@lenj/client";
-import type { corev1, policyv1 } from "@lenj/proto/k8s";
+import type { appsv1, corev1, policyv1 } from "@lenj/proto/k8s";
 import {
   createNodeInfo,
   type NodeInfo,
@@ -18,13 +18,29 @@ import {
 } from "@lenj/scheduler/core";
 import { defaultPlugins } from "@lenj/scheduler/plugins";
 import type { Cause } from "./cause.js";
+import { daemonSetFit } from "./daemon-set.js";
 import { isLive, whyHeldBack, whyUnscheduled } from "./pod.js";
 import { snapshotOf, type Taken } from "./scheduler-view.js";
 import type { ClusterView } from "./view.js";
 
 /** Places every pod that has no node, the important first. */
 export function placeAll(view: ClusterView, random: Random): Cause[] {
-  return new Placing(view, random).run();
+  return [...new Placing(view, random).run(), ...unplacedCauses(view)];
+}
+
+/** Pods that will not run, although the scheduler never refuses them. */
+function unplacedCauses(view: ClusterView): Cause[] {
+  const nodes = new Set(view.list(resources.nodes).map(({ metadata }) => metadata?.name));
+  const stranded = view
+    .list<corev1.Pod>(resources.pods)
+    .filter((pod) => isLive(pod) && pod.spec?.nodeName && !nodes.has(pod.spec.nodeName));
+  return [
+    ...stranded.map((pod) => ({ text: `pod ${objectName(pod)} names the node ${pod.spec?.nodeName ?? ""}, which is in no file` })),
+    ...view.list<appsv1.DaemonSet>(resources.daemonSets).flatMap((set) => {
+      const { desired, causes } = daemonSetFit(set, view);
+      return desired === 0 ? [{ text: `daemonset ${objectName(set)} fits no node`, causes }] : [];
+    }),
+  ];
 }
 
 class Placing {

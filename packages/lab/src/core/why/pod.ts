@@ -6,7 +6,9 @@ import { explainPlacement, type NodeSnapshot, type NodeVerdict, type PreemptionP
 import { defaultPlugins } from "@lenj/scheduler/plugins";
 import { type Cause, sinceCreation, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
+import { containerCauses, readinessGateCauses } from "./containers.js";
 import type { Decider } from "./log-line.js";
+import { isFake, nodeCauses } from "./node.js";
 import { snapshotOf } from "./scheduler-view.js";
 import type { ClusterView } from "./view.js";
 
@@ -19,19 +21,39 @@ export const isReady = ({ status }: corev1.Pod): boolean =>
 /** Others take the place of pods that ended. */
 export const isLive = ({ status }: corev1.Pod): boolean => status?.phase !== "Succeeded" && status?.phase !== "Failed";
 
-const byProcess = (process: string, pod: corev1.Pod): Decider => ({ process, fields: { pod: [objectName(pod)] } });
+const byProcess = (process: string, pod: corev1.Pod): Decider => ({
+  process,
+  fields: { pod: [objectName(pod)] },
+  since: pod.metadata?.creationTimestamp,
+});
 
-/** Of those that are not as they should be. */
+/** Of the pods that are not ready, or only seem to be. */
 export function podCauses(pods: readonly corev1.Pod[], view: ClusterView): Cause[] {
-  const waiting = pods.filter((pod) => !isReady(pod) && pod.status?.phase !== "Succeeded");
-  return waiting.slice(0, PODS_MAX).map((pod) => whyPod(pod, view));
+  const nodes = new Set(pods.flatMap(({ spec }) => spec?.nodeName || []));
+  const troubled = new Set([...nodes].filter((name) => nodeCauses(name, view).length > 0));
+  const fakeNodes = new Set(
+    view
+      .list<corev1.Node>(resources.nodes)
+      .filter(isFake)
+      .map(({ metadata }) => metadata?.name),
+  );
+  const fake = pods.filter(({ spec }) => fakeNodes.has(spec?.nodeName)).length;
+  const waiting = pods.filter((pod) => pod.status?.phase !== "Succeeded" && (!isReady(pod) || troubled.has(pod.spec?.nodeName ?? "")));
+  return [
+    ...(fake === 0
+      ? []
+      : [{ text: `${fake} of its ${pods.length} pods are on fake nodes, where no container really runs`, remedies: [avoidFake] }]),
+    ...waiting.slice(0, PODS_MAX).map((pod) => whyPod(pod, view)),
+    ...(waiting.length > PODS_MAX ? [{ text: `and ${waiting.length - PODS_MAX} more pods` }] : []),
+  ];
 }
+
+const avoidFake = "to run on a real node, require a node affinity with the key lenj.dev/pretend and the operator DoesNotExist";
 
 export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
   const about = `pod ${objectName(pod)}`;
   if (!pod.spec?.nodeName) return whyHeldBack(pod) ?? whyUnscheduled(pod, view, snapshotOf(view));
   const node = view.get<corev1.Node>(resources.nodes, undefined, pod.spec.nodeName);
-  const ready = node?.status?.conditions?.find(({ type }) => type === "Ready");
   const decidedBy = byProcess(`${pod.spec.nodeName}/kubelet`, pod);
   if (pod.metadata?.deletionTimestamp !== undefined)
     return {
@@ -42,21 +64,22 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
         ? [`if ${pod.spec.nodeName} is off and stays so: kubectl taint node ${pod.spec.nodeName} ${outOfService}=nodeshutdown:NoExecute`]
         : [],
     };
-  if (isReady(pod))
-    return { text: `${about} runs on ${pod.spec.nodeName} and is ready`, ...sinceOf(pod, "Ready"), causes: [placementCause(pod, view)] };
-  if (pod.status?.phase === "Succeeded") return { text: `${about} has ended well`, causes: [] };
-  const causes: Cause[] = [
-    ...(node === undefined ? [{ text: `its node ${pod.spec.nodeName} does not exist any more` }] : []),
-    ...(ready !== undefined && ready.status !== "True"
-      ? [
-          {
-            text: `its node ${pod.spec.nodeName} is not ready since ${ready.lastTransitionTime ?? "?"}: ${ready.message ?? ready.reason ?? ""}`,
-          },
-        ]
-      : []),
-    ...containerCauses(pod),
-    ...warningCauses(pod, view),
-  ];
+  const fake = isFake(node)
+    ? [{ text: `${pod.spec.nodeName} is a fake node: its status is simulated, and no container really runs`, remedies: [avoidFake] }]
+    : [];
+  if (pod.status?.phase === "Succeeded") return { text: `${about} has completed`, causes: fake };
+  const doubts = [...fake, ...nodeCauses(pod.spec.nodeName, view)];
+  if (isReady(pod)) {
+    const unprobed = pod.spec.containers.filter(({ readinessProbe }) => readinessProbe === undefined).map(({ name }) => name);
+    if (doubts.length > 0) return { text: `${about} is reported ready on ${pod.spec.nodeName}`, ...sinceOf(pod, "Ready"), causes: doubts };
+    return {
+      text: `${about} runs on ${pod.spec.nodeName} and is ready`,
+      ...sinceOf(pod, "Ready"),
+      causes: [...containerCauses(pod), placementCause(pod, view)],
+      ...(unprobed.length > 0 && { notChecked: `whether container ${unprobed.join(", ")} works (no readiness probe)` }),
+    };
+  }
+  const causes = [...doubts, ...containerCauses(pod), ...(isLive(pod) ? readinessGateCauses(pod) : []), ...warningCauses(pod, view)];
   const { phase = "Pending", reason, message = "" } = pod.status ?? {};
   const text =
     phase === "Failed"
@@ -86,28 +109,6 @@ function deletionCauses(pod: corev1.Pod, node: corev1.Node | undefined): Cause[]
       ? [{ text: `its node ${node?.metadata?.name ?? ""} is silent, so nobody knows whether its containers have ended` }]
       : []),
   ];
-}
-
-function containerCauses({ spec, status }: corev1.Pod): Cause[] {
-  const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return all.flatMap(({ name, state, lastState, restartCount = 0, ready }) => {
-    const ended = state?.terminated ?? lastState?.terminated;
-    const end =
-      ended === undefined
-        ? ""
-        : `; it ended with code ${ended.exitCode} at ${ended.finishedAt ?? "?"}${ended.message ? `: ${ended.message.trim()}` : ""}`;
-    if (state?.waiting !== undefined && state.waiting.reason !== "PodInitializing" && state.waiting.reason !== "ContainerCreating")
-      return [{ text: `container ${name} waits: ${state.waiting.reason ?? ""} ${state.waiting.message ?? ""}`.trimEnd() + end }];
-    if (state?.terminated !== undefined && state.terminated.exitCode !== 0) return [{ text: `container ${name} is over${end}` }];
-    const probe = spec?.containers.find((container) => container.name === name)?.readinessProbe;
-    if (state?.running !== undefined && ready !== true)
-      return [
-        {
-          text: `container ${name} runs${restartCount > 0 ? ` (started ${restartCount + 1} times)` : ""} but ${probe === undefined ? "is not ready yet" : "its readiness probe fails"}`,
-        },
-      ];
-    return [];
-  });
 }
 
 /** Why the scheduler does not even try a pod; undefined: it does. */

@@ -2,6 +2,7 @@
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import { qualifiedResource, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { LabStatus } from "../control.js";
 
 const deviceResource = (resource: string): GroupVersionResource => ({ group: "resource.k8s.io", version: "v1", resource });
 export const deviceResources = {
@@ -24,6 +25,9 @@ export const viewed: readonly GroupVersionResource[] = [
   resources.cronJobs,
   resources.services,
   resources.endpointSlices,
+  resources.ingresses,
+  resources.ingressClasses,
+  resources.networkPolicies,
   resources.horizontalPodAutoscalers,
   resources.persistentVolumeClaims,
   resources.persistentVolumes,
@@ -36,7 +40,11 @@ export const viewed: readonly GroupVersionResource[] = [
 ];
 
 export class ClusterView {
-  constructor(readonly objects: ReadonlyMap<string, readonly KubeObject[]>) {}
+  /** `lab` is absent for a cluster that is only files. */
+  constructor(
+    readonly objects: ReadonlyMap<string, readonly KubeObject[]>,
+    readonly lab?: LabStatus,
+  ) {}
 
   list<T extends KubeObject>(resource: GroupVersionResource, namespace?: string): readonly T[] {
     const all = (this.objects.get(qualifiedResource(resource)) ?? []) as readonly T[];
@@ -49,12 +57,12 @@ export class ClusterView {
 
   /** The same cluster with other objects of one kind. */
   with<T extends KubeObject>(resource: GroupVersionResource, change: (object: T) => T): ClusterView {
-    return new ClusterView(new Map(this.objects).set(qualifiedResource(resource), this.list<T>(resource).map(change)));
+    return new ClusterView(new Map(this.objects).set(qualifiedResource(resource), this.list<T>(resource).map(change)), this.lab);
   }
 
   /** The same cluster with more objects of one kind. */
   adding(resource: GroupVersionResource, more: readonly KubeObject[]): ClusterView {
-    return new ClusterView(new Map(this.objects).set(qualifiedResource(resource), [...this.list(resource), ...more]));
+    return new ClusterView(new Map(this.objects).set(qualifiedResource(resource), [...this.list(resource), ...more]), this.lab);
   }
 
   /** Controlled by the object. */
@@ -68,8 +76,11 @@ export class ClusterView {
   warnings(about: KubeObject): readonly corev1.Event[] {
     const timeOf = ({ lastTimestamp, eventTime, metadata }: corev1.Event): string =>
       lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? "";
+    // A kubelet gives its node's name as the UID.
+    const isAbout = ({ uid, kind }: corev1.ObjectReference = {}): boolean =>
+      uid === about.metadata?.uid || (kind === "Node" && about.metadata?.namespace === undefined && uid === about.metadata?.name);
     return [...this.list<corev1.Event>(resources.events)]
-      .filter(({ involvedObject, type }) => type === "Warning" && involvedObject?.uid === about.metadata?.uid)
+      .filter(({ involvedObject, type }) => type === "Warning" && isAbout(involvedObject))
       .sort((a, b) => (timeOf(a) > timeOf(b) ? -1 : 1));
   }
 }

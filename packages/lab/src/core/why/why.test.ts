@@ -76,6 +76,7 @@ describe("lenj why", () => {
       expect.stringMatching(/^ {6}- small scores \d+ \(TaintToleration 300, NodeResourcesFit 60, /),
       "      - large: node(s) had untolerated taint(s) (TaintToleration)",
       "    scheduler-1 wrote in its line about default/web",
+      "  not checked: whether container main works (no readiness probe)",
       "",
     ]);
   });
@@ -148,9 +149,7 @@ kind: Service
 metadata: { name: web }
 spec: { selector: { app: web }, ports: [{ port: 80 }] }
 `;
-    expect(why("service/web", service)).toBe(
-      "service web has no endpoints: no pod has the labels app=web\n  controller-manager-1 wrote in its line about Service default/web endpoint_slice\n",
-    );
+    expect(why("service/web", service)).toBe("service web has no endpoints: no pod has the labels app=web\n");
     expect(why("svc/web", service + pod("web", "4"))).toContain(
       "  - pod default/web has no node: none of 2 takes it\n    - small: Insufficient cpu",
     );
@@ -168,7 +167,7 @@ status: { phase: Failed, reason: Terminated, message: Pod was terminated in resp
 `;
     const service = "---\napiVersion: v1\nkind: Service\nmetadata: { name: web }\nspec: { selector: { app: web } }\n";
     expect(why("service/web", ended + service + pod("web-2", "1").replace("app: web-2", "app: web"))).toContain(
-      "service web: 0 of 1 pods with app=web are ready to serve\n  - pod default/web-2 has no node",
+      "service web: 0 of 1 pods with app=web are ready\n  - pod default/web-2 has no node",
     );
     expect(why("pod/web", ended)).toContain(
       "pod default/web has failed on small: Terminated, Pod was terminated in response to imminent node shutdown.\n",
@@ -246,7 +245,9 @@ spec: { storageClassName: fast, accessModes: [ReadWriteOnce], resources: { reque
   });
 
   it("refuses what it cannot explain", () => {
-    expect(() => why("node/small", "")).toThrow('Cannot explain "node/small": must be KIND/NAME, with one of the kinds pod, deployment');
+    expect(() => why("secret/small", "")).toThrow(
+      'Cannot explain "secret/small": must be KIND/NAME, with one of the kinds pod, deployment',
+    );
     expect(() => why("pod/default/web", "")).toThrow('Cannot explain "pod/default/web": must be KIND/NAME');
     expect(() => why("pod/none", "")).toThrow('No pod "none" in namespace "default"');
   });
@@ -346,14 +347,14 @@ describe("lenj place", () => {
     ["kind: Pod\nmetadata: { name: x }", "a Pod in it has no apiVersion"],
     ["apiVersion: v1\nkind: Pod", "a Pod in it has no name"],
     ["kind: List\nitems: 3", "the items of its List are no list"],
-    [object("v1", "Pod", "name: x", "spec: { containers: 3 }"), /^Cannot read x.yaml: Pod x: .*containers/],
-    [pod("x", "lots"), /^Cannot read x.yaml: Pod x: quantities must match/],
+    [object("v1", "Pod", "name: x", "spec: { containers: 3 }"), /^Cannot read x.yaml:2: Pod x: .*containers/],
+    [pod("x", "lots"), /^Cannot read x.yaml:3: Pod x: quantities must match/],
   ])("says what is wrong with %j", (text, problem) => {
     expect(() => readSnapshot([{ name: "x.yaml", text }])).toThrow(problem);
   });
 
   it("names the file that it cannot read", () => {
     expect(() => readSnapshot([{ name: "x.yaml", text: "a: [" }])).toThrow(/^Cannot read x.yaml: /);
-    expect(() => readSnapshot([{ name: "x.yaml", text: "a: 1" }])).toThrow("Cannot read x.yaml: an object in it has no kind");
+    expect(() => readSnapshot([{ name: "x.yaml", text: "a: 1" }])).toThrow("Cannot read x.yaml:1: an object in it has no kind");
   });
 });
