@@ -2,7 +2,7 @@
 import type { LabStatus, ProcessStatus } from "./control.js";
 
 /** One sentence a problem; empty when all is well. */
-export function problemsOf({ processes, nodes, apiAnswers, isDiskFull }: LabStatus): string[] {
+export function problemsOf({ processes, nodes, apiAnswers, isDiskFull, failedUndos = [] }: LabStatus): string[] {
   const off = new Set(nodes.filter(({ power }) => power === "off").map(({ name }) => name));
   const alarms = new Set(processes.flatMap(({ store }) => store?.alarms ?? []));
   return [
@@ -13,6 +13,7 @@ export function problemsOf({ processes, nodes, apiAnswers, isDiskFull }: LabStat
     ...nodes.flatMap(({ name, power, ready }) =>
       power === "off" ? [`${name} is powered off: \`lenj power on ${name}\``] : ready || !apiAnswers ? [] : [`${name} is not Ready`],
     ),
+    ...failedUndos,
   ];
 }
 
