@@ -53,7 +53,7 @@ export function formatCause(
   const indent = "  ".repeat(depth);
   const line = cause.decidedBy && lineOf(cause.decidedBy);
   return [
-    `${indent}${depth === 0 ? "" : "- "}${cause.text}${cause.since === undefined ? "" : `, since ${cause.since}`}\n`,
+    `${indent}${depth === 0 ? "" : "- "}${cause.text}${cause.since ? `, since ${cause.since}` : ""}\n`,
     // A container's output must not control the terminal.
     ...((cause.output && outputs.get(cause.output)) ?? []).map((text) => `${indent}  | ${text.replace(/(?!\t)\p{Cc}/gu, "\ufffd")}\n`),
     ...(cause.causes ?? []).map((next) => formatCause(next, lineOf, outputs, depth + 1)),

@@ -76,12 +76,12 @@ export function withPodsToCome(view: ClusterView): ClusterView {
   return admitted(view.adding(resources.pods, pods).adding(resources.persistentVolumeClaims, claims));
 }
 
-function livePods(view: ClusterView, owner: KubeObject, selector: appsv1.ReplicaSetSpec["selector"] = {}): corev1.Pod[] {
+function livePods(view: ClusterView, owner: KubeObject, selector: appsv1.ReplicaSetSpec["selector"] | undefined): corev1.Pod[] {
   const { kind = "", metadata } = owner;
   // An empty selector would count every pod of the namespace as its own.
-  if (Object.keys(selector.matchLabels ?? {}).length + (selector.matchExpressions ?? []).length === 0)
+  if (Object.keys(selector?.matchLabels ?? {}).length + (selector?.matchExpressions ?? []).length === 0)
     throw new Error(`Cannot place ${kind} ${objectName(owner)}: spec.selector is required`);
-  const matches = compileLabelSelector(selector);
+  const matches = compileLabelSelector(selector ?? {});
   return view.list<corev1.Pod>(resources.pods, metadata?.namespace).filter((pod) => isLive(pod) && matches.matches(pod.metadata?.labels));
 }
 

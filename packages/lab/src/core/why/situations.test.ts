@@ -13,7 +13,7 @@ const object = (apiVersion: string, kind: string, metadata: string, rest = ""): 
   `---\napiVersion: ${apiVersion}\nkind: ${kind}\nmetadata: { ${metadata} }\n${rest}\n`;
 const isReady = 'conditions: [{ type: Ready, status: "True" }]';
 const nodes =
-  object("v1", "Node", "name: real, uid: n", `status: { allocatable: { pods: "10" }, ${isReady} }`) +
+  object("v1", "Node", "name: real, uid: real", `status: { allocatable: { pods: "10" }, ${isReady} }`) +
   object("v1", "Node", 'name: fake, labels: { lenj.dev/pretend: "true" }', `status: { ${isReady} }`);
 const pod = ({ container = "", spec = "", status = isReady, node = "real", metadata = "" } = {}): string =>
   object(
