@@ -85,6 +85,25 @@ describeLab("experiments", () => {
     }
   }, 300_000);
 
+  it("fail when a workload that was healthy before does not recover, and still judge the history", async () => {
+    const namespace = await lab.namespace("fragile");
+    try {
+      const overrides = '--overrides={"spec":{"nodeName":"node-3"}}';
+      await lab.must(["-n", namespace, "run", "once", "--image=lenj.local/web:1", "--restart=Never", overrides]);
+      await lab.must(["-n", namespace, "wait", "--for=condition=Ready", "pod/once", "--timeout=100s"]);
+      const faults = "[{ at: 0, powerOff: node-3, for: 1s }]";
+      const { code, stdout } = await run(
+        "fragile",
+        `name: x\nduration: 1s\nload: { writes: {} }\nfaults: ${faults}\nexpect: { healedWithin: 5s }`,
+      );
+      expect(stdout).toMatch(/BROKEN: not healthy 5.0 s after the end: .*pod fragile\/once has 0 of 1 pods Ready/);
+      expect(stdout).toMatch(/checked for consistency: these writes, [1-9]/);
+      expect(code).toBe(1);
+    } finally {
+      await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+    }
+  }, 300_000);
+
   it("are inconclusive when a fault cannot be injected", async () => {
     // Whichever of the two comes second finds the node off until the run is over.
     const faults = "[{ at: 0, powerOff: node-3, for: 2s }, { at: 0, powerOff: node-3, for: 2s }]";

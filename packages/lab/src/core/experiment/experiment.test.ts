@@ -68,7 +68,7 @@ duration: 1m30s
 manifests:
 #  - web.yaml
 load:
-  requests: [{ service: web, status: [200, 404] }]
+  requests: [{ service: web, status: [200, 404], port: "81" }]
   writes:
 faults:
   - { at: 0, press: node-1, memory: 1.5Gi, storage: 500M, for: 1.5m }
@@ -76,7 +76,7 @@ faults:
 random:
 expect:
 `);
-    expect(experiment).toMatchObject({ durationMs: 90_000, manifests: [], requests: [{ statuses: [200, 404] }] });
+    expect(experiment).toMatchObject({ durationMs: 90_000, manifests: [], requests: [{ statuses: [200, 404], port: 81 }] });
     expect(experiment.faults).toMatchObject([
       { atMs: 0, forMs: 90_000, pressure: { memoryBytes: 1_610_612_736, diskBytes: 500_000_000 } },
       { link: { rateBits: 1_500_000 } },

@@ -43,9 +43,7 @@ export class FieldReader {
 
   /** An integer in the range. */
   count(name: string, min: number, max: number): number | undefined {
-    return this.read(name, `an integer from ${min} to ${max}`, (value) =>
-      Number.isSafeInteger(value) ? within(value as number, min, max) : undefined,
-    );
+    return this.read(name, `an integer from ${min} to ${max}`, (value) => within(parseInteger(value) ?? -1, min, max));
   }
 
   /** In milliseconds. */
@@ -83,7 +81,8 @@ export class FieldReader {
 
   countOrPercent(name: string): { count: number } | { percent: number } | undefined {
     return this.read(name, "an integer or a percentage such as 1%", (value) => {
-      if (Number.isSafeInteger(value) && (value as number) >= 0) return { count: value as number };
+      const count = parseInteger(value);
+      if (count !== undefined) return { count };
       const percent = parsePercent(value);
       return percent === undefined ? undefined : { percent };
     });
@@ -145,6 +144,11 @@ export class FieldReader {
 }
 
 const within = (value: number, min: number, max: number): number | undefined => (value >= min && value <= max ? value : undefined);
+
+/** Not negative; it may be quoted. */
+function parseInteger(value: unknown): number | undefined {
+  return typeof value !== "object" && /^\d{1,15}$/.test(String(value)) ? Number(value) : undefined;
+}
 
 function parsePercent(value: unknown): number | undefined {
   const match = typeof value === "string" ? /^(\d+(?:\.\d+)?) ?%$/.exec(value) : null;

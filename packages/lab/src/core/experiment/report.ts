@@ -22,7 +22,7 @@ export function formatFigures(verdict: Verdict): string[] {
     `faults injected: ${verdict.faultsInjected}`,
     ...verdict.requests.map(
       ({ name, requests, failed, longestOutageMs, medianMs, p99Ms }) =>
-        `requests to ${name}: ${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}; half within ${Math.round(medianMs)} ms, 99 % within ${Math.round(p99Ms)} ms`,
+        `requests to ${name}: ${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}${failed === requests ? "" : `; half within ${Math.round(medianMs)} ms, 99 % within ${Math.round(p99Ms)} ms`}`,
     ),
     ...(verdict.writes === undefined
       ? []

@@ -1,5 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { isHealthy, observeWorkloads, type Workload, workloadProblems } from "./workloads.js";
+import { isHealthy, observeWorkloads, type Workload, withoutDeadContainers, workloadProblems } from "./workloads.js";
 
 const pod = (name: string, isReady: boolean, ownerKind?: string, namespace = "shop"): corev1.Pod => ({
   metadata: {
@@ -33,6 +33,18 @@ describe("workloads", () => {
     expect(workloadProblems(before, observe(1, pod("web-b", true, "ReplicaSet"), pod("db-2", true, "Cluster"), pod("bare", true)))).toEqual(
       [],
     );
+  });
+
+  test("have not recovered from a power loss while their status names the old containers", () => {
+    const objects = (containerID: string) => {
+      const { metadata = {}, status } = pod("bare", true);
+      const containerStatuses = [{ containerID } as corev1.ContainerStatus];
+      const pods = [{ metadata, spec: { nodeName: "node-1", containers: [] }, status: { ...status, containerStatuses } }];
+      return { deployments: [], statefulSets: [], daemonSets: [], namespaces: [], pods };
+    };
+    const isRecovered = (containerID: string, node: string): boolean =>
+      observeWorkloads(withoutDeadContainers(objects(containerID), objects("old"), new Set([node]))).every(isHealthy);
+    expect([isRecovered("old", "node-1"), isRecovered("new", "node-1"), isRecovered("old", "node-2")]).toEqual([false, true, true]);
   });
 
   test("have not recovered while pods are missing, whatever their status says", () => {

@@ -60,6 +60,17 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
   return [...declared, ...others.values()];
 }
 
+/**
+ * After a short power loss the API still shows a node's pods as Ready, until its kubelet reports again. This marks a pod as not Ready
+ * while its status names a container that ran on one of `nodes` in `before`.
+ */
+export function withoutDeadContainers(now: WorkloadObjects, before: WorkloadObjects, nodes: ReadonlySet<string>): WorkloadObjects {
+  const idsOf = ({ status }: corev1.Pod): string[] => (status?.containerStatuses ?? []).flatMap(({ containerID }) => containerID ?? []);
+  const dead = new Set(before.pods.filter(({ spec }) => nodes.has(spec?.nodeName ?? "")).flatMap(idsOf));
+  const pods = now.pods.map((pod) => (idsOf(pod).some((id) => dead.has(id)) ? { ...pod, status: { ...pod.status, conditions: [] } } : pod));
+  return { ...now, pods };
+}
+
 /** One sentence for each workload of `before` that has not recovered. */
 export function workloadProblems(before: readonly Workload[], now: readonly Workload[]): string[] {
   const byUID = new Map(now.map((workload) => [workload.uid, workload]));

@@ -20,6 +20,8 @@ export interface InjectOptions {
   readonly random: Random;
   readonly nowMs: () => number;
   readonly onEntry: (entry: TimelineEntry) => void;
+  /** Called with each node or process that a fault has killed. */
+  readonly onKilled: (target: string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -59,6 +61,7 @@ async function inject(fault: ScheduledFault, seed: number, endMs: number, option
         text: text.startsWith(`${target} `) ? text.slice(target.length + 1) : text,
         isFault: true,
       });
+      if (["powerOff", "kill", "restart"].includes(fault.verb)) options.onKilled(target);
       await pause(fault.forMs ?? 0);
       return undefined;
     } catch (error) {

@@ -1,7 +1,7 @@
 // What is healthy before an experiment, and whether it is healthy again afterwards.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ApiClient, type KubeObject, resources, type TypedResource } from "@lenj/client";
-import { isHealthy, observeWorkloads, type Workload } from "../../core/experiment/workloads.js";
+import { isHealthy, observeWorkloads, type WorkloadObjects } from "../../core/experiment/workloads.js";
 
 export const pollMs = 250;
 /** Everything must stay healthy for this long to count as recovered. */
@@ -10,7 +10,7 @@ const calmMs = 2_000;
 const startMsMax = 120_000;
 const listTimeoutMs = 10_000;
 
-export async function listWorkloads(client: ApiClient): Promise<Workload[]> {
+export async function listWorkloads(client: ApiClient): Promise<WorkloadObjects> {
   const list = async <T extends KubeObject>(resource: TypedResource<T>): Promise<T[]> =>
     (await client.list<T>(resource, { signal: AbortSignal.timeout(listTimeoutMs) })).items;
   const [deployments, statefulSets, daemonSets, namespaces, pods] = await Promise.all([
@@ -20,15 +20,16 @@ export async function listWorkloads(client: ApiClient): Promise<Workload[]> {
     list(resources.namespaces),
     list(resources.pods),
   ]);
-  return observeWorkloads({ deployments, statefulSets, daemonSets, namespaces, pods });
+  return { deployments, statefulSets, daemonSets, namespaces, pods };
 }
 
 /** All workloads, once those with the given UIDs are healthy or have had their time. */
-export async function awaitWorkloads(client: ApiClient, uids: ReadonlySet<string>, signal: AbortSignal): Promise<Workload[]> {
+export async function awaitWorkloads(client: ApiClient, uids: ReadonlySet<string>, signal: AbortSignal): Promise<WorkloadObjects> {
   const deadlineMs = performance.now() + startMsMax;
   for (;;) {
-    const workloads = await listWorkloads(client);
-    if (workloads.every((workload) => isHealthy(workload) || !uids.has(workload.uid)) || performance.now() > deadlineMs) return workloads;
+    const objects = await listWorkloads(client);
+    const isStarted = observeWorkloads(objects).every((workload) => isHealthy(workload) || !uids.has(workload.uid));
+    if (isStarted || performance.now() > deadlineMs) return objects;
     await sleep(pollMs, undefined, { signal });
   }
 }

@@ -11,7 +11,13 @@ import type { LabStatus } from "../../core/control.js";
 import { changesBetween } from "../../core/experiment/changes.js";
 import type { Experiment, WriteLoad } from "../../core/experiment/experiment.js";
 import type { ExperimentRecord, TimelineEntry } from "../../core/experiment/record.js";
-import { isHealthy, type Workload, workloadProblems } from "../../core/experiment/workloads.js";
+import {
+  isHealthy,
+  observeWorkloads,
+  type WorkloadObjects,
+  withoutDeadContainers,
+  workloadProblems,
+} from "../../core/experiment/workloads.js";
 import { problemsOf } from "../../core/problems.js";
 import type { ControlClient, Session } from "../control-client.js";
 import { readEvents } from "../event-log.js";
@@ -52,6 +58,7 @@ export async function runExperiment(options: RunOptions): Promise<ExperimentReco
 class Run {
   readonly #timeline: TimelineEntry[] = [];
   readonly #closers: (() => Promise<unknown>)[] = [];
+  readonly #killed = new Set<string>();
   readonly #ended = new AbortController();
   readonly #nowMs = (): number => performance.now() - this.#startMs;
   #startMs = performance.now();
@@ -61,8 +68,9 @@ class Run {
   async execute(): Promise<ExperimentRecord> {
     const { experiment, control, signal, seed } = this.options;
     const nowMs = this.#nowMs;
-    const { client, requests, writers, workloads } = await this.#prepare();
-    const healthy = workloads.filter(isHealthy);
+    const subjects = await this.#prepare();
+    const { requests, writers } = subjects;
+    const workloads = observeWorkloads(subjects.before);
     const session = this.#own(await control.openSession());
     const recordedBytes = Buffer.byteLength(readEvents(control.lab.paths));
     const startedAt = new Date();
@@ -70,12 +78,15 @@ class Run {
     writers?.start();
     for (const load of requests) load.start(nowMs);
     const watching = this.#watchLab();
-    const onEntry = (entry: TimelineEntry): void => this.#note(entry);
-    const faults = await injectFaults({ experiment, control, session, random: new SeededRandom(seed), nowMs, onEntry, signal });
+    const faults = await injectFaults({
+      ...{ experiment, control, session, random: new SeededRandom(seed), nowMs, signal },
+      onEntry: (entry) => this.#note(entry),
+      onKilled: (target) => this.#killed.add(target),
+    });
     await session.close();
     const endedMs = nowMs();
     const { healedMs, problems } = await awaitRecovery({
-      observeProblems: () => this.#observeProblems({ client, requests, writers, workloads: healthy }, endedMs),
+      observeProblems: () => this.#observeProblems(subjects, endedMs),
       ...{ deadlineMs: endedMs + experiment.expect.healedWithinMs, nowMs, signal },
     });
     this.#ended.abort();
@@ -87,7 +98,7 @@ class Run {
     return {
       ...{ seed, startedAt: startedAt.toISOString(), endedMs, healedMs, problems, requests: requested, ...faults },
       ...(history && { history }),
-      workloadsChecked: healthy.length,
+      workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
       timeline: [...this.#timeline, ...labEntries(readEvents(control.lab.paths, recordedBytes), startedAt)].sort((a, b) => a.atMs - b.atMs),
     };
@@ -115,7 +126,7 @@ class Run {
       this.#closers.push(() => Promise.all(requests.map((load) => load.finish())));
     }
     const writers = experiment.writes && (await this.#prepareWriters(experiment.writes, client, objects));
-    return { client, requests, writers, workloads: await awaitWorkloads(client, applied, signal) };
+    return { client, requests, writers, before: await awaitWorkloads(client, applied, signal) };
   }
 
   /** The namespace gets a generated name, because that of an earlier run with the same seed may still be terminating. */
@@ -134,14 +145,19 @@ class Run {
   }
 
   /** A load that never succeeded is left to the judge. */
-  async #observeProblems({ client, requests, writers, workloads }: Subjects, endedMs: number): Promise<string[]> {
+  async #observeProblems({ client, requests, writers, before }: Subjects, endedMs: number): Promise<string[]> {
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
     const stalled = [
       ...(isStalled(writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
       ...requests.flatMap(({ name, succeededMs }) => (isStalled(succeededMs) ? [`no request to ${name} has succeeded since the end`] : [])),
     ];
     const ofLab = problemsOf(await this.options.control.look());
-    return [...(ofLab.length > 0 ? ofLab : workloadProblems(workloads, await listWorkloads(client))), ...stalled];
+    const healthy = observeWorkloads(before).filter(isHealthy);
+    const ofWorkloads = await listWorkloads(client).then(
+      (now) => workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, this.#killed))),
+      (error: Error) => [`cannot list the workloads: ${error.message}`],
+    );
+    return [...ofLab, ...ofWorkloads, ...stalled];
   }
 
   /** Notes changes of the store's leader and of the nodes' readiness. */
@@ -169,7 +185,8 @@ interface Subjects {
   readonly client: ApiClient;
   readonly requests: readonly Requests[];
   readonly writers: Writers | undefined;
-  readonly workloads: readonly Workload[];
+  /** As they were just before the load began. */
+  readonly before: WorkloadObjects;
 }
 
 /** From the lab's event log: the exits and starts of processes, and what happened to objects. */
