@@ -135,8 +135,8 @@ function addHints(
   shares: ReadonlyMap<string, number> | undefined,
 ): string {
   const before = new Map(
-    existing.flatMap(({ endpoints = [] }) =>
-      endpoints.map(({ targetRef, hints }) => [targetRef?.uid ?? "", hints?.forZones?.[0]?.name] as const),
+    existing.flatMap(({ endpoints }) =>
+      (endpoints ?? []).map(({ targetRef, hints }) => [targetRef?.uid ?? "", hints?.forZones?.[0]?.name] as const),
     ),
   );
   const ready = groups.flatMap(({ endpoints }) =>

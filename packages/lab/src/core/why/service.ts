@@ -15,7 +15,7 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
   const slices = view
     .list<discoveryv1.EndpointSlice>(resources.endpointSlices, metadata?.namespace)
     .filter((slice) => slice.metadata?.labels?.["kubernetes.io/service-name"] === metadata?.name);
-  const serving = slices.flatMap(({ endpoints = [] }) => endpoints).filter(({ conditions }) => conditions?.ready !== false);
+  const serving = slices.flatMap(({ endpoints }) => endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
   const selector = Object.entries(spec?.selector ?? {});
   if (selector.length === 0)
     return {

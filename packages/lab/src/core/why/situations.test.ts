@@ -102,6 +102,11 @@ describe("lenj why", () => {
     );
   });
 
+  it("notices ready pods that no EndpointSlice lists", () => {
+    const slice = object("discovery.k8s.io/v1", "EndpointSlice", "name: a, labels: { kubernetes.io/service-name: web }", "endpoints: null");
+    expect(why("service/web", serving + service(8080) + slice)).toContain("no EndpointSlice lists them as ready");
+  });
+
   it.each([
     ["podSelector: {}", "denies all traffic"],
     ["ingress: [{ ports: [{ port: 80 }] }]", "denies all traffic"],
