@@ -5,7 +5,6 @@ import {
   type ApiClient,
   type ClientConfig,
   createApiClient,
-  createDiscoveryClient,
   type GroupVersionResource,
   type KubeObject,
   loadKubeconfig,
@@ -19,6 +18,7 @@ import { ClusterView, viewed } from "../core/why/view.js";
 import { readContainerOutput } from "../drivers/container-output.js";
 import { controlOf } from "../drivers/control-of.js";
 import { readOwnLab } from "../drivers/lab-state.js";
+import { discoverResources } from "../drivers/served-resources.js";
 import { logFileOf } from "../drivers/supervisor.js";
 
 const listTimeoutMs = 30_000;
@@ -57,8 +57,7 @@ async function list(client: ApiClient, resource: GroupVersionResource, namespace
 
 /** Everything in a namespace that can be listed. The namespace's own conditions report an API that does not respond. */
 async function listContent(client: ApiClient, config: ClientConfig, namespace: string): Promise<[string, KubeObject[]][]> {
-  const discovery = await createDiscoveryClient(config);
-  const served = (await discovery.discover().finally(() => discovery.close())).resources;
+  const served = await discoverResources(config);
   const deletable = served.filter(({ namespaced, verbs }) => namespaced && verbs.includes("list") && verbs.includes("delete"));
   const lists = await Promise.allSettled(deletable.map((resource) => list(client, resource, namespace)));
   return lists.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));

@@ -74,10 +74,13 @@ export class ContainerControl extends ControlClient {
       return `${subject} ${text}`;
     }
     const session = await this.openSession();
-    const text = await session
-      .post(path, parameters)
-      .then((described) => sleep(forMs, described))
-      .finally(() => session.close());
+    let text: string;
+    try {
+      text = await session.post(path, parameters);
+      await sleep(forMs);
+    } finally {
+      await session.close();
+    }
     return [text, ...readFailedUndos(this.lab)].join("\n");
   }
 

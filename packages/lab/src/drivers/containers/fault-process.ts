@@ -83,11 +83,13 @@ export function serveFaults({ paths }: Lab, change: (path: string, parameters: R
   };
   // With a callback, a failure to send to a command that has died is not fatal.
   const respond = (response: Response): void => void process.send?.(response, () => {});
-  process.on("message", (request: Request) =>
-    execute(request).then(
-      (text) => respond({ id: request.id, text }),
-      (error: Error) => respond({ id: request.id, error: error.message }),
-    ),
+  process.on(
+    "message",
+    (request: Request) =>
+      void execute(request).then(
+        (text) => respond({ id: request.id, text }),
+        (error: Error) => respond({ id: request.id, error: error.message }),
+      ),
   );
   process.once("disconnect", () => void keeper.endSession(session));
   if (!process.connected) void keeper.endSession(session);

@@ -1,10 +1,11 @@
 // Applies an experiment's manifests, and has the lab delete exactly those objects that did not exist before.
 import { parseAPIVersion } from "@lenj/apimachinery";
-import { createDiscoveryClient, type KubeObject, loadKubeconfig } from "@lenj/client";
+import { type KubeObject, loadKubeconfig } from "@lenj/client";
 import type { Session } from "../control-client.js";
 import { resolveKubectl } from "../kubectl-program.js";
 import type { Lab } from "../lab-state.js";
 import { tryRun } from "../run.js";
+import { discoverResources } from "../served-resources.js";
 import { deleteWithSession } from "../session-objects.js";
 
 /** Returns the UIDs of all objects in the files. Those that it creates are deleted with `session`, even if others are refused. */
@@ -27,8 +28,7 @@ export async function applyManifests(lab: Lab, files: readonly string[], session
   const before = await existing();
   const [applied] = await Promise.allSettled([kubectl("apply")]);
   const after = await existing();
-  const discovery = await createDiscoveryClient(await loadKubeconfig(kubeconfig));
-  const { resources } = await discovery.discover().finally(() => discovery.close());
+  const resources = await discoverResources(await loadKubeconfig(kubeconfig));
   for (const [uid, object] of after) {
     const { group } = parseAPIVersion(object.apiVersion ?? "");
     const resource = resources.find((served) => served.group === group && served.kind === object.kind);

@@ -97,7 +97,7 @@ describe("the judge", () => {
       if (choice === 1) await pass().catch(timeout);
       if (choice <= 2) throw timeout();
       await sleep(random.below(5));
-      return await pass().finally(() => sleep(random.below(5)));
+      return await sleep(random.below(5), await pass());
     };
     let isPrepared = false;
     const verdict = await run(
