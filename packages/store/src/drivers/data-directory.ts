@@ -5,16 +5,16 @@
 // D3. An import is built in `member/importing` and renamed to `member/imported` when it is complete. Its parts then move into `member`, the
 //     identity last. After a crash, the next start repeats whichever step was interrupted.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { restoredMembers } from "./backup/etcd-wal.js";
-import type { StoreConfig } from "./config.js";
-import { StoreError } from "./core/errors.js";
-import { restoreStaging, writeMember } from "./drivers/backup/restore.js";
-import { SnapshotFile } from "./drivers/backup/snapshot-file.js";
-import { isStaging, stage } from "./drivers/backup/staging.js";
-import { makeFolder, renameDurably } from "./drivers/durable-files.js";
-import { identityOf } from "./drivers/identity.js";
-import { checkNotBootstrapped } from "./join.js";
-import { memberFolder, type StartParts } from "./opened.js";
+import { restoredMembers } from "../backup/etcd-wal.js";
+import type { StoreConfig } from "../config.js";
+import { StoreError } from "../core/errors.js";
+import { checkNotBootstrapped } from "../join.js";
+import { memberFolder, type StartParts } from "../opened.js";
+import { restoreStaging, writeMember } from "./backup/restore.js";
+import { SnapshotFile } from "./backup/snapshot-file.js";
+import { isStaging, stage } from "./backup/staging.js";
+import { makeFolder, renameDurably } from "./durable-files.js";
+import { identityOf } from "./identity.js";
 
 const firstWALFile = "0000000000000000-0000000000000000.wal";
 

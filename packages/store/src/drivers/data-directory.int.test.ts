@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { programOf } from "@lenj/base/programs";
 import { createEtcdClient } from "@lenj/etcd-client";
-import { EtcdProcess, eventually, freePort, StoreCluster } from "./testing/index.js";
+import { EtcdProcess, eventually, freePort, StoreCluster } from "../testing/index.js";
 
 jest.setTimeout(120_000);
 
