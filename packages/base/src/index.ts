@@ -12,3 +12,4 @@ export { formatIP, type IPFamily, type IPRange, parseIP, parseIPRange } from "./
 export { type Random, SeededRandom } from "./random/random.js";
 export { type Clock, delay, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
 export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWall } from "./time/fast-clock.js";
+export { RunningClock } from "./time/running-clock.js";

@@ -28,7 +28,7 @@ export interface EtcdClientOptions {
   readonly tls?: EtcdTLS;
   /** Interval of HTTP/2 pings in milliseconds while calls are open. Default 30,000. */
   readonly keepaliveMs?: number;
-  /** Deadline of a unary call in milliseconds unless the call names its own. Default 10,000. */
+  /** Deadline of a unary call in milliseconds unless the call names its own. Default 10,000. Time in which this process is stalled does not count. */
   readonly callTimeoutMs?: number;
   readonly logger?: Logger;
 }

@@ -44,11 +44,11 @@ export class EtcdStorage implements ObjectStorage {
   #revisionAsked: Promise<number> | undefined;
 
   /** `endpoints`: the members whose versions decide what may be relied on. Default: whichever answers. */
-  constructor(client: EtcdClient, clock: Clock, endpoints: readonly string[] = [""], logger: Logger = silentLogger) {
+  constructor(client: EtcdClient, clock: Clock, endpoints: readonly string[] = [""], logger: Logger = silentLogger, keyRoot = "") {
     this.#client = client;
     this.#clock = clock;
     this.#endpoints = endpoints;
-    this.#writer = new GuardedWriter({ client, clock });
+    this.#writer = new GuardedWriter({ client, clock, keyRoot });
     this.#rollbacks = new RollbackGuard(logger);
     this.#logger = logger;
   }

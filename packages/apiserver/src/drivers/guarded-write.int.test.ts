@@ -108,6 +108,16 @@ describe.each(stores)("a guarded write to $name", (kind) => {
     expect((await writer.write(await prepare("update"))).done).toBe(true);
   });
 
+  it("keeps receipts below the prefix of all objects if it may write nowhere else", async () => {
+    const txn: EtcdClient["txn"] = (request, options) =>
+      request.success?.every(({ request: put }) => put?.$case === "requestPut" && String(put.value.key).startsWith("/registry/"))
+        ? client.txn(request, options)
+        : Promise.reject(new EtcdError("PERMISSION_DENIED", "etcdserver: permission denied"));
+    const writer = new GuardedWriter({ client: { txn, leaseGrant: client.leaseGrant }, clock: new SystemClock(), keyRoot: "/registry/" });
+    expect((await writer.write(await prepare("create"))).done).toBe(true);
+    await expect(writer.write({ ...(await prepare("create")), key: value })).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+  });
+
   it("deletes from a store that is over its quota", async () => {
     const [first, second] = [await prepare("delete"), await prepare("delete")];
     const writer = writerWith();

@@ -15,7 +15,10 @@ import { type Receipt, WriteReceipts } from "./write-receipts.js";
 
 /** The first request's timeout. It doubles with each request that times out. */
 const firstAttemptMs = 2_500;
-const wholeMs = 10_000;
+/** How long a write waits for the store in all. Upstream limits a write request to 34 s. */
+const wholeMs = 30_000;
+/** The same while no member accepts the request. */
+const unreachableMs = 10_000;
 const retryMs = 50;
 
 const applied = Buffer.from("applied");
@@ -52,11 +55,13 @@ export type GuardedOutcome =
 export interface GuardedWriterParts {
   readonly client: Pick<EtcdClient, "txn" | "leaseGrant">;
   readonly clock: Clock;
+  /** The prefix of all objects. Default: none. */
+  readonly keyRoot?: string;
 }
 
-/** The time that is left for one write. */
 interface Budget {
-  readonly endMs: number;
+  /** Spent on failed requests. A request counts with at most its timeout: the rest is time in which this process was stalled. */
+  spentMs: number;
   attemptMs: number;
 }
 
@@ -79,7 +84,7 @@ export class GuardedWriter {
 
   async #writeWithReceipt(write: GuardedWrite): Promise<GuardedOutcome> {
     const { clock } = this.parts;
-    const budget: Budget = { endMs: clock.monotonicMs() + wholeMs, attemptMs: firstAttemptMs };
+    const budget: Budget = { spentMs: 0, attemptMs: firstAttemptMs };
     for (let isLeaseRenewed = false; ; ) {
       const receipt = await this.#receipts.take();
       let failure: EtcdError;
@@ -88,6 +93,7 @@ export class GuardedWriter {
         if (outcome !== undefined) return outcome;
         failure = new EtcdError("UNAVAILABLE", "the store no longer has the receipt of an earlier write");
         this.#receipts.discardLease(receipt);
+        budget.spentMs += firstAttemptMs;
       } catch (error) {
         if (!isEtcdError(error)) throw error;
         failure = error;
@@ -96,6 +102,7 @@ export class GuardedWriter {
           this.#receipts.discardLease(receipt);
           continue;
         }
+        if (error.code === "PERMISSION_DENIED" && this.#receipts.moveBelow(this.parts.keyRoot ?? "", receipt)) continue;
         // etcd can apply the transaction that exceeds its quota, so that receipt is not used again.
         if (error.code === "NO_SPACE") throw error;
         if (error.surelyNotSent || rejections.has(error.code)) {
@@ -107,7 +114,7 @@ export class GuardedWriter {
           if (revision !== undefined) return { done: true, revision };
         }
       }
-      if (clock.monotonicMs() >= budget.endMs) throw failure;
+      if (budget.spentMs >= (failure.surelyNotSent ? unreachableMs : wholeMs)) throw failure;
     }
   }
 
@@ -145,8 +152,7 @@ export class GuardedWriter {
         response = await this.#request(transaction, budget, signal);
       } catch (error) {
         if (!isEtcdError(error)) throw error;
-        if (error.code === "LEASE_NOT_FOUND" || error.code === "NO_SPACE" || clock.monotonicMs() >= budget.endMs)
-          throw unknownOutcome(error);
+        if (error.code === "LEASE_NOT_FOUND" || error.code === "NO_SPACE" || budget.spentMs >= wholeMs) throw unknownOutcome(error);
         await delay(clock, retryMs, signal);
         continue;
       }
@@ -170,10 +176,12 @@ export class GuardedWriter {
 
   async #request(transaction: Transaction, budget: Budget, signal: AbortSignal | undefined): Promise<etcdserverpb.TxnResponse> {
     const { client, clock } = this.parts;
-    const timeoutMs = Math.max(firstAttemptMs, Math.min(budget.attemptMs, budget.endMs - clock.monotonicMs()));
+    const timeoutMs = Math.max(firstAttemptMs, Math.min(budget.attemptMs, wholeMs - budget.spentMs));
+    const startMs = clock.monotonicMs();
     try {
       return await client.txn(transaction, { timeoutMs, failsWhenSilent: true, ...(signal !== undefined && { signal }) });
     } catch (error) {
+      budget.spentMs += Math.min(timeoutMs, clock.monotonicMs() - startMs) + retryMs;
       if (isEtcdError(error, "TIMEOUT")) budget.attemptMs *= 2;
       throw error;
     }

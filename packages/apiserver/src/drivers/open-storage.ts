@@ -24,7 +24,7 @@ export function openStorage(
   keyRoot: string,
   { clock, logger, random }: Pick<ComponentContext, "clock" | "logger" | "random">,
 ): OpenedStorage {
-  const plain = new EtcdStorage(client, clock, options.etcdServers, logger);
+  const plain = new EtcdStorage(client, clock, options.etcdServers, logger, keyRoot);
   const file = options.encryptionProviderConfig;
   const text = readTextFile(file);
   if (text === undefined) return { storage: plain, close: () => {} };

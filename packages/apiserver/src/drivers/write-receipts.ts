@@ -1,7 +1,8 @@
 // The keys in which the store records whether a write took effect (guarded-write.ts).
 //
 // R1. A receipt belongs to one write at a time. It is reused only when its revision is known and no request can still change it.
-// R2. Receipts lie outside the prefix of all objects and are attached to a lease, so the store deletes them when they are no longer used.
+// R2. Receipts are attached to a lease, so the store deletes them when they are no longer used.
+// R3. They lie outside the prefix of all objects, where no watch sees them, unless the store permits no writes there.
 import { randomBytes } from "node:crypto";
 import type { Clock } from "@lenj/base";
 import type { EtcdClient } from "@lenj/etcd-client";
@@ -26,6 +27,7 @@ interface Pool {
 }
 
 export class WriteReceipts {
+  #root = "";
   #pool: Pool | undefined;
   #opening: Promise<Pool> | undefined;
 
@@ -56,10 +58,18 @@ export class WriteReceipts {
     if (this.#pool?.lease === lease) this.#pool = undefined;
   }
 
+  /** Creates receipts below `root` from now on. Returns whether `refused` lies elsewhere, so that another attempt can succeed. */
+  moveBelow(root: string, refused: Receipt): boolean {
+    if (refused.key.toString().startsWith(root)) return false;
+    this.#root = root;
+    this.discardLease(refused);
+    return true;
+  }
+
   async #open(): Promise<Pool> {
     const untilMs = this.clock.monotonicMs() + leaseReuseMs;
     const { ID } = await this.client.leaseGrant({ TTL: leaseTTLSeconds });
-    this.#pool = { lease: ID, prefix: `lenj-receipt/${randomBytes(8).toString("hex")}/`, untilMs, free: [], created: 0 };
+    this.#pool = { lease: ID, prefix: `${this.#root}lenj-receipt/${randomBytes(8).toString("hex")}/`, untilMs, free: [], created: 0 };
     return this.#pool;
   }
 }

@@ -1,4 +1,4 @@
-import { type Clock, delay, SystemClock, silentLogger } from "@lenj/base";
+import { type Clock, delay, RunningClock, SystemClock, silentLogger } from "@lenj/base";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { UnaryMethod } from "../call-once.js";
 import { callUnary, type RetryContext } from "../call-retry.js";
@@ -13,7 +13,7 @@ const renewRetryMs = 100;
 
 /** Connects lazily: the first call dials. */
 export function createEtcdClient(options: EtcdClientOptions): EtcdClient {
-  const clock = new SystemClock();
+  const clock = new RunningClock(new SystemClock());
   const pool = new ConnectionPool(options, clock);
   const context: RetryContext = { pool, clock, defaultTimeoutMs: options.callTimeoutMs ?? defaultCallTimeoutMs };
   const watches = new WatchStream(pool, clock, options.logger ?? silentLogger);
