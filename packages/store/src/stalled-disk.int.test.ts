@@ -110,3 +110,44 @@ describe("a leader that stands still", () => {
     await expectAllEverywhere(cluster, writer);
   });
 });
+
+describe("the only member of a cluster", () => {
+  it("makes writes wait while its disk is frozen", async () => {
+    const cluster = await StoreCluster.create({ members: 1, flags: ["--disk-stall-timeout", "200ms"] });
+    const disk = LoopDisk.create(join(cluster.folder, "s1"), diskBytes);
+    await using client = createEtcdClient({ endpoints: cluster.endpoints });
+    const put = (): Promise<unknown> => client.put({ key: Buffer.from("key") });
+    const metrics = async (): Promise<string> => (await fetch(`${cluster.endpoints[0]}/metrics`)).text();
+    try {
+      cluster.startAll();
+      await eventually(put);
+      disk.freeze();
+      const first = put();
+      await eventually(async () => /^lenj_store_disk_stalled 1$/m.test(await metrics()) || undefined);
+      const both = Promise.allSettled([first, put()]);
+      await eventually(async () => /^etcd_server_proposals_pending [2-9]$/m.test(await metrics()) || undefined);
+      disk.thaw();
+      expect((await both).map(({ status }) => status)).toEqual(["fulfilled", "fulfilled"]);
+    } finally {
+      disk.thaw();
+      await cluster.signal("s1", "SIGKILL");
+      disk.close();
+      await cluster.close();
+    }
+  });
+});
+
+describe("a member whose peers are down", () => {
+  it("logs that it has no leader, and why", async () => {
+    const cluster = await StoreCluster.create({ members: 3 });
+    try {
+      cluster.start("s1");
+      const hasLogged = (text: RegExp): Promise<true> =>
+        eventually(() => Promise.resolve(text.test(cluster.log("s1")) || undefined), 90_000);
+      await hasLogged(/There is no leader.*"notConnected":\["\w+","\w+"\]/);
+      await hasLogged(/Cannot connect to peer.*ECONNREFUSED/);
+    } finally {
+      await cluster.close();
+    }
+  });
+});

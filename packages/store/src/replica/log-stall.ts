@@ -10,6 +10,8 @@ export interface LogStallOptions {
   readonly logger: Logger;
   /** A write that is under way for longer is a stall. */
   readonly boundMs: number;
+  /** The interval at which `look` is called. */
+  readonly lookEveryMs: number;
   /** Called while the stall lasts, once per `boundMs`, beginning with its discovery. */
   onStalled(): void;
 }
@@ -17,6 +19,7 @@ export interface LogStallOptions {
 export class LogStall {
   #writingSinceMs: number | undefined;
   #askedMs: number | undefined;
+  #looks = 0;
   /** Stalls noticed so far. */
   count = 0;
 
@@ -29,6 +32,7 @@ export class LogStall {
 
   onWriteStarted(nowMs: number): void {
     this.#writingSinceMs = nowMs;
+    this.#looks = 0;
   }
 
   onWriteEnded(nowMs: number): void {
@@ -39,13 +43,16 @@ export class LogStall {
 
   /** To be called regularly. */
   look(): void {
-    const { clock, logger, boundMs, onStalled } = this.options;
+    const { clock, logger, boundMs, lookEveryMs, onStalled } = this.options;
     if (this.#writingSinceMs === undefined) return;
+    // A process that was paused or throttled has not yet seen that its write ended. That is no fault of the disk.
+    this.#looks += 1;
+    if (this.#looks * lookEveryMs < boundMs) return;
     const nowMs = clock.monotonicMs();
     if (nowMs - (this.#askedMs ?? this.#writingSinceMs) < boundMs) return;
     if (!this.isStalled) {
       this.count += 1;
-      logger.warn("The disk is stalled: a write of the raft log does not end. Refusing requests until it does", {
+      logger.warn("The disk is stalled: a write of the raft log has not finished. A member with peers refuses writes until it does", {
         tookMs: this.#tookMs(nowMs),
         boundMs,
       });

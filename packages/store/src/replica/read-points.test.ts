@@ -37,4 +37,32 @@ describe("ReadPoints", () => {
     await Promise.all([second, third]);
     reads.close(new Error("closed"));
   });
+
+  it("takes a late answer to its own round, but not one to an earlier round", async () => {
+    const asked: Uint8Array[] = [];
+    const clock = new ManualClock();
+    const node = { readIndex: (context: Uint8Array) => (asked.push(context), "accepted" as const) };
+    const reads = new ReadPoints(
+      () => node,
+      clock,
+      new SeededRandom(1),
+      5_000,
+      () => {},
+    );
+    const answer = (position: number): void => {
+      reads.onReadStates([{ index: 3, context: asked[position] as Uint8Array }]);
+      reads.onApplied(3);
+    };
+    const first = reads.wait();
+    reads.maybeAsk();
+    clock.advance(1_200);
+    expect(asked).toHaveLength(3);
+    answer(0);
+    await first;
+    const second = reads.wait();
+    reads.maybeAsk();
+    answer(2);
+    reads.close(new Error("still waiting"));
+    await expect(second).rejects.toThrow("still waiting");
+  });
 });

@@ -2,6 +2,7 @@
 //
 // R1. All reads that wait while a round is under way share the next round; one that arrived after a round began never uses its answer.
 // R2. A round unanswered for `retryMs` is asked again under a new context, also after a leader change: asking again is always safe.
+//     The answer to any of a round's contexts counts, because all were sent after its reads arrived. Slow peers answer only the earlier ones.
 // R3. A read is released when the applied index reaches the round's index, not before.
 // Source: etcd server/etcdserver/v3_server.go (linearizableReadLoop).
 import type { Clock, Random, Timer } from "@lenj/base";
@@ -18,7 +19,7 @@ interface Waiter {
 
 export class ReadPoints {
   #arriving: Waiter[] = [];
-  #asking: { readonly waiters: Waiter[]; context: string } | undefined;
+  #asking: { readonly waiters: Waiter[]; readonly firstCounter: number } | undefined;
   /** Rounds answered, waiting for their index to be applied. */
   #answered: { readonly index: number; readonly waiters: Waiter[]; readonly confirmedMs: number }[] = [];
   /** When the round that was released last had been answered. */
@@ -52,14 +53,14 @@ export class ReadPoints {
   /** Starts a round when reads wait and none is under way. Called before the core's output is taken. */
   maybeAsk(): void {
     if (this.#asking !== undefined || this.#arriving.length === 0) return;
-    this.#asking = { waiters: this.#arriving, context: "" };
+    this.#asking = { waiters: this.#arriving, firstCounter: this.#counter + 1 };
     this.#arriving = [];
     this.#ask();
   }
 
   onReadStates(states: readonly ReadState[]): void {
     for (const state of states) {
-      if (this.#asking === undefined || Buffer.from(state.context).toString("latin1") !== this.#asking.context) continue;
+      if (this.#asking === undefined || this.#counterOf(state.context) < this.#asking.firstCounter) continue;
       this.#answered.push({ index: state.index, waiters: this.#asking.waiters, confirmedMs: this.clock.monotonicMs() });
       this.#asking = undefined;
       this.#retry?.cancel();
@@ -98,7 +99,6 @@ export class ReadPoints {
     const context = Buffer.alloc(this.#prefix.length + 6);
     context.set(this.#prefix, 0);
     context.writeUIntBE(this.#counter, this.#prefix.length, 6);
-    asking.context = context.toString("latin1");
     this.node().readIndex(context);
     this.#retry?.cancel();
     this.#retry = this.clock.after(retryMs, () => {
@@ -106,6 +106,13 @@ export class ReadPoints {
       this.#ask();
       this.onWork();
     });
+  }
+
+  /** 0 for a context of an earlier run of this member. */
+  #counterOf(context: Uint8Array): number {
+    const bytes = Buffer.from(context);
+    const { length } = this.#prefix;
+    return bytes.length === length + 6 && bytes.subarray(0, length).equals(this.#prefix) ? bytes.readUIntBE(length, 6) : 0;
   }
 
   #dropOverdue(waiters: Waiter[]): void {

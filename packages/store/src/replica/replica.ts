@@ -32,6 +32,7 @@ import { Ticker } from "./ticker.js";
 
 /** Committed but not applied entries past which requests are refused. */
 const applyLagMax = 5_000;
+const leaderlessReportMs = 5_000;
 /** As upstream logs it before it exits. */
 const removedText = "the member has been permanently removed from the cluster";
 
@@ -40,7 +41,7 @@ export interface ReplicaConfig {
   readonly clusterID: bigint;
   readonly heartbeatMs: number;
   readonly electionTicks: number;
-  /** A write of the log that takes longer makes a leader hand over, and any member refuse requests; an election timeout unless given. */
+  /** A write of the log that takes longer makes a leader hand over, and a member with peers refuse requests; an election timeout unless given. */
   readonly diskStallMs?: number;
   /** Applied entries between log truncations. */
   readonly snapshotCount: number;
@@ -93,6 +94,7 @@ export class Replica {
   readonly #catchUp: CatchUp;
   #leaderID = 0n;
   #leaderSeenMs: number;
+  #leaderlessPeriod = 0;
   #isLeader = false;
   #closing: Promise<void> | undefined;
   #stopped = false;
@@ -119,12 +121,13 @@ export class Replica {
         this.#proposals.endOverdue();
         this.stall.look();
         this.#firstQuorum.look();
+        this.#reportMissingLeader();
         this.node.tick();
         if (this.node.hasReady()) this.#pump();
       },
     });
     this.stall = new LogStall({
-      ...{ clock, logger: parts.logger, boundMs: config.diskStallMs ?? this.#electionMs },
+      ...{ clock, logger: parts.logger, boundMs: config.diskStallMs ?? this.#electionMs, lookEveryMs: config.heartbeatMs },
       onStalled: () => void this.#askSuccessor(),
     });
     this.#firstQuorum = new FirstQuorum({
@@ -361,7 +364,20 @@ export class Replica {
   /** Why nothing is proposed here now: surely not proposed, so that a client may ask another member. */
   #refusal(): StoreError | undefined {
     if (this.#stopped) return new StoreError("STOPPED");
-    return this.stall.isStalled ? new StoreError("NO_LEADER") : undefined;
+    // The only voter has no other member to send a client to, so requests wait for its disk, as in etcd.
+    return this.stall.isStalled && this.state.members.confState().voters.length > 1 ? new StoreError("NO_LEADER") : undefined;
+  }
+
+  #reportMissingLeader(): void {
+    const { leaderlessMs } = this;
+    const period = Math.floor(leaderlessMs / leaderlessReportMs);
+    if (period > this.#leaderlessPeriod) {
+      const { voters } = this.state.members.confState();
+      const unconnected = voters.filter((id) => id !== this.config.memberID && this.connectedForMs(id) === undefined);
+      const fields = { forMs: Math.round(leaderlessMs), term: this.term, voters: voters.length };
+      this.parts.logger.warn("There is no leader", { ...fields, notConnected: unconnected.map((id) => id.toString(16)) });
+    }
+    this.#leaderlessPeriod = period;
   }
 
   #schedulePump(): void {

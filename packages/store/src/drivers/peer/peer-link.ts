@@ -16,8 +16,12 @@ const longestPauseMs = 1_000;
 /** Bytes written and not yet taken by the system past which a peer counts as stuck. */
 const unsentBytesMax = 64 * 1024 * 1024;
 const replyBytesMax = 64 * 1024;
-const connectTimeoutMs = 5_000;
+const firstConnectTimeoutMs = 5_000;
+const longestConnectTimeoutMs = 20_000;
 const keepAlive = { timeMs: 10_000, timeoutMs: 5_000 };
+/** Failures to connect are logged once they have lasted this long, and then at most once per `failureReportMs`. */
+const firstFailureReportMs = 5_000;
+const failureReportMs = 30_000;
 export const callTimeoutMs = 5_000;
 
 export interface PeerLinkOptions {
@@ -30,6 +34,8 @@ export interface PeerLinkOptions {
   readonly hello: () => Omit<Hello, "protocolVersion">;
   readonly count: PeerCount;
   readonly clock: Clock;
+  /** For the timeouts of the connection. */
+  readonly timeoutClock: Clock;
   readonly logger: Logger;
   readonly onUnreachable: () => void;
   /** Nobody listens at the peer's address any more. Said once for each connection that was lost. */
@@ -63,6 +69,8 @@ export class PeerLink {
   /** A connection was lost, and why is not known. */
   #isInDoubt = false;
   #pauseMs = firstPauseMs;
+  #connectTimeoutMs = firstConnectTimeoutMs;
+  #nextReportMs: number | undefined;
   #retry: Timer | undefined;
   #closed = false;
   #waiting: Message[] = [];
@@ -124,12 +132,16 @@ export class PeerLink {
       return;
     }
     const stream = new ClientStream({
-      ...{ target, tls, clock, connectTimeoutMs, keepAlive, path: PeerService.exchange.path, receiveBytesMax: replyBytesMax },
+      clock: this.options.timeoutClock,
+      connectTimeoutMs: this.#connectTimeoutMs,
+      ...{ target, tls, keepAlive, path: PeerService.exchange.path, receiveBytesMax: replyBytesMax },
       onMessage: () => {
         if (this.#connectedMs === undefined) logger.info("Connected to peer", { peer: peerID });
         count.onConnection(true);
         this.#connectedMs = clock.monotonicMs();
         this.#pauseMs = firstPauseMs;
+        this.#connectTimeoutMs = firstConnectTimeoutMs;
+        this.#nextReportMs = undefined;
       },
       onClose: (status) => this.#onOver(status),
     });
@@ -146,10 +158,21 @@ export class PeerLink {
     this.options.onUnreachable();
     if (this.#closed) return;
     if (wasConnected) this.options.logger.warn("Lost peer", { peer: this.options.peerID, reason: details });
+    else this.#onConnectFailed(details);
     if (this.#isInDoubt && isRefused) this.options.onGone();
     this.#isInDoubt = wasConnected || (this.#isInDoubt && !isRefused);
     if (details === removedReason) this.options.onRemoved();
     else this.#connectLater();
+  }
+
+  #onConnectFailed(reason: string): void {
+    const { clock, logger, peerID, target } = this.options;
+    // A peer with very little CPU may need longer for the handshake, and each new attempt adds to its work.
+    this.#connectTimeoutMs = Math.min(longestConnectTimeoutMs, this.#connectTimeoutMs * 2);
+    this.#nextReportMs ??= clock.monotonicMs() + firstFailureReportMs;
+    if (clock.monotonicMs() < this.#nextReportMs) return;
+    this.#nextReportMs = clock.monotonicMs() + failureReportMs;
+    logger.warn("Cannot connect to peer", { peer: peerID, address: target, reason });
   }
 
   #connectLater(): void {

@@ -4,7 +4,7 @@
 // Not:   what messages mean (raft), what peers send here (peer-service).
 
 import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
-import type { Clock, Logger, Random } from "@lenj/base";
+import { type Clock, type Logger, type Random, RunningClock } from "@lenj/base";
 import type {
   FetchStateRequest,
   LeasesRenewReply,
@@ -62,10 +62,12 @@ export interface PeerEvents {
 export class GrpcPeerTransport implements PeerTransport, LeaseForwarder, PromotionForwarder, VersionForwarder {
   readonly #links = new Map<bigint, { readonly url: string; readonly link: PeerLink }>();
   readonly #sender: StateSender;
+  readonly #timeoutClock: Clock;
   readonly #renewals = new Renewals((leaderID, ids) => this.#renewAll(leaderID, ids));
   events: PeerEvents = { onUnreachable: () => {}, onGone: () => {}, onSnapshotSent: () => {}, onRemoved: () => {} };
 
   constructor(readonly options: PeerTransportOptions) {
+    this.#timeoutClock = new RunningClock(options.clock);
     this.#sender = new StateSender({ ...options, onSent: (id, ok) => this.events.onSnapshotSent(id, ok) });
   }
 
@@ -191,7 +193,7 @@ export class GrpcPeerTransport implements PeerTransport, LeaseForwarder, Promoti
       tls: () => (protocol === "https:" ? this.options.tls(host) : undefined),
       hello: () => ({ clusterId: clusterID, from: memberID, to: id, peerUrls: [...this.options.ownURLs()] }),
       count: this.options.counts.of(id),
-      ...{ clock, logger },
+      ...{ clock, logger, timeoutClock: this.#timeoutClock },
       onUnreachable: () => this.events.onUnreachable(id),
       onGone: () => this.events.onGone(id),
       onRemoved: () => this.events.onRemoved(),
