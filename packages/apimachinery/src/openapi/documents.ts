@@ -3,15 +3,17 @@
 // Owns:  the documents built so far.
 // O4. A document's hash is a function of its inputs (schema table, resources), so the index needs no document.
 // O5. Documents of groups whose resources did not change survive `replace`.
+// O6. A document is joined from one encoded fragment per resource. Those of the v2 document are kept as long as their resource is.
 // Source: k8s.io/kube-openapi pkg/handler3; https://kubernetes.io/docs/concepts/overview/kubernetes-api/#openapi-v3.
 import { createHash } from "node:crypto";
 import { formatAPIVersion, type GroupVersionKind } from "../meta/object.js";
 import type { DescriptionTable } from "../schema/table.js";
 import type { SchemaRegistry, StructSchema } from "../schema/types.js";
 import { customDefinitions, customName } from "./custom.js";
+import { type DocumentForm, swaggerForms, v3Form } from "./forms.js";
 import { groupWord, type OpenAPIResource, type PathItem, resourcePaths, tagOf } from "./paths.js";
 import { collectSchemas, type OpenAPISchema } from "./schemas.js";
-import { type SwaggerDocument, swaggerDocument } from "./swagger.js";
+import type { SharedParameters, SwaggerDocument } from "./swagger.js";
 
 export interface OpenAPIOptions {
   readonly registry: SchemaRegistry;
@@ -32,6 +34,9 @@ export interface OpenAPIIndex {
   readonly paths: Readonly<Record<string, { readonly serverRelativeURL: string }>>;
 }
 
+/** Work that yields between short steps, so that a server can handle other requests meanwhile. */
+export type Steps<T> = Generator<void, T, void>;
+
 interface GroupEntry {
   readonly resources: readonly OpenAPIResource[];
   readonly hash: string;
@@ -41,6 +46,7 @@ interface GroupEntry {
 export class OpenAPIDocuments {
   readonly #options: Omit<OpenAPIOptions, "resources">;
   #groups: ReadonlyMap<string, GroupEntry> = new Map();
+  readonly #fragments = { json: new WeakMap<OpenAPIResource, Fragment>(), protobuf: new WeakMap<OpenAPIResource, Fragment>() };
   #index: OpenAPIIndex = { paths: {} };
 
   constructor({ resources, ...options }: OpenAPIOptions) {
@@ -55,10 +61,24 @@ export class OpenAPIDocuments {
 
   /** `key` as in the index. */
   document(key: string): OpenAPIDocument | undefined {
+    return finish(this.buildDocument(key));
+  }
+
+  /** The same in steps. */
+  *buildDocument(key: string): Steps<OpenAPIDocument | undefined> {
     const entry = this.#groups.get(key);
     if (entry === undefined) return undefined;
-    entry.bytes ??= Buffer.from(JSON.stringify(this.#build(key, entry.resources)));
+    // The document is kept, so its fragments need not be.
+    entry.bytes ??= Buffer.concat(yield* this.#build(new Map([[key, entry]]), v3Form, new WeakMap()));
     return { bytes: entry.bytes, hash: entry.hash };
+  }
+
+  /** Does the expensive part of `replace` in steps, and changes nothing. */
+  *prepare(resources: readonly OpenAPIResource[]): Steps<void> {
+    for (const resource of resources) {
+      factsHash(resource);
+      yield;
+    }
   }
 
   /** Takes a new list of resources, after a custom resource definition came or went. */
@@ -84,11 +104,12 @@ export class OpenAPIDocuments {
 
   /** Everything in one document of the older form. Large and not kept: the caller keeps what it makes of it. */
   swagger(): SwaggerDocument {
-    const resources = [...this.#groups.values()].flatMap((group) => group.resources);
-    const groups = [...this.#groups].flatMap(([key, group]) => groupPath(key, group.resources));
-    const versions = new Map(resources.map(({ gvk }) => [groupKey(gvk), gvk]));
-    const { paths, schemas } = this.#describe(groups, resources, [...versions.values()]);
-    return swaggerDocument(paths, schemas);
+    return JSON.parse(Buffer.concat(finish(this.buildSwagger("json"))).toString()) as SwaggerDocument;
+  }
+
+  /** The same in steps, as encoded pieces. It shows the resources as of this call; only those that are new are encoded. */
+  buildSwagger(encoding: keyof typeof swaggerForms): Steps<Uint8Array[]> {
+    return this.#build(this.#groups, swaggerForms[encoding], this.#fragments[encoding]);
   }
 
   /** One hash over the documents of all groups. */
@@ -101,46 +122,74 @@ export class OpenAPIDocuments {
     return createHash("sha512").update(text).digest("hex").toUpperCase();
   }
 
-  #build(key: string, resources: readonly OpenAPIResource[]): unknown {
-    const { paths, schemas } = this.#describe(groupPath(key, resources), resources, resources[0] === undefined ? [] : [resources[0].gvk]);
-    return {
-      openapi: "3.0.0",
-      info: { title: "Kubernetes", version: "unversioned" },
-      paths: Object.fromEntries([...paths].sort(([a], [b]) => (a < b ? -1 : 1))),
-      components: {
-        schemas,
-        securitySchemes: {
-          BearerToken: { description: "Bearer Token authentication", in: "header", name: "authorization", type: "apiKey" },
-        },
-      },
-    };
+  /** The endpoints of the groups' resources and the closed set of types that they refer to. */
+  *#build(groups: ReadonlyMap<string, GroupEntry>, form: DocumentForm, kept: WeakMap<OpenAPIResource, Fragment>): Steps<Uint8Array[]> {
+    const { registry, descriptions } = this.#options;
+    const fragments: Fragment[] = [];
+    for (const [key, { resources }] of groups) {
+      fragments.push(yield* fragmentOf(form, groupPath(key, resources), {}));
+      for (const resource of resources) {
+        const fragment = kept.get(resource) ?? (yield* this.#describe(form, resource));
+        kept.set(resource, fragment);
+        fragments.push(fragment);
+      }
+    }
+    const custom = new Map(fragments.flatMap(({ schemas }) => schemas));
+    const roots = new Set(fragments.flatMap(({ references }) => references.filter((name) => !custom.has(name))));
+    const versions = [...groups.values()].flatMap(({ resources }) => resources[0]?.gvk ?? []);
+    const shared = collectSchemas({ registry, descriptions, refPrefix, extraKinds: (type) => kindsOfType(type, versions) }, roots);
+    const schemas: Uint8Array[] = [];
+    for (const [name, schema] of Object.entries(shared)) {
+      yield;
+      if (!custom.has(name)) schemas.push(form.schema(name, schema));
+    }
+    const paths = [...new Map(fragments.flatMap((fragment) => fragment.paths))].sort(([a], [b]) => (a < b ? -1 : 1));
+    const parameters = new Map(fragments.flatMap((fragment) => [...fragment.parameters]));
+    return form.join(
+      paths.map(([, bytes]) => bytes),
+      [...schemas, ...custom.values()],
+      parameters,
+    );
   }
 
-  /** Endpoints of the resources and the closed set of types that they speak of. `versions`: the groups and versions they lie in. */
-  #describe(
-    groupPaths: readonly [string, PathItem][],
-    resources: readonly OpenAPIResource[],
-    versions: readonly GroupVersionKind[],
-  ): { paths: Map<string, PathItem>; schemas: Record<string, OpenAPISchema> } {
-    const { registry, descriptions } = this.#options;
-    const roots = new Set<string>();
-    const custom: Record<string, OpenAPISchema> = {};
+  *#describe(form: DocumentForm, resource: OpenAPIResource): Steps<Fragment> {
+    if (resource.definition !== undefined)
+      return yield* fragmentOf(form, [...resourcePaths(resource, customName)], customDefinitions(resource));
+    const named: string[] = [];
     const nameOf = (gvk: GroupVersionKind): string => {
-      const name = registry.kind(gvk)?.name ?? customName(gvk);
-      roots.add(name);
+      const name = this.#options.registry.kind(gvk)?.name ?? customName(gvk);
+      named.push(name);
       return name;
     };
-    const paths = new Map<string, PathItem>(groupPaths);
-    for (const resource of resources) {
-      for (const [path, item] of resourcePaths(resource, resource.definition === undefined ? nameOf : customName)) paths.set(path, item);
-      if (resource.definition !== undefined) Object.assign(custom, customDefinitions(resource));
-    }
-    for (const name of referencesIn([...paths.values(), custom])) if (custom[name] === undefined) roots.add(name);
-    const schemas = collectSchemas(
-      { registry, descriptions, refPrefix, extraKinds: (type) => kindsOfType(type, versions) },
-      [...roots].filter((name) => custom[name] === undefined),
-    );
-    return { paths, schemas: { ...schemas, ...custom } };
+    const fragment = yield* fragmentOf(form, [...resourcePaths(resource, nameOf)], {});
+    return { ...fragment, references: [...new Set([...fragment.references, ...named])] };
+  }
+}
+
+/** What one resource adds to a document, encoded. */
+interface Fragment {
+  readonly paths: readonly (readonly [string, Uint8Array])[];
+  readonly schemas: readonly (readonly [string, Uint8Array])[];
+  readonly parameters: SharedParameters;
+  /** Names of the schemas that it refers to. */
+  readonly references: readonly string[];
+}
+
+function* fragmentOf(form: DocumentForm, items: readonly [string, PathItem][], custom: Record<string, OpenAPISchema>): Steps<Fragment> {
+  const parameters: SharedParameters = new Map();
+  const references = new Set<string>();
+  addReferences([items, custom], references);
+  const paths = items.map(([path, item]) => [path, form.path(path, item, parameters)] as const);
+  yield;
+  const schemas = Object.entries(custom).map(([name, schema]) => [name, form.schema(name, schema)] as const);
+  yield;
+  return { paths, schemas, parameters, references: [...references] };
+}
+
+function finish<T>(steps: Steps<T>): T {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
   }
 }
 
@@ -194,13 +243,9 @@ function kindsOfType(type: StructSchema, versions: readonly GroupVersionKind[]):
   return [core, ...versions.filter(({ group }) => group !== "").map(({ group, version }) => ({ ...core, group, version }))];
 }
 
-function* referencesIn(value: unknown): IterableIterator<string> {
-  if (Array.isArray(value)) {
-    for (const element of value) yield* referencesIn(element);
-  } else if (typeof value === "object" && value !== null) {
-    for (const [key, child] of Object.entries(value)) {
-      if (key === "$ref" && typeof child === "string") yield child.slice(refPrefix.length);
-      else yield* referencesIn(child);
-    }
-  }
+function addReferences(value: unknown, references: Set<string>): void {
+  if (typeof value !== "object" || value === null) return;
+  const reference = (value as OpenAPISchema)["$ref"];
+  if (typeof reference === "string") references.add(reference.slice(refPrefix.length));
+  for (const child of Object.values(value)) addReferences(child, references);
 }

@@ -139,10 +139,27 @@ const pathForm: MessageForm = {
   extensions: 22,
 };
 
-export function encodeSwagger(document: SwaggerDocument): Buffer {
+/** Also encodes a part of a document's members: the parts can be concatenated. */
+export function encodeSwagger(document: Partial<SwaggerDocument>): Buffer {
   const writer = new WireWriter();
   writeMessage(writer, messages.Document, document);
   return writer.finish();
+}
+
+/** One entry of `paths` or `definitions`. */
+export function encodeSwaggerEntry(section: "paths" | "definitions", name: string, value: Value): Buffer {
+  const field = messages.Document.fields[section] as FieldForm;
+  const writer = new WireWriter();
+  writeNamed(writer, field.entries as number, name, () => writeValue(writer, field, 2, value));
+  return writer.finish();
+}
+
+/** The member `section` with these entries, in pieces. */
+export function joinSwaggerEntries(section: "paths" | "definitions", entries: readonly Uint8Array[]): Uint8Array[] {
+  const writer = new WireWriter();
+  writer.varint(entries.reduce((sum, entry) => sum + entry.length, 0));
+  writer.tag((messages.Document.fields[section] as FieldForm).number, 2);
+  return [writer.finish(), ...entries];
 }
 
 // The writer goes from the end to the start, so everything here runs backwards.

@@ -2,9 +2,10 @@ import { loadSchemaTable } from "@lenj/proto/testing";
 import { WireReader } from "../codec/wire-reader.js";
 import { allVerbs } from "../resource/define.js";
 import { createSchemaRegistry } from "../schema/registry.js";
-import { OpenAPIDocuments } from "./documents.js";
+import { OpenAPIDocuments, type Steps } from "./documents.js";
+import type { OpenAPIResource } from "./paths.js";
 import type { OpenAPISchema } from "./schemas.js";
-import { definition, type SwaggerDocument, swaggerDocument } from "./swagger.js";
+import { component, definition, type SwaggerDocument } from "./swagger.js";
 import { encodeSwagger } from "./swagger-protobuf.js";
 
 const registry = createSchemaRegistry(loadSchemaTable());
@@ -79,7 +80,7 @@ describe("OpenAPI v2", () => {
   it("shows a kind that keeps unknown fields as any object", () => {
     const kinds = { "x-kubernetes-group-version-kind": [{ group: "a.example", version: "v1", kind: "Any" }] };
     const schema = { type: "object", properties: { kind: { type: "string" } }, "x-kubernetes-preserve-unknown-fields": true, ...kinds };
-    expect(swaggerDocument(new Map(), { any: schema }).definitions["any"]).toEqual({ type: "object", ...kinds });
+    expect(component(schema)).toEqual({ type: "object", ...kinds });
   });
 
   it("names parameters and bodies of endpoints", () => {
@@ -90,7 +91,9 @@ describe("OpenAPI v2", () => {
       required: true,
       schema: { $ref: "#/definitions/io.k8s.api.apps.v1.Deployment" },
     });
-    expect(path["parameters"]).toContainEqual({ $ref: "#/parameters/namespace" });
+    const shared = swagger["parameters"] as Record<string, unknown>;
+    const parameters = (path["parameters"] as unknown as { $ref: string }[]).map(({ $ref }) => shared[$ref.replace("#/parameters/", "")]);
+    expect(parameters).toContainEqual(expect.objectContaining({ name: "namespace", in: "path", type: "string" }));
   });
 
   it("says the same as protobuf", () => {
@@ -111,5 +114,53 @@ describe("OpenAPI v2", () => {
     ]);
     expect(properties).toContainEqual(["spec", "#/definitions/io.k8s.api.apps.v1.DeploymentSpec"]);
     expect(fieldsAt(only(bytes, 8), 2)).toHaveLength(Object.keys(swagger.paths).length);
+  });
+});
+
+describe("OpenAPI documents with custom resources", () => {
+  let reads = 0;
+  const custom = (kind: string): OpenAPIResource => ({
+    ...{ gvk: { group: "example.com", version: "v1", kind }, listKind: `${kind}List`, plural: `${kind.toLowerCase()}s` },
+    ...{ scope: "Namespaced", verbs: allVerbs, subresources: [] },
+    definition: {
+      get properties() {
+        if (kind === "Kept") reads += 1;
+        return { spec: { type: "string", description: `The spec of ${kind}.` } };
+      },
+    },
+  });
+  const documentsOf = (resources: readonly OpenAPIResource[]): OpenAPIDocuments =>
+    new OpenAPIDocuments({ registry, descriptions: {}, fingerprint: "test", resources });
+
+  function run<T>(steps: Steps<T>): { readonly result: T; readonly count: number } {
+    for (let count = 0; ; count += 1) {
+      const step = steps.next();
+      if (step.done === true) return { result: step.value, count };
+    }
+  }
+
+  it.each(["json", "protobuf"] as const)("encodes only new resources again, and gives the %s of a fresh build", (encoding) => {
+    const [kept, added] = [custom("Kept"), custom("Added")];
+    const documents = documentsOf([custom("Removed"), kept]);
+    run(documents.buildSwagger(encoding));
+    reads = 0;
+    documents.replace([added, kept]);
+    const bytes = Buffer.concat(run(documents.buildSwagger(encoding)).result);
+    expect(reads).toBe(0);
+    const fresh = documentsOf([added, kept]).swagger();
+    expect(reads).toBeGreaterThan(0);
+    expect(bytes.equals(encoding === "json" ? Buffer.from(JSON.stringify(fresh)) : encodeSwagger(fresh))).toBe(true);
+    expect(bytes.includes("Removed")).toBe(false);
+  });
+
+  it("takes at least one step per resource, and is not disturbed by a change between steps", () => {
+    const documents = documentsOf(Array.from({ length: 100 }, (_, number) => custom(`Kind${number}`)));
+    expect(run(documents.buildDocument("apis/example.com/v1")).count).toBeGreaterThan(100);
+    const steps = documents.buildSwagger("json");
+    steps.next();
+    documents.replace([]);
+    const { result, count } = run(steps);
+    expect(count).toBeGreaterThan(100);
+    expect(JSON.parse(Buffer.concat(result).toString()).definitions).toHaveProperty(["com.example.v1.Kind99"]);
   });
 });

@@ -5,6 +5,7 @@
 // W1. A value of several JSON types is a string: to that validator any scalar is one.
 // W2. What cannot be said (nullable, unknown fields that are kept) leaves the value without a type, which allows anything.
 // Source: k8s.io/kube-openapi pkg/util/proto (what clients understand), k8s.io/apiextensions-apiserver pkg/controller/openapi/v2.
+import { createHash } from "node:crypto";
 import type { PathItem } from "./paths.js";
 import type { OpenAPISchema } from "./schemas.js";
 
@@ -16,16 +17,13 @@ export interface SwaggerDocument extends Record<string, unknown> {
   readonly definitions: Readonly<Record<string, OpenAPISchema>>;
 }
 
-/** `paths` and `schemas` in their v3 form; both are left as they are. */
-export function swaggerDocument(paths: ReadonlyMap<string, PathItem>, schemas: Readonly<Record<string, OpenAPISchema>>): SwaggerDocument {
-  const shared = new SharedParameters();
-  const items = [...paths].map(([path, item]) => [path, pathItem(item, shared)] as const);
+/** The members of the document before `paths` and `definitions`. */
+export const swaggerHead = { swagger: "2.0", info: { title: "Kubernetes", version: "unversioned" } } as const;
+
+/** The members after them. */
+export function swaggerTail(parameters: ReadonlyMap<string, Tree>): Tree {
   return {
-    swagger: "2.0",
-    info: { title: "Kubernetes", version: "unversioned" },
-    paths: Object.fromEntries(items.sort(([a], [b]) => (a < b ? -1 : 1))),
-    definitions: Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, component(schema)])),
-    parameters: shared.definitions,
+    parameters: Object.fromEntries(parameters),
     security: [{ BearerToken: [] }],
     securityDefinitions: {
       BearerToken: { description: "Bearer Token authentication", in: "header", name: "authorization", type: "apiKey" },
@@ -34,7 +32,7 @@ export function swaggerDocument(paths: ReadonlyMap<string, PathItem>, schemas: R
 }
 
 /** A whole kind that keeps unknown fields is any object: with the fields that are known, clients would refuse the others. */
-function component(schema: OpenAPISchema): OpenAPISchema {
+export function component(schema: OpenAPISchema): OpenAPISchema {
   const kinds = schema["x-kubernetes-group-version-kind"];
   if (kinds === undefined || schema["x-kubernetes-preserve-unknown-fields"] !== true) return definition(schema);
   return { type: "object", "x-kubernetes-group-version-kind": kinds };
@@ -68,11 +66,12 @@ function withoutInnerSchemas({ additionalProperties: _values, ...rest }: OpenAPI
   return rest;
 }
 
-function pathItem(item: PathItem, shared: SharedParameters): Tree {
+/** A path item of v3 in the terms of v2. Adds the parameters that it refers to to `shared`. */
+export function pathItem(item: PathItem, shared: SharedParameters): Tree {
   const { parameters, ...operations } = item;
   return {
     ...Object.fromEntries(Object.entries(operations).map(([method, value]) => [method, operation(value as Tree, shared)])),
-    ...(Array.isArray(parameters) && { parameters: parameters.map((parameter) => shared.refer(parameter as Tree)) }),
+    ...(Array.isArray(parameters) && { parameters: parameters.map((parameter) => refer(parameter as Tree, shared)) }),
   };
 }
 
@@ -88,7 +87,7 @@ function operation(source: Tree, shared: SharedParameters): Tree {
     ...(bodySchema === undefined
       ? []
       : [{ name: "body", in: "body", ...(body?.required && { required: true }), schema: definition(bodySchema) }]),
-    ...((parameters ?? []) as Tree[]).map((parameter) => shared.refer(parameter)),
+    ...((parameters ?? []) as Tree[]).map((parameter) => refer(parameter, shared)),
   ];
   return {
     ...rest,
@@ -105,25 +104,22 @@ function operation(source: Tree, shared: SharedParameters): Tree {
   };
 }
 
-/** Parameters that endpoints have in common stand in the document once. */
-class SharedParameters {
-  readonly definitions: Record<string, Tree> = {};
-  readonly #names = new Map<string, string>();
+/** Parameters that endpoints have in common stand in the document once, by name. */
+export type SharedParameters = Map<string, Tree>;
 
-  refer(parameter: Tree): Tree {
+const namedParameters = new WeakMap<Tree, readonly [name: string, flat: Tree]>();
+
+/** The name depends only on the parameter, as upstream's does, so a path item stays valid while others come and go. */
+function refer(parameter: Tree, shared: SharedParameters): Tree {
+  let named = namedParameters.get(parameter);
+  if (named === undefined) {
     const { schema, ...rest } = parameter;
     const flat = { ...rest, ...(schema as Tree) };
-    const text = JSON.stringify(flat);
-    let name = this.#names.get(text);
-    if (name === undefined) {
-      const wanted = String(parameter["name"]);
-      name = wanted;
-      for (let number = 2; this.definitions[name] !== undefined; number++) name = `${wanted}-${number}`;
-      this.#names.set(text, name);
-      this.definitions[name] = flat;
-    }
-    return { $ref: `#/parameters/${name}` };
+    named = [`${String(parameter["name"])}-${createHash("sha256").update(JSON.stringify(flat)).digest("base64url").slice(0, 8)}`, flat];
+    namedParameters.set(parameter, named);
   }
+  shared.set(...named);
+  return { $ref: `#/parameters/${named[0]}` };
 }
 
 function renamed(reference: string): string {

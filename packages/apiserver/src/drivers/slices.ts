@@ -65,6 +65,20 @@ export async function* slicesOf(pieces: Iterable<Uint8Array>, unsentBytesMax = N
   if (filled > 0) yield slice.subarray(0, filled);
 }
 
+/** Longer than an answer's turn: a computation of several seconds has to advance on a busy server too. */
+const workTurnMsMax = 10;
+
+/** Runs a long computation, and leaves the event loop to others between its steps. */
+export async function inTurns<T>(steps: Iterator<void, T>): Promise<T> {
+  for (let turnStartMs = performance.now(); ; ) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    if (performance.now() - turnStartMs < workTurnMsMax) continue;
+    await new Promise<void>((resolve) => setImmediate(resolve));
+    turnStartMs = performance.now();
+  }
+}
+
 /** Where the slices of one answer are put together. */
 class SliceMemory {
   readonly #used: { readonly memory: Buffer; readonly endsAtByte: number }[] = [];

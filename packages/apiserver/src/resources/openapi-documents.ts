@@ -1,9 +1,11 @@
-// OpenAPI documents, made when first asked for and kept.
+// OpenAPI documents, built on first request without blocking other requests, and kept.
 import { createHash } from "node:crypto";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { encodeSwagger, OpenAPIDocuments } from "@lenj/apimachinery/openapi";
+import { OpenAPIDocuments } from "@lenj/apimachinery/openapi";
 import type { DescriptionTable, SchemaRegistry } from "@lenj/apimachinery/schema";
+import { KeyedLock } from "@lenj/base";
+import { inTurns } from "../drivers/slices.js";
 import type { OpenAPISource, SwaggerEncoding } from "../rest/openapi-routes.js";
 import type { ServedResources } from "./served-resources.js";
 
@@ -15,42 +17,59 @@ export interface OpenAPISettings {
   readonly fingerprint: string;
 }
 
+interface Swagger {
+  readonly gzipped: Uint8Array;
+  readonly hash: string;
+}
+
 const compress = promisify(gzip);
 
 /** Nothing is loaded or built before the first request for it. The documents follow the resources. */
 export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
-  let loading: Promise<OpenAPIDocuments> | undefined;
+  let source: OpenAPIDocuments | undefined;
   let shown: ServedResources | undefined;
-  // Nearly every client takes gzip, and a twentieth of the size is all that has to be kept.
-  const swaggers = new Map<SwaggerEncoding, Promise<{ gzipped: Uint8Array; hash: string }>>();
-  const documents = async (): Promise<OpenAPIDocuments> => {
-    loading ??= settings.loadDescriptions().then((descriptions) => new OpenAPIDocuments({ ...settings, descriptions, resources: [] }));
-    const source = await loading;
+  const documents = oneAtATime(async (): Promise<OpenAPIDocuments> => {
+    source ??= new OpenAPIDocuments({ ...settings, descriptions: await settings.loadDescriptions(), resources: [] });
     const resources = settings.resources();
-    if (resources !== shown) {
-      shown = resources;
-      source.replace(resources.all.map(({ declaration }) => declaration));
-      swaggers.clear();
-    }
+    if (resources === shown) return source;
+    const declarations = resources.all.map(({ declaration }) => declaration);
+    await inTurns(source.prepare(declarations));
+    source.replace(declarations);
+    shown = resources;
     return source;
+  });
+  const swaggerOf = (encoding: SwaggerEncoding): (() => Promise<Swagger>) => {
+    // Nearly every client takes gzip, and that is a twentieth of the size.
+    let last: Swagger | undefined;
+    return oneAtATime(async () => {
+      const current = await documents();
+      const hash = current.hash();
+      if (last?.hash !== hash) last = { gzipped: await compress(Buffer.concat(await inTurns(current.buildSwagger(encoding)))), hash };
+      return last;
+    });
   };
-  const makeSwagger = async (encoding: SwaggerEncoding): Promise<{ gzipped: Uint8Array; hash: string }> => {
-    const source = await documents();
-    const document = source.swagger();
-    const bytes = encoding === "json" ? Buffer.from(JSON.stringify(document)) : encodeSwagger(document);
-    return { gzipped: await compress(bytes), hash: source.hash() };
-  };
+  const swaggers = { json: swaggerOf("json"), protobuf: swaggerOf("protobuf") };
+  const groupBuilds = new KeyedLock();
   return {
     index: async () => Buffer.from(JSON.stringify((await documents()).index())),
-    document: async (key) => (await documents()).document(key),
-    swagger: async (encoding) => {
-      await documents();
-      const making = swaggers.get(encoding) ?? makeSwagger(encoding);
-      swaggers.set(encoding, making);
-      // A failure is told and forgotten, so that the next request tries again.
-      making.catch(() => swaggers.delete(encoding));
-      return making;
-    },
+    document: (key) => groupBuilds.run(key, async () => inTurns((await documents()).buildDocument(key))),
+    swagger: (encoding) => swaggers[encoding](),
+  };
+}
+
+/** Callers that arrive during a run share the next one, so each gets a result that is at least as new as its call. */
+function oneAtATime<T>(run: () => Promise<T>): () => Promise<T> {
+  let running: Promise<unknown> = Promise.resolve();
+  let next: Promise<T> | undefined;
+  return () => {
+    if (next !== undefined) return next;
+    next = running.then(() => {
+      next = undefined;
+      return run();
+    });
+    // The callers get the failure; the next run tries again.
+    running = next.catch(() => {});
+    return next;
   };
 }
 
