@@ -1,3 +1,4 @@
+export { GuardedWriter } from "../drivers/guarded-write.js";
 export { type TestWrite, testWrite, type WriteFacts } from "./admission-write.js";
 export { testDeclarations } from "./declarations.js";
 export { MemoryReader } from "./memory-reader.js";

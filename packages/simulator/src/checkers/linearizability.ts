@@ -26,23 +26,33 @@ export interface Operation {
 
 export type Verdict = "linearizable" | "violation" | "undecided";
 
-interface Node {
-  readonly operation: Operation;
+/** What the search needs to know of an operation. */
+interface Timed {
+  readonly id: number;
+  readonly calledAt: number;
+  /** Undefined when the outcome is unknown. */
+  readonly returnedAt?: number;
+}
+
+const stepLimitDefault = 2_000_000;
+
+interface Node<O> {
+  readonly operation: O;
   /** Position of the operation, for the set of linearized ones. */
   readonly bit: bigint;
   readonly isCall: boolean;
-  match: Node | undefined;
-  previous: Node | undefined;
-  next: Node | undefined;
+  match: Node<O> | undefined;
+  previous: Node<O> | undefined;
+  next: Node<O> | undefined;
 }
 
 /** Checks each key by itself, which is sound since operations touch one key (locality). */
-export function checkLinearizability(history: readonly Operation[], stepLimit = 2_000_000): { verdict: Verdict; key: string } {
+export function checkLinearizability(history: readonly Operation[], stepLimit = stepLimitDefault): { verdict: Verdict; key: string } {
   const byKey = new Map<string, Operation[]>();
   for (const operation of history) byKey.set(operation.key, [...(byKey.get(operation.key) ?? []), operation]);
   let undecided: string | undefined;
   for (const [key, operations] of byKey) {
-    const verdict = checkRegister(dropUnseen(operations), stepLimit);
+    const verdict = searchLinearization(dropUnseen(operations), undefined, stepRegister, stepLimit);
     if (verdict === "violation") return { verdict, key };
     if (verdict === "undecided") undecided = key;
   }
@@ -58,18 +68,24 @@ function dropUnseen(operations: readonly Operation[]): Operation[] {
   return operations.filter((operation) => operation.returnedAt !== undefined || (operation.kind !== "get" && seen.has(operation.value)));
 }
 
-function checkRegister(operations: readonly Operation[], stepLimit: number): Verdict {
+/** The search for any model. States are compared by identity, so they should be primitives. */
+export function searchLinearization<O extends Timed, State>(
+  operations: readonly O[],
+  initial: State,
+  step: (state: State, operation: O) => { isPossible: boolean; state: State },
+  stepLimit = stepLimitDefault,
+): Verdict {
   const head = buildList(operations);
-  const calls: { node: Node; state: number | undefined }[] = [];
-  const visited = new Map<bigint, Set<number | undefined>>();
+  const calls: { node: Node<O>; state: State }[] = [];
+  const visited = new Map<bigint, Set<State>>();
   let linearized = 0n;
-  let state: number | undefined;
+  let state = initial;
   let entry = head.next;
   let mandatory = operations.filter((operation) => operation.returnedAt !== undefined).length;
   for (let steps = 0; mandatory > 0; steps += 1) {
     if (steps > stepLimit) return "undecided";
     if (entry?.isCall === true) {
-      const result = stepRegister(state, entry.operation);
+      const result = step(state, entry.operation);
       const next = linearized | entry.bit;
       if (result.isPossible && isNew(visited, next, result.state)) {
         calls.push({ node: entry, state });
@@ -102,7 +118,7 @@ function stepRegister(state: number | undefined, operation: Operation): { isPoss
   return { isPossible, state: takesEffect ? value : state };
 }
 
-function isNew(visited: Map<bigint, Set<number | undefined>>, linearized: bigint, state: number | undefined): boolean {
+function isNew<State>(visited: Map<bigint, Set<State>>, linearized: bigint, state: State): boolean {
   const states = visited.get(linearized);
   if (states === undefined) {
     visited.set(linearized, new Set([state]));
@@ -114,19 +130,19 @@ function isNew(visited: Map<bigint, Set<number | undefined>>, linearized: bigint
 }
 
 /** Calls and returns in order of time; a call at the time of a return comes first, which allows more. Unknown outcomes have no return. */
-function buildList(operations: readonly Operation[]): Node {
-  const nodes: { at: number; node: Node }[] = [];
+function buildList<O extends Timed>(operations: readonly O[]): Node<O> {
+  const nodes: { at: number; node: Node<O> }[] = [];
   operations.forEach((operation, position) => {
     const bit = 1n << BigInt(position);
-    const call: Node = { operation, bit, isCall: true, match: undefined, previous: undefined, next: undefined };
+    const call: Node<O> = { operation, bit, isCall: true, match: undefined, previous: undefined, next: undefined };
     nodes.push({ at: operation.calledAt, node: call });
     if (operation.returnedAt === undefined) return;
     call.match = { operation, bit, isCall: false, match: undefined, previous: undefined, next: undefined };
     nodes.push({ at: operation.returnedAt, node: call.match });
   });
   nodes.sort((a, b) => a.at - b.at || Number(b.node.isCall) - Number(a.node.isCall) || a.node.operation.id - b.node.operation.id);
-  const head: Node = {
-    operation: operations[0] as Operation,
+  const head: Node<O> = {
+    operation: operations[0] as O,
     bit: 0n,
     isCall: false,
     match: undefined,
@@ -142,14 +158,14 @@ function buildList(operations: readonly Operation[]): Node {
   return head;
 }
 
-function lift(call: Node): void {
+function lift<O>(call: Node<O>): void {
   for (const node of call.match === undefined ? [call] : [call, call.match]) {
     if (node.previous !== undefined) node.previous.next = node.next;
     if (node.next !== undefined) node.next.previous = node.previous;
   }
 }
 
-function unlift(call: Node): void {
+function unlift<O>(call: Node<O>): void {
   for (const node of call.match === undefined ? [call] : [call.match, call]) {
     if (node.previous !== undefined) node.previous.next = node;
     if (node.next !== undefined) node.next.previous = node;

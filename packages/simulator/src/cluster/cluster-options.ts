@@ -22,6 +22,8 @@ export interface ClusterSimulationOptions {
   readonly hasErrands: boolean;
   /** Which, by name. Absent: all. */
   readonly errands?: readonly string[];
+  /** Clients that send identical writes at the same time (`workload/competitors.ts`). With any, api-servers retry writes as real ones do. */
+  readonly competitors?: number;
   /** Events are half of all writes, and nobody acts on them: most runs do without. */
   readonly keepsEvents: boolean;
   /** Between two things that a tenant does. */
@@ -113,5 +115,6 @@ export function deriveClusterOptions(seed: number): ClusterSimulationOptions {
     faultEveryMs: oneOf(2_000, 5_000, 12_000),
     faults: faults.length > 0 ? faults : ["killServer"],
     hasErrands: random.below(3) === 0,
+    competitors: oneOf(0, 0, 3),
   };
 }

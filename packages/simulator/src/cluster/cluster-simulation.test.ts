@@ -1,5 +1,6 @@
 import { deriveClusterOptions } from "./cluster-options.js";
 import { runClusterSimulation } from "./cluster-simulation.js";
+import type { ClusterPlant } from "./plants/cluster-plant.js";
 import { plantedClusterBugs } from "./plants/planted-bugs.js";
 
 /** A part of a run: `npm run sim -- --cluster --seeds 10` has them whole. */
@@ -63,6 +64,23 @@ describe("runClusterSimulation()", () => {
       for (let next = seed + 1; next < seed + 6 && !outcome.violation?.startsWith(rule); next += 1) outcome = await run(next);
       expect(outcome.violation).toMatch(new RegExp(`^${rule}: `));
       expect(outcome.story.indexOf("In the end:")).toBeGreaterThan(0);
+    },
+    120_000,
+  );
+
+  it.each(["equal-bytes", "blind-retry"])(
+    "finds the seeded bug %s in the histories of competing writers, and nothing with the real retry",
+    async (name) => {
+      const plant = plantedClusterBugs.find((bug) => bug.name === name) as ClusterPlant;
+      const options = (seed: number) => ({ ...quick(seed), hasErrands: false, ...plant.corner });
+      let seed = 0;
+      let violation: string | undefined;
+      while (seed < 8 && violation?.startsWith("Linearizability") !== true)
+        ({ violation } = await runClusterSimulation(options(++seed), { plant }));
+      expect(violation).toMatch(/^Linearizability: no order of these requests/);
+      const real = await runClusterSimulation(options(seed));
+      expect(real.violation).toBeUndefined();
+      expect(real.judged["Linearizability"]).toBeGreaterThan(50);
     },
     120_000,
   );

@@ -9,6 +9,7 @@ import type { ClusterSimulationOptions } from "./cluster-options.js";
 import { ClusterNemesis, type Crew } from "./faults/cluster-nemesis.js";
 import type { ClusterPlant } from "./plants/cluster-plant.js";
 import { Clerk } from "./workload/clerk.js";
+import { Competitors } from "./workload/competitors.js";
 import { Operator } from "./workload/operator.js";
 import { Tenant } from "./workload/tenant.js";
 import { APIServerHost } from "./world/api-server-host.js";
@@ -51,8 +52,8 @@ export async function runClusterSimulation(
   settings: { readonly plant?: ClusterPlant; readonly onLine?: (line: string) => void } = {},
 ): Promise<ClusterResult> {
   const { plant } = settings;
-  // Errands would only take time, unless the planted bug asks for them.
-  const run = new ClusterRun({ ...options, ...(plant !== undefined && { hasErrands: false, ...plant.corner }) }, plant);
+  // Errands and competitors would only take time, unless the planted bug asks for them.
+  const run = new ClusterRun({ ...options, ...(plant !== undefined && { hasErrands: false, competitors: 0, ...plant.corner }) }, plant);
   run.world.chronicle.onLine = settings.onLine;
   return run.finish();
 }
@@ -63,6 +64,7 @@ class ClusterRun {
   readonly nemesis: ClusterNemesis;
   readonly tenants: readonly Tenant[];
   readonly clerk: Clerk | undefined;
+  readonly competitors: Competitors;
   readonly #views = new Map<ComponentHost, View>();
   readonly #judged: Readonly<Record<string, number>>;
   #healedMs = 0;
@@ -102,6 +104,7 @@ class ClusterRun {
     const podsMax = Math.floor((options.nodes * options.podsPerNode - 2) / (options.tenants * options.appsPerTenant));
     this.tenants = Array.from({ length: options.tenants }, (_, number) => new Tenant(world, number + 1, podsMax));
     this.clerk = options.hasErrands ? new Clerk(world) : undefined;
+    this.competitors = new Competitors(world);
     this.nemesis = new ClusterNemesis(world, this.crew);
     this.#judged = watchRules(world);
   }
@@ -124,7 +127,7 @@ class ClusterRun {
       healedMs: this.#healedMs,
       writes: ledger.length,
       faults: Object.fromEntries(this.nemesis.counts),
-      judged: { ...this.#judged, Errands: this.clerk?.count ?? 0 },
+      judged: { ...this.#judged, Errands: this.clerk?.count ?? 0, Linearizability: this.competitors.judged },
     };
     for (const host of this.#hosts()) host.release();
     return result;
@@ -163,11 +166,13 @@ class ClusterRun {
     for (const tenant of this.tenants) void tenant.run();
     void this.clerk?.run();
     await this.#advance(calmMs);
+    void this.competitors.run();
     nemesis.start();
     while (world.loop.nowMs < options.chaosMs) await this.#advance(checkEveryMs);
     nemesis.stop();
     for (const tenant of this.tenants) tenant.stop();
     this.clerk?.stop();
+    this.competitors.stop();
     await this.#comeTogether();
   }
 
@@ -187,6 +192,7 @@ class ClusterRun {
         const lack = view.lacks();
         if (lack !== undefined) return lack;
       }
+      if (!this.competitors.isDone) return { text: "the competing writers have no response", about: [] };
       return convergence.lacks() ?? this.clerk?.lacks();
     };
     while (loop.nowMs < startedMs + this.options.healMs) {

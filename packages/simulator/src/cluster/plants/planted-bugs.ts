@@ -5,6 +5,7 @@ import { startWallMs } from "../../world/process.js";
 import { idOf } from "../world/ledger.js";
 import type { World } from "../world/world.js";
 import { type ClusterPlant, controllers, inClientOf, relayStorage, restarts } from "./cluster-plant.js";
+import { retryBugs } from "./retry-bugs.js";
 import { plantedWorkloadBugs } from "./workload-bugs.js";
 
 const scheduler = "kube-scheduler";
@@ -164,6 +165,7 @@ export const plantedClusterBugs: readonly ClusterPlant[] = [
     })),
   },
   ...plantedWorkloadBugs,
+  ...retryBugs,
 ];
 
 const notFound = (resource: string, name: string): ApiError =>

@@ -6,6 +6,7 @@ import { createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import type { ApiClient, DiscoveryClient } from "@lenj/client";
 import { clientFor, startAPIServer } from "@lenj/cluster/control-plane";
 import type { SkewedClock } from "../../world/process.js";
+import { guardedStorage } from "./guarded-storage.js";
 import { Host } from "./host.js";
 import { StoreLink } from "./store-link.js";
 import type { World } from "./world.js";
@@ -56,7 +57,7 @@ export class APIServerHost extends Host {
     const { world, process, number } = this;
     const link = new StoreLink(world.store, process, world.storeTrouble, world.latencyMs);
     this.link = link;
-    const storage = world.plant?.storageOf?.(link, world) ?? link;
+    const storage = world.plant?.storageOf?.(link, world) ?? (world.options.competitors ? guardedStorage(link, clock) : link);
     const logger = world.chronicle.loggerOf(this.name);
     startAPIServer({ clock, random: world.newRandom(), logger, storage, address: `10.200.0.${20 + number}` }).then(
       (server) => {

@@ -6,14 +6,21 @@ import type { ObjectStorage } from "@lenj/apiserver/core";
 import { MemoryStorage } from "@lenj/apiserver/testing";
 import type { Timer } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
+import { etcdserverpb } from "@lenj/proto/etcd";
 import type { EventLoop } from "../../world/event-loop.js";
 import type { Ledger } from "./ledger.js";
 
 type WriteOptions = Parameters<ObjectStorage["create"]>[2];
 type Outcome = Awaited<ReturnType<MemoryStorage["replace"]>>;
 
+const receiptPrefix = "lenj-receipt/";
+const emptyObject = Buffer.from("{}");
+
 export class RecordedStore extends MemoryStorage {
   readonly #expiries = new Map<string, Timer>();
+  /** Kept apart, because a receipt changes in the same revision as its object. */
+  readonly #receipts = new Map<string, { readonly value: Uint8Array; readonly revision: number }>();
+  #voidedAt = 0;
 
   constructor(
     readonly loop: EventLoop,
@@ -42,6 +49,37 @@ export class RecordedStore extends MemoryStorage {
     this.loop.trace(`delete ${key} ${outcome.revision}`);
     this.#record(key, outcome.revision, undefined);
     return outcome;
+  }
+
+  /** Runs a transaction of GuardedWriter: a conditional write of a receipt, and of at most one object. An object's lease is its TTL. */
+  async transact({ compare, success, failure }: etcdserverpb.TxnRequest): Promise<etcdserverpb.TxnResponse> {
+    const expected = new Map(compare.map(({ key, targetUnion }) => [String(key), Number(targetUnion?.value)]));
+    const operations = success.map(({ request }) => request?.value as Partial<etcdserverpb.PutRequest>);
+    const isReceipt = ({ key }: Partial<etcdserverpb.PutRequest>): boolean => String(key).startsWith(receiptPrefix);
+    const [receipt, object] = [operations.find(isReceipt), operations.find((operation) => !isReceipt(operation))];
+    const receiptKey = String(receipt?.key);
+    const before = this.revision;
+    // No `await` until everything is decided: the writes below change the store before they return.
+    if ((this.#receipts.get(receiptKey)?.revision ?? 0) === expected.get(receiptKey)) {
+      const key = String(object?.key);
+      const options = { ttlSeconds: Number(object?.lease) || undefined };
+      if (object === undefined) void super.replace(receiptPrefix, emptyObject, this.#voidedAt);
+      else if (object.value === undefined) void this.delete(key, expected.get(key) ?? 0);
+      else void this.replace(key, object.value, expected.get(key) ?? 0, options);
+    }
+    const { revision } = this;
+    if (revision > before) {
+      if (object === undefined) this.#voidedAt = revision;
+      this.#receipts.set(receiptKey, { value: receipt?.value ?? emptyObject, revision });
+      return etcdserverpb.TxnResponse.fromPartial({ header: { revision }, succeeded: true });
+    }
+    const key = String((failure[0]?.request?.value as etcdserverpb.RangeRequest | undefined)?.key);
+    const found = this.#receipts.get(key) ?? (await this.get(key)).record;
+    const kvs = found === undefined ? [] : [{ value: Buffer.from(found.value), modRevision: found.revision }];
+    return etcdserverpb.TxnResponse.fromPartial({
+      header: { revision },
+      responses: [{ response: { $case: "responseRange", value: { kvs } } }],
+    });
   }
 
   #record(key: string, revision: number, object: KubeObject | undefined): void {

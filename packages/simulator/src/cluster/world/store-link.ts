@@ -33,22 +33,22 @@ export class StoreLink implements ObjectStorage {
   ) {}
 
   get(...args: Parameters<ObjectStorage["get"]>): ReturnType<ObjectStorage["get"]> {
-    return this.#ask(args[1]?.signal, () => this.store.get(args[0]));
+    return this.ask(args[1]?.signal, () => this.store.get(args[0]));
   }
   list(...args: Parameters<ObjectStorage["list"]>): ReturnType<ObjectStorage["list"]> {
-    return this.#ask(args[1]?.signal, () => this.store.list(args[0]));
+    return this.ask(args[1]?.signal, () => this.store.list(args[0]));
   }
   currentRevision(...args: Parameters<ObjectStorage["currentRevision"]>): Promise<number> {
-    return this.#ask(args[0]?.signal, () => this.store.currentRevision());
+    return this.ask(args[0]?.signal, () => this.store.currentRevision());
   }
   create(...args: Parameters<ObjectStorage["create"]>): ReturnType<ObjectStorage["create"]> {
-    return this.#ask(args[2]?.signal, () => this.store.create(...args), true);
+    return this.ask(args[2]?.signal, () => this.store.create(...args), true);
   }
   replace(...args: Parameters<ObjectStorage["replace"]>): ReturnType<ObjectStorage["replace"]> {
-    return this.#ask(args[3]?.signal, () => this.store.replace(...args), true);
+    return this.ask(args[3]?.signal, () => this.store.replace(...args), true);
   }
   delete(...args: Parameters<ObjectStorage["delete"]>): ReturnType<ObjectStorage["delete"]> {
-    return this.#ask(args[2]?.signal, () => this.store.delete(args[0], args[1]), true);
+    return this.ask(args[2]?.signal, () => this.store.delete(args[0], args[1]), true);
   }
 
   async *watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<Message> {
@@ -76,7 +76,8 @@ export class StoreLink implements ObjectStorage {
     for (const delivery of this.#watches) delivery.breakOff(error);
   }
 
-  #ask<T>(signal: AbortSignal | undefined, act: () => Promise<T>, isWrite = false): Promise<T> {
+  /** Runs `act` at the store, with the trouble of the moment. */
+  ask<T>(signal: AbortSignal | undefined, act: () => Promise<T>, isWrite = false): Promise<T> {
     const { process, trouble, callMs } = this;
     const { loop } = process;
     const call = new Call<T>(process, callMs, signal);

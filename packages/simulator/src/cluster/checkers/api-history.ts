@@ -1,0 +1,58 @@
+// Linearizability at the Kubernetes API, judged only by what clients sent and received.
+//
+// The model is one object with a counter. Every write raises the counter by one, so a state stands for exactly one resource version.
+import { searchLinearization, type Verdict } from "../../checkers/linearizability.js";
+
+export interface ObjectState {
+  /** The ID of the create that this object came from. */
+  readonly creator: number;
+  readonly count: number;
+}
+
+export interface APIOperation {
+  readonly id: number;
+  readonly client: string;
+  readonly verb: "get" | "create" | "update" | "patch" | "delete";
+  /** Of an update: the state whose resource version it carries. */
+  readonly basedOn?: ObjectState | undefined;
+  readonly calledAt: number;
+  /** Undefined when the outcome is unknown. */
+  returnedAt?: number;
+  outcome?: "OK" | "NotFound" | "AlreadyExists" | "Conflict";
+  /** The object in the response. */
+  returned?: ObjectState | undefined;
+}
+
+/** States are compared as text. */
+const textOf = (state: ObjectState | undefined): string => (state === undefined ? "" : `${state.creator}/${state.count}`);
+
+/** `history`: all operations on one object, which did not exist before them. */
+export function checkAPIHistory(history: readonly APIOperation[]): Verdict {
+  return searchLinearization(history, "", (text, operation) => {
+    const [creator = 0, count = 0] = text.split("/").map(Number);
+    const { outcome, state } = apply(text === "" ? undefined : { creator, count }, operation);
+    const hasRightObject = outcome !== "OK" || textOf(operation.returned) === textOf(state);
+    // An update of a deleted object is a conflict too, if the server checks its UID first.
+    const hasRightOutcome =
+      operation.outcome === outcome || (operation.verb === "update" && outcome === "NotFound" && operation.outcome === "Conflict");
+    return { isPossible: operation.returnedAt === undefined || (hasRightOutcome && hasRightObject), state: textOf(state) };
+  });
+}
+
+function apply(
+  state: ObjectState | undefined,
+  { id, verb, basedOn }: APIOperation,
+): { outcome: APIOperation["outcome"]; state: ObjectState | undefined } {
+  if (verb === "create")
+    return state === undefined ? { outcome: "OK", state: { creator: id, count: 1 } } : { outcome: "AlreadyExists", state };
+  if (state === undefined) return { outcome: "NotFound", state };
+  if (verb === "get") return { outcome: "OK", state };
+  if (verb === "delete") return { outcome: "OK", state: undefined };
+  if (verb === "update" && textOf(basedOn) !== textOf(state)) return { outcome: "Conflict", state };
+  return { outcome: "OK", state: { ...state, count: state.count + 1 } };
+}
+
+export function describeOperation({ client, verb, basedOn, calledAt, returnedAt, outcome, returned }: APIOperation): string {
+  const result = `${outcome ?? "unknown"} ${textOf(returned)}`.trim();
+  return `[${calledAt}, ${returnedAt ?? "never"}] ${client} ${`${verb} ${textOf(basedOn)}`.trim()}: ${result}`;
+}
