@@ -81,15 +81,15 @@ describe("createEtcdClient() against etcd", () => {
     return seen;
   }
 
+  it("waits for a server that is still starting, also with a write", async () => {
+    expect((await client.put({ key: bytes("a/0"), value: bytes("0") })).header?.revision).toBe(2);
+  });
+
   it("does not time out a call because this process was blocked", async () => {
     const put = client.put({ key: bytes("blocked") }, { timeoutMs: 2_000 });
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_100);
     // Timers run before sockets are read.
     expect((await put).header?.revision).toBeGreaterThan(0);
-  });
-
-  it("waits for a server that is still starting, also with a write", async () => {
-    expect((await client.put({ key: bytes("a/0"), value: bytes("0") })).header?.revision).toBe(2);
   });
 
   it("reads, writes, compares and deletes", async () => {
