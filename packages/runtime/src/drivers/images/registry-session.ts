@@ -57,11 +57,11 @@ export class RegistrySession {
     private readonly credentials: RegistryCredentials | undefined,
     private readonly certificatesDirectory: string | undefined,
   ) {
-    const { origin, host: name } = new URL(host.base);
-    this.#host = name;
+    // As written: a URL would drop port 80 or 443, which matters for the other scheme and for the certificate directory.
+    this.#host = host.base.split("/")[2] ?? "";
     this.#base = host.isInsecure === true ? undefined : host.base;
     const basic = basicOf(credentials);
-    if (host.forwardsCredentials === true && basic !== undefined) this.#authorizations.set(origin, basic);
+    if (host.forwardsCredentials === true && basic !== undefined) this.#authorizations.set(new URL(host.base).origin, basic);
   }
 
   /** Resolves with a successful response, whose body the caller must consume. Rejects with RegistryError otherwise. */
@@ -113,7 +113,7 @@ export class RegistrySession {
       } else {
         if (response.statusCode !== 401 || !authorizes || challenged.has(url.origin)) return response;
         challenged.add(url.origin);
-        const isOwn = url.host === this.#host && (url.protocol === first.protocol || url.protocol === "https:");
+        const isOwn = url.host === first.host && (url.protocol === first.protocol || url.protocol === "https:");
         const next = await this.#meetChallenge(response, isOwn ? this.credentials : undefined, options.signal);
         if (next === undefined || next === authorization) return response;
         this.#authorizations.set(url.origin, next);
