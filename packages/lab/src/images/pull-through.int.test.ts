@@ -191,6 +191,10 @@ describe("credentials", () => {
     writeFileSync(`${directory}/config.json`, JSON.stringify({ auths: { [guarded.host]: registryLogin } }));
     expect(await pullOnNode(`${guarded.host}/private:2`)).toBe(digest);
     await expect(pullOnNode(`${guarded.host}/private:2`, wrong)).rejects.toThrow(denied);
+    // An image that the user pulled stays available without them.
+    await pullByCommand(`${guarded.host}/private:2`);
+    rmSync(`${directory}/config.json`);
+    expect(await pullOnNode(`${guarded.host}/private:2`)).toBe(digest);
   });
 
   it("do not follow a redirect, whose target is authorized with a token of its own", async () => {

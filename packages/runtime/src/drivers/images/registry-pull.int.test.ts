@@ -2,12 +2,15 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { silentLogger } from "@lenj/base";
+import { parseImageReference } from "../../core/image-reference.js";
 import { makeCertificates } from "../../testing/test-certificates.js";
 import { TestRegistry } from "../../testing/test-registry.js";
 import { Launcher } from "../launcher.js";
 import { observeNodeRights } from "../node-facts.js";
 import { ImageStore } from "./image-store.js";
+import { hostsFor, RegistryClient } from "./registry-client.js";
 
 const login = { username: "robot", password: "secret", token: "t0ken" };
 const credentials = { username: "robot", password: "secret", identityToken: "", registryToken: "" };
@@ -19,13 +22,14 @@ describe("a registry over HTTPS", () => {
   let registry: TestRegistry;
   let certificates: ReturnType<typeof makeCertificates>;
   const name = (image: string): string => `${registry.host}/${image}`;
-  const open = (): ImageStore => {
+  const open = (insecureRegistries: readonly string[] = []): ImageStore => {
     const rights = observeNodeRights();
     return new ImageStore({
       indexDirectory: directory,
       storeDirectory: join(directory, "images"),
       userName: "node",
       mirrors: [],
+      insecureRegistries,
       certificatesDirectory: join(directory, "certs"),
       rights,
       launcher: new Launcher(join(directory, "bin"), rights.architecture),
@@ -128,7 +132,7 @@ describe("a registry over HTTPS", () => {
     30_000,
   );
 
-  it("is not trusted with another's CA", async () => {
+  it("is not trusted with another's CA, unless it is listed as insecure", async () => {
     certificates = makeCertificates(directory);
     trust();
     await expect(open().pull(name("team/web:1"), credentials, signal)).rejects.toMatchObject({
@@ -136,5 +140,19 @@ describe("a registry over HTTPS", () => {
       message: expect.stringMatching(/failed to do request: Get "https:.*certificate/),
     });
     expect(registry.requests).toEqual([]);
+    await expect(open([registry.host]).pull(name("team/web:1"), credentials, signal)).resolves.toMatch(/^sha256:/);
+  }, 30_000);
+
+  it("is still read by the deprecated blob() and nearBlob()", async () => {
+    const reference = parseImageReference(name("team/web:own"));
+    const client = new RegistryClient(reference, hostsFor(registry.host, []), credentials);
+    const { config } = JSON.parse(registry.manifest("team/web:own")) as { config: { digest: string; size: number } };
+    try {
+      const { offset, body } = await client.blob(config.digest, 0, signal);
+      const sizes = [(await buffer(body)).length, (await buffer(await client.nearBlob(config.digest, signal))).length];
+      expect([offset, ...sizes]).toEqual([0, config.size, config.size]);
+    } finally {
+      await client.close();
+    }
   }, 30_000);
 });
