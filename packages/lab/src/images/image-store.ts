@@ -83,7 +83,7 @@ export class ImageStore {
   }
 
   /** Digests of the manifests from `digest` down to the image for this platform. Undefined unless all of that image is present. */
-  async manifestsOf(digest: string): Promise<string[] | undefined> {
+  manifestsOf(digest: string): string[] | undefined {
     const manifests: string[] = [];
     const read = (next: string): string => {
       if (this.blobSize(next) > manifestBytesMax) throw new Error(`${next} is not a manifest`);
@@ -91,7 +91,7 @@ export class ImageStore {
       return this.readBlob(next).toString("utf8");
     };
     try {
-      const { config, layers } = await resolveImage(read(digest), process.arch, (entry) => read(entry.digest));
+      const { config, layers } = resolveImage(read(digest), process.arch, (entry) => read(entry.digest));
       return [config, ...layers].every((blob) => this.hasBlob(blob.digest)) ? manifests : undefined;
     } catch {
       return undefined;

@@ -49,13 +49,12 @@ async function readImages(store: ImageStore, source: ImageSource): Promise<Named
   if (docker !== undefined) return Promise.all(docker.map((image) => readDocker(store, source, image)));
   const index = source.json<{ manifests?: IndexEntry[] }>("index.json");
   if (index === undefined) throw new Error("it holds neither manifest.json (docker save) nor index.json (OCI layout)");
-  const images = (index.manifests ?? []).map(async (entry) => {
-    await checkImage(store, source, entry);
+  return (index.manifests ?? []).map((entry) => {
+    checkImage(store, source, entry);
     const { annotations = {}, mediaType, digest, size } = entry;
     const name = annotations["io.containerd.image.name"] ?? annotations["org.opencontainers.image.ref.name"];
     return { manifest: { mediaType, digest, size }, names: name === undefined ? [] : [name] };
   });
-  return Promise.all(images);
 }
 
 async function readDocker(store: ImageStore, source: ImageSource, image: DockerImage): Promise<Named> {
@@ -83,13 +82,13 @@ async function readDocker(store: ImageStore, source: ImageSource, image: DockerI
 }
 
 /** Throws Error naming the first blob that a node of this machine would miss. Of other platforms an archive may hold less than its index. */
-async function checkImage(store: ImageStore, source: ImageSource, entry: Descriptor): Promise<void> {
+function checkImage(store: ImageStore, source: ImageSource, entry: Descriptor): void {
   const need = (what: string, { digest }: Descriptor): string => {
     if (!source.has(digest)) throw new Error(source.describeMissing(what, digest));
     return digest;
   };
   const read = (manifest: Descriptor): string => store.readBlob(need("manifest", manifest)).toString("utf8");
-  const { config, layers } = await resolveImage(read(entry), process.arch, read);
+  const { config, layers } = resolveImage(read(entry), process.arch, read);
   need("configuration", config);
   for (const layer of layers) need("layer", layer);
 }

@@ -20,7 +20,7 @@ export type Pull = (request: PullRequest) => Promise<PullResult>;
 export async function lookUpManifest(store: ImageStore, request: PullRequest, pull: Pull | undefined): Promise<PullResult> {
   const { name, login } = request;
   const digest = name.split("@")[1];
-  const copies = await (digest === undefined ? copiesByTag(store, name) : copiesByDigest(store, digest));
+  const copies = digest === undefined ? copiesByTag(store, name) : copiesByDigest(store, digest);
   const usable = copies.find(({ logins }) => logins === undefined || (login !== undefined && logins.includes(hashLogin(login))));
   const isLoaded = usable?.origin === undefined || usable.origin === "load";
   // A digest cannot change.
@@ -38,7 +38,7 @@ export async function lookUpManifest(store: ImageStore, request: PullRequest, pu
     return { failure: "denied", message };
   }
   // An earlier version of a tag keeps its blobs.
-  return digest !== undefined && (await store.manifestsOf(digest)) !== undefined ? { manifest: describe(store, digest) } : result;
+  return digest !== undefined && store.manifestsOf(digest) !== undefined ? { manifest: describe(store, digest) } : result;
 }
 
 /**
@@ -56,16 +56,16 @@ export function findPreloaded(store: ImageStore, image: string): { readonly dige
   return found.origin === "pull" ? {} : { digest: found.digest };
 }
 
-async function copiesByTag(store: ImageStore, name: string): Promise<NamedImage[]> {
+function copiesByTag(store: ImageStore, name: string): NamedImage[] {
   const image = store.names()[name];
-  return image !== undefined && (await store.manifestsOf(image.digest)) !== undefined ? [image] : [];
+  return image !== undefined && store.manifestsOf(image.digest) !== undefined ? [image] : [];
 }
 
 /** The manifest once for each name that leads to it, directly or through an index, with that name's origin and logins. */
-async function copiesByDigest(store: ImageStore, digest: string): Promise<NamedImage[]> {
+function copiesByDigest(store: ImageStore, digest: string): NamedImage[] {
   const copies: NamedImage[] = [];
   for (const image of Object.values(store.names()))
-    if ((await store.manifestsOf(image.digest))?.includes(digest) === true) copies.push({ ...image, ...describe(store, digest) });
+    if (store.manifestsOf(image.digest)?.includes(digest) === true) copies.push({ ...image, ...describe(store, digest) });
   return copies;
 }
 

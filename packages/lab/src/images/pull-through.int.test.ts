@@ -7,8 +7,8 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { pipeline } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { type Descriptor, parseImageReference, resolveImage } from "@lenj/runtime/core";
-import { RegistryClient } from "@lenj/runtime/registry";
+import { type Descriptor, parseImageReference } from "@lenj/runtime/core";
+import { RegistryClient, resolveRemoteImage } from "@lenj/runtime/registry";
 import { FaultyProxy, makeCertificates, type PushedImage, RealRegistry, registryLogin } from "@lenj/runtime/testing";
 import { ImageStore } from "./image-store.js";
 import { findPreloaded } from "./manifest-lookup.js";
@@ -52,7 +52,7 @@ async function pullOnNode(name: string, login?: PodLogin): Promise<string> {
   try {
     const top = await client.manifest(reference.digest ?? reference.tag ?? "", signal);
     const read = async ({ digest }: Descriptor): Promise<string> => (await client.manifest(digest, signal)).body.toString();
-    const { config, layers } = await resolveImage(top.body.toString(), process.arch, read);
+    const { config, layers } = await resolveRemoteImage(top.body.toString(), process.arch, read);
     for (const blob of [config, ...layers]) await buffer(client.stream(blob, signal));
     return top.digest;
   } finally {

@@ -1,6 +1,6 @@
 // Pulls an image from its registry into the lab. Runs on the host, with the host's proxy settings, CAs and docker credentials.
-import { parseImageReference, resolveImage } from "@lenj/runtime/core";
-import { RegistryClient, RegistryError, serverOf } from "@lenj/runtime/registry";
+import { parseImageReference } from "@lenj/runtime/core";
+import { RegistryClient, RegistryError, resolveRemoteImage, serverOf } from "@lenj/runtime/registry";
 import { loginFor } from "./docker-credentials.js";
 import { settingsFor } from "./docker-settings.js";
 import { type Descriptor, type ImageStore, mediaTypes, type NamedImage, normalizeImageName } from "./image-store.js";
@@ -87,7 +87,7 @@ async function download(client: RegistryClient, manifest: Descriptor, { store, s
     if (!store.hasBlob(digest)) store.putBytes((await client.manifest(digest, signal)).body, mediaTypes.manifest);
     return store.readBlob(digest).toString("utf8");
   };
-  const { config, layers } = await resolveImage(await read(manifest), process.arch, read);
+  const { config, layers } = await resolveRemoteImage(await read(manifest), process.arch, read);
   const waiting = [...new Map([config, ...layers].map((blob) => [blob.digest, blob])).values()].filter(
     ({ digest }) => !store.hasBlob(digest),
   );

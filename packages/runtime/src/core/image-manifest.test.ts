@@ -16,15 +16,17 @@ it.each([
   ["x64", "unknown/unknown linux/x86_64", 1],
   ["arm64", "linux/arm/v7 linux/arm64/v9 linux/arm64/v8", 2],
   ["arm64", "linux/amd64 linux/arm64", 1],
-])("on %s, chooses from %s entry %d", async (architecture, platforms, expected) => {
-  expect((await resolve(architecture, platforms)).config.digest).toBe(digest(expected));
+])("on %s, chooses from %s entry %d", (architecture, platforms, expected) => {
+  expect(resolve(architecture, platforms).config.digest).toBe(digest(expected));
 });
 
-it("lists the platforms of an image that has none for the node", async () => {
-  await expect(resolve("x64", "linux/amd64/v3 linux/s390x unknown/unknown")).rejects.toMatchObject({
-    code: "NOT_FOUND",
-    message: "no match for platform in manifest: need linux/amd64, the image has linux/amd64/v3, linux/s390x: not found",
-  });
+it("lists the platforms of an image that has none for the node", () => {
+  expect(() => resolve("x64", "linux/amd64/v3 linux/s390x unknown/unknown")).toThrow(
+    expect.objectContaining({
+      code: "NOT_FOUND",
+      message: "no match for platform in manifest: need linux/amd64, the image has linux/amd64/v3, linux/s390x: not found",
+    }),
+  );
 });
 
 it.each([
@@ -33,6 +35,6 @@ it.each([
   ['{"schemaVersion":1}', "schema 1 is not supported"],
   ['{"config":{"digest":"sha256:../x","size":1},"layers":[]}', 'unsupported digest "sha256:../x"'],
   [`{"config":{"digest":"${digest(1)}"},"layers":[]}`, "invalid size"],
-])("refuses the manifest %s", async (manifest, message) => {
-  await expect(resolveImage(manifest, "x64", () => "")).rejects.toThrow(message);
+])("refuses the manifest %s", (manifest, message) => {
+  expect(() => resolveImage(manifest, "x64", () => "")).toThrow(message);
 });

@@ -37,14 +37,21 @@ export const isSha256 = (digest: string): boolean => /^sha256:[0-9a-f]{64}$/.tes
  * Follows `manifest` (JSON) to the image for `architecture` (`process.arch`). `read` returns the manifest of an index entry.
  * Throws RuntimeError: NOT_FOUND if the platform has no image, UNKNOWN for a malformed manifest.
  */
-export async function resolveImage(
-  manifest: string,
-  architecture: string,
-  read: (entry: Descriptor) => Promise<string> | string,
-): Promise<ResolvedImage> {
+export function resolveImage(manifest: string, architecture: string, read: (entry: Descriptor) => string): ResolvedImage {
+  const search = searchImage(manifest, architecture);
+  let step = search.next("");
+  while (step.done !== true) step = search.next(read(step.value));
+  return step.value;
+}
+
+/** Yields each index entry whose manifest it needs, and is resumed with that manifest. */
+type Search<Result> = Generator<Descriptor, Result, string>;
+
+/** `resolveImage` in steps, for a caller that downloads the manifests. */
+export function* searchImage(manifest: string, architecture: string): Search<ResolvedImage> {
   const wanted = platforms[architecture] ?? { name: `linux/${architecture}`, pattern: new RegExp(`^linux/${architecture}$`) };
   const others = new Set<string>();
-  const visit = async (text: string, depth: number): Promise<ResolvedImage | undefined> => {
+  function* visit(text: string, depth: number): Search<ResolvedImage | undefined> {
     const { config, layers, manifests } = parseManifest(text);
     if (!Array.isArray(manifests)) {
       if (config === undefined || !Array.isArray(layers))
@@ -60,12 +67,12 @@ export async function resolveImage(
       ...entries.filter((entry) => !entry.platform),
     ];
     for (const entry of candidates) {
-      const image = await visit(await read(checked(entry)), depth + 1);
+      const image = yield* visit(yield checked(entry), depth + 1);
       if (image !== undefined) return image;
     }
     return undefined;
-  };
-  const image = await visit(manifest, 0);
+  }
+  const image = yield* visit(manifest, 0);
   if (image !== undefined) return image;
   const available = [...others].filter((name) => name !== "" && name !== "unknown/unknown").join(", ");
   throw new RuntimeError(

@@ -23,14 +23,14 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { KeyedLock, type Logger } from "@lenj/base";
 import { RuntimeError } from "../../core/errors.js";
-import { type Descriptor, resolveImage } from "../../core/image-manifest.js";
+import type { Descriptor } from "../../core/image-manifest.js";
 import { formatImageReference, formatRepository, type ImageReference, isImageID, parseImageReference } from "../../core/image-reference.js";
 import { assembleFixups } from "../../core/launch/file-fixups.js";
 import type { ImageConfig, NodeRights } from "../../core/process-plan.js";
 import type { Launcher } from "../launcher.js";
 import { LayerTree } from "./layer-apply.js";
 import { applyLayer } from "./layer-stream.js";
-import { RegistryClient, type RegistryCredentials, type RegistrySettings } from "./registry-client.js";
+import { RegistryClient, type RegistryCredentials, type RegistrySettings, resolveRemoteImage } from "./registry-client.js";
 import { shareWork } from "./shared-work.js";
 
 export interface StoredImage {
@@ -129,7 +129,7 @@ export class ImageStore {
 
   async #pullWith(client: RegistryClient, reference: ImageReference, signal: AbortSignal): Promise<string> {
     const top = await client.manifest(reference.digest ?? reference.tag ?? "latest", signal);
-    const { config: configDescriptor, layers } = await resolveImage(
+    const { config: configDescriptor, layers } = await resolveRemoteImage(
       top.body.toString("utf8"),
       this.options.rights.architecture,
       async (entry) => (await client.manifest(entry.digest, signal)).body.toString("utf8"),

@@ -9,7 +9,7 @@ import { closeSync, constants, createReadStream, existsSync, openSync, renameSyn
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isRuntimeError, RuntimeError } from "../../core/errors.js";
-import { type Descriptor, isSha256 } from "../../core/image-manifest.js";
+import { type Descriptor, isSha256, type ResolvedImage, searchImage } from "../../core/image-manifest.js";
 import type { ImageReference } from "../../core/image-reference.js";
 import { planRetry, RegistryError } from "../../core/registry-responses.js";
 import { readRegistryCertificates } from "./registry-certificates.js";
@@ -66,6 +66,18 @@ export function hostsFor(registry: string, mirrors: readonly string[], hasCertif
     ...mirrors.map((mirror) => ({ base: mirror.replace(/\/+$/, ""), isMirror: true })),
     isInsecure ? { base: `http://${own}`, isMirror: false, isInsecure } : { base: `https://${own}`, isMirror: false },
   ];
+}
+
+/** Like `resolveImage`, where reading a manifest takes a request. */
+export async function resolveRemoteImage(
+  manifest: string,
+  architecture: string,
+  read: (entry: Descriptor) => Promise<string>,
+): Promise<ResolvedImage> {
+  const search = searchImage(manifest, architecture);
+  let step = search.next("");
+  while (step.done !== true) step = search.next(await read(step.value));
+  return step.value;
 }
 
 export class RegistryClient {
