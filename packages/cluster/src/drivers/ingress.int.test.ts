@@ -1,28 +1,16 @@
 // The ingress proxy on a cluster in the same process: real connections from a client to pods that are small servers of the test.
-import { readFileSync } from "node:fs";
 import { createServer, request, type Server } from "node:http";
 import { connect as connectHTTP2 } from "node:http2";
 import { get as getSecurely } from "node:https";
-import type { AddressInfo } from "node:net";
-import { fileURLToPath } from "node:url";
-import { SeededRandom, SystemClock, silentLogger } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
-import { createSelfSigned } from "@lenj/component-base/pki";
-import { Proxy } from "@lenj/ingress/assembly";
-import { type Cluster, resources, startCluster } from "../index.js";
+import type { Proxy } from "@lenj/ingress/assembly";
+import { type Cluster, resources } from "../index.js";
+import { createCertificate, echo, example, IngressFixture, type Sent, tlsSecret } from "../testing/ingress-fixture.js";
 
-interface Answer {
-  readonly status: number | undefined;
-  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-  readonly body: string;
-}
-
-/** Pods have no address that this machine can reach: 10.9.0.N stands for server N. */
-const servers: Server[] = [];
 /** Pods whose client went away in the middle of an answer. */
 const left: string[] = [];
 
-async function startPod(name: string): Promise<void> {
+function createPod(name: string): Server {
   const server = createServer((incoming, response) => {
     if (incoming.url === "/endless") {
       response.write("and so on");
@@ -30,43 +18,20 @@ async function startPod(name: string): Promise<void> {
       return;
     }
     response.setHeader("set-cookie", ["a=1", "b=2"]);
-    let size = 0;
-    incoming.on("data", (chunk: Buffer) => (size += chunk.length));
-    incoming.on("end", () => response.end(JSON.stringify({ name, url: incoming.url, size, headers: incoming.headers })));
+    echo(name)(incoming, response);
   });
   server.on("upgrade", (_, socket, head) => {
     socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n");
     socket.write(head);
     socket.pipe(socket);
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  servers.push(server);
+  return server;
 }
-
-const service = (name: string, pods: readonly number[]): string => `
-apiVersion: v1
-kind: Service
-metadata: { name: ${name} }
-spec: { ports: [{ name: http, port: 80 }] }
----
-apiVersion: discovery.k8s.io/v1
-kind: EndpointSlice
-metadata: { name: ${name}, labels: { kubernetes.io/service-name: ${name} } }
-addressType: IPv4
-ports: [{ name: http, port: 8080 }]
-endpoints: [${pods.map((pod) => `{ addresses: [10.9.0.${pod}], conditions: { ready: true } }`).join(", ")}]
----
-`;
 
 const path = (value: string, type: string, name: string): string =>
   `{ path: ${value}, pathType: ${type}, backend: { service: { name: ${name}, port: { name: http } } } }`;
 
 const ingress = `
-apiVersion: networking.k8s.io/v1
-kind: IngressClass
-metadata: { name: lenj, annotations: { ingressclass.kubernetes.io/is-default-class: "true" } }
-spec: { controller: lenj.dev/ingress }
----
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: { name: shop }
@@ -78,73 +43,30 @@ spec:
       http: { paths: [${path("/", "Prefix", "web")}, ${path("/admin", "Exact", "rest")}] }
 `;
 
-const example = (name: string): string =>
-  readFileSync(fileURLToPath(new URL(`../../../../examples/${name}.yaml`, import.meta.url)), "utf8");
-
 describe("the ingress proxy", () => {
   let cluster: Cluster;
   let proxy: Proxy;
 
-  const ask = (host: string, target: string, options: { method?: string; body?: string; headers?: Record<string, string> } = {}) =>
-    new Promise<Answer>((resolve, reject) => {
-      const { method = "GET", body, headers = {} } = options;
-      const outgoing = request(
-        { host: "127.0.0.1", port: proxy.portOf(80), path: target, method, headers: { host, ...headers }, agent: false },
-        (message) => {
-          let text = "";
-          message.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-          message.on("end", () => resolve({ status: message.statusCode, headers: message.headers, body: text }));
-        },
-      );
-      outgoing.on("error", reject);
-      outgoing.end(body);
-    });
+  let lab: IngressFixture;
+  /** Addresses of the two pods of the Service "web", and of two where nothing listens. */
+  const web: string[] = [];
+  const gone = ["10.9.0.207", "10.9.0.208"];
+
+  const ask = (host: string, target: string, sent?: Sent) => lab.send(host, target, sent);
   const podFor = async (host: string, target: string): Promise<string> =>
     (JSON.parse((await ask(host, target)).body) as { name: string }).name;
-  const answers = (host: string, target: string, status = 200) =>
-    cluster.until(`${host}${target} to answer ${status}`, async () => (await ask(host, target)).status === status, "30s");
 
   beforeAll(async () => {
-    for (const name of ["web-1", "web-2", "rest"]) await startPod(name);
-    cluster = await startCluster({ clock: "real" });
-    const { cert, key } = await createSelfSigned({
-      organization: "shop",
-      hosts: ["shop.example.com"],
-      validDays: 1,
-      nowMs: new SystemClock().wallMs(),
-    });
-    const data = { "tls.crt": Buffer.from(cert).toString("base64"), "tls.key": Buffer.from(key).toString("base64") };
-    const secret = { apiVersion: "v1", kind: "Secret", type: "kubernetes.io/tls", metadata: { namespace: "default", name: "shop" }, data };
-    await cluster.client.create(resources.secrets, secret);
-    await cluster.apply(`${service("web", [1, 2])}${service("rest", [3])}${ingress}`);
-    proxy = new Proxy({
-      client: cluster.client,
-      clock: new SystemClock(),
-      random: new SeededRandom(1),
-      logger: silentLogger,
-      bindAddress: "127.0.0.1",
-      address: "10.200.0.80",
-      detour: {
-        listenOn: () => 0,
-        reach: ({ host }) => {
-          const port = (servers[Number(host.split(".")[3]) - 1]?.address() as AddressInfo | null | undefined)?.port;
-          // Nobody listens there.
-          return { host: "127.0.0.1", port: port ?? 1 };
-        },
-      },
-    });
-    proxy.start();
-    await cluster.until("the proxy", async () => proxy.isReady, "30s");
+    lab = await IngressFixture.start();
+    ({ cluster, proxy } = lab);
+    for (const name of ["web-1", "web-2"]) web.push(lab.podAt(await lab.listen(createPod(name))));
+    await lab.service("web", web);
+    await lab.service("rest", [createPod("rest")]);
+    await lab.apply(tlsSecret("shop", createCertificate("ec", "shop.example.com")), ingress);
+    for (const target of ["/", "/admin"]) await lab.expect(200, "shop.example.com", target);
   }, 120_000);
 
-  afterAll(async () => {
-    await proxy?.close();
-    await cluster?.close();
-    for (const server of servers) {
-      server.closeAllConnections();
-      await new Promise((resolve) => server.close(resolve));
-    }
-  });
+  afterAll(() => lab?.close());
 
   it("leads hosts and paths of an Ingress to pods, tells them who asked, and writes its address", async () => {
     expect([await podFor("shop.example.com", "/admin"), await podFor("other.example.com", "/")]).toEqual(["rest", "rest"]);
@@ -174,10 +96,10 @@ describe("the ingress proxy", () => {
       const options = { host: "127.0.0.1", port, servername: "shop.example.com", rejectUnauthorized: false, agent: false } as const;
       getSecurely({ ...options, headers: { host: "shop.example.com" } }, (message) => {
         message.resume();
-        resolve((message.socket as import("node:tls").TLSSocket).getPeerCertificate().subject.O as string);
+        resolve((message.socket as import("node:tls").TLSSocket).getPeerCertificate().subject.CN as string);
       }).on("error", reject);
     });
-    expect(shown).toBe("shop");
+    expect(shown).toBe("shop.example.com");
     const session = connectHTTP2(`https://127.0.0.1:${port}`, { servername: "shop.example.com", rejectUnauthorized: false });
     const text = await new Promise<string>((resolve, reject) => {
       session.on("error", reject);
@@ -227,15 +149,15 @@ describe("the ingress proxy", () => {
   }, 60_000);
 
   it("asks another pod where one is gone, and says so where all are", async () => {
-    await cluster.apply(service("web", [1, 7, 8]));
+    await lab.service("web", [...web.slice(0, 1), ...gone]);
     const pods = await Promise.all(Array.from({ length: 20 }, () => podFor("shop.example.com", "/")));
     expect(new Set(pods)).toEqual(new Set(["web-1"]));
-    await cluster.apply(service("web", [7]));
-    await answers("shop.example.com", "/", 502);
-    await cluster.apply(service("web", []));
-    await answers("shop.example.com", "/", 503);
-    await cluster.apply(service("web", [1, 2]));
-    await answers("shop.example.com", "/");
+    await lab.service("web", gone.slice(0, 1));
+    await lab.expect(502, "shop.example.com", "/");
+    await lab.service("web", []);
+    await lab.expect(503, "shop.example.com", "/");
+    await lab.service("web", web);
+    await lab.expect(200, "shop.example.com", "/");
   }, 60_000);
 
   it("goes on when the Gateway API is taken away again", async () => {
