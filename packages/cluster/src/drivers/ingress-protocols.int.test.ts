@@ -3,7 +3,7 @@ import { createSocket } from "node:dgram";
 import { createServer } from "node:http";
 import { connect as connectHTTP2, createServer as createHTTP2Server } from "node:http2";
 import { createServer as createHTTPSServer } from "node:https";
-import { connect, Server } from "node:net";
+import { connect, Server, type Socket } from "node:net";
 import { json } from "node:stream/consumers";
 import { type ConnectionOptions, connect as connectTLS } from "node:tls";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
@@ -155,6 +155,17 @@ describe("backends", () => {
     ).toBe(true);
     await lab.expect(200, "h2c.test", "/");
   });
+
+  it.each(["099 Odd", "101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: odd"])(
+    "that respond with %j cause a 502",
+    async (head) => {
+      const name = `odd-${head.slice(0, 3)}`;
+      const respond = (socket: Socket): void => void socket.end(`HTTP/1.1 ${head}\r\nContent-Length: 2\r\n\r\nhi`);
+      await lab.service(name, [new Server((socket) => socket.on("error", () => undefined).once("data", () => respond(socket)))]);
+      await lab.apply(ingress(name, name));
+      await lab.expect(502, `${name}.test`, "/");
+    },
+  );
 
   it("of ExternalName Services are found through DNS or among the Services, and never on loopback", async () => {
     outsideAddress = lab.podAt(await lab.listen(createServer(echo("outside"))));

@@ -127,7 +127,11 @@ function outcomeOf(route: Route, { scheme, host, headers }: Incoming, target: Ta
   const token = action.affinity === undefined ? undefined : cookieOf(headers, action.affinity.cookie);
   const backend = backendOf(action, headers, token, surroundings);
   if (backend?.target === undefined) return { statusCode: 500, message: "the rule for this host and path has no valid backend" };
-  return { action, backend: { ...backend, target: backend.target }, path: rewritten(route, target), token };
+  const path = rewritten(route, target);
+  // The backend would resolve them, and so leave the part of its paths that the rewrite exposes.
+  if (action.rewriteTarget !== undefined && /^[^?]*(\/|%2f)(\.|%2e){2}(\/|%2f|\?|$)/i.test(path))
+    return { statusCode: 400, message: 'a rewritten path must not contain ".." segments' };
+  return { action, backend: { ...backend, target: backend.target }, path, token };
 }
 
 export const tooLarge = ({ bodyBytesMax }: Action): OwnResponse => ({

@@ -78,7 +78,6 @@ class Exchange {
     this.signal.throwIfAborted();
     const { action, backend, token } = outcome;
     const response = await forwarder.send(backend.target, this.#callOf(incoming, outcome, upgradeTo), token);
-    this.options.onAnswer?.(response.statusCode);
     const { affinity } = action;
     const pinned = affinity && endpointToken(response.endpoint);
     const cookie =
@@ -137,10 +136,15 @@ export async function answer(request: ClientRequest, client: ClientResponse, ent
     discardBody();
   });
   try {
-    const { statusCode, headers, body, rawTrailers } = await exchange.run();
+    const { statusCode, headers, body, rawTrailers, upgraded } = await exchange.run();
+    upgraded?.socket.destroy();
+    if (statusCode < 200) throw new NoResponseError(502, `the backend responded with status ${statusCode}`);
+    options.onAnswer?.(statusCode);
     setHead(statusCode, headers);
     // In HTTP/2 this ends the stream with the headers, which is how gRPC reports an early error.
     if (body === undefined) return void response.end();
+    // Here and not at the first write, where an invalid header would throw outside this function.
+    response.writeHead(statusCode);
     // A streaming client may wait for the headers before it sends anything.
     if (headers["content-length"] === undefined) response.flushHeaders();
     body.on("error", (error) => response.destroy(error));
@@ -187,6 +191,7 @@ export async function upgrade(
   client.on("error", () => client.destroy());
   try {
     const { statusCode, statusMessage, headers, body, upgraded } = await exchange.run(request.headers.upgrade);
+    options.onAnswer?.(statusCode);
     const protocol = upgraded === undefined ? { connection: "close" } : { connection: "Upgrade", upgrade: upgraded.protocol };
     client.write(formatHead(statusCode, statusMessage, { ...headers, ...protocol }), "latin1");
     exchange.signal.addEventListener("abort", () => client.destroy());

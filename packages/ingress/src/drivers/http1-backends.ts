@@ -35,8 +35,10 @@ export class HTTP1Backends {
       const { method, path, body, signal, protocol, connectMs } = call;
       // Node.js adds no framing of its own to the body of a GET or DELETE.
       const framing = body !== undefined && call.headers["content-length"] === undefined && { "transfer-encoding": "chunked" };
+      // No trailers are sent, and Node.js throws from a later write if a filter announces some.
+      const { trailer: _, ...headers } = call.headers;
       const options: Dialing = {
-        ...{ method, path, headers: { ...call.headers, ...framing }, setHost: false, maxHeaderSize: headerBytesMax },
+        ...{ method, path, headers: { ...headers, ...framing }, setHost: false, maxHeaderSize: headerBytesMax },
         agent: isSafe(call) ? this.#reusing : this.#single,
         dialing: { destination, protocol, connectMs },
       };

@@ -4,13 +4,14 @@ import { PassThrough } from "node:stream";
 import { forHTTP2, headerBytesMax, headerCountMax } from "../core/message.js";
 import { type BackendResponse, BrokenCall, type Call, type Destination, dial, isSafe } from "./backend-call.js";
 
-/** A session without traffic for this long takes no new requests, and closes when its streams have ended. */
+/** A session without streams is closed after this long. */
 const idleMsMax = 60_000;
 
 export class HTTP2Backends {
   /** Those that take new requests. */
   readonly #current = new Map<string, Promise<ClientHttp2Session>>();
-  readonly #open = new Set<ClientHttp2Session>();
+  /** With their open streams. */
+  readonly #open = new Map<ClientHttp2Session, Set<ClientHttp2Stream>>();
 
   /** Rejects with BrokenCall. */
   async send(destination: Destination, call: Call): Promise<BackendResponse> {
@@ -22,12 +23,14 @@ export class HTTP2Backends {
     const pseudo = { ":method": method, ":path": path, ":scheme": protocol === "h2" ? "https" : "http", ":authority": String(host) };
     // gRPC servers require "te", which is not passed on from the client.
     const stream = session.request({ ...pseudo, ...headers, te: "trailers" }, { endStream: body === undefined, signal });
+    const streams = this.#open.get(session)?.add(stream);
+    stream.once("close", () => streams?.delete(stream));
     body?.pipe(stream);
     return responseOf(stream, isSafe(call));
   }
 
   close(): void {
-    for (const session of this.#open) session.destroy();
+    for (const session of this.#open.keys()) session.destroy();
   }
 
   #sessionTo(destination: Destination, call: Call): Promise<ClientHttp2Session> {
@@ -38,13 +41,15 @@ export class HTTP2Backends {
     const created: Promise<ClientHttp2Session> = dial(destination, call).then((socket) => {
       const limits = { maxHeaderListPairs: headerCountMax, maxSendHeaderBlockLength: 2 * headerBytesMax };
       const session = connect("http://backend", { ...limits, createConnection: () => socket, settings: { enablePush: false } });
-      this.#open.add(session);
+      this.#open.set(session, new Set());
       session.on("error", retire).once("goaway", retire);
       session.once("close", () => {
         retire();
         this.#open.delete(session);
       });
-      session.setTimeout(idleMsMax, () => {
+      session.setTimeout(idleMsMax);
+      session.on("timeout", () => {
+        if (this.#open.get(session)?.size !== 0) return;
         retire();
         session.close();
       });

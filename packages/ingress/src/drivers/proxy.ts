@@ -11,7 +11,7 @@ import { CertificateStore } from "./certificate-store.js";
 import { ClusterView } from "./cluster-view.js";
 import { Forwarder } from "./forwarder.js";
 import { Front } from "./front.js";
-import { Reporter } from "./reporter.js";
+import { Reporter, warnAgainMs } from "./reporter.js";
 
 /** Changes that come together are one plan. */
 const batchMs = 20;
@@ -110,11 +110,11 @@ export class Proxy {
   async #run(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
     await this.#informers.waitForSync(signal);
-    for (let nextInMs: number | undefined = 0; ; await this.#bell.sleep(clock, nextInMs, signal)) {
+    for (let nextInMs = 0; ; await this.#bell.sleep(clock, nextInMs, signal)) {
       await delay(clock, batchMs, signal);
       try {
         await this.#sync(signal);
-        nextInMs = this.#loadingSinceMs !== undefined ? loadingMs : this.#front.hasProblems ? rebindMs : undefined;
+        nextInMs = this.#loadingSinceMs !== undefined ? loadingMs : this.#front.hasProblems ? rebindMs : warnAgainMs;
       } catch (error) {
         signal.throwIfAborted();
         logger.error("Sync failed", { error });

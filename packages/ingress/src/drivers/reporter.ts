@@ -1,7 +1,7 @@
 // Writes the statuses and Warning events of a plan.
 //
 // R1. A status that cannot be written now is written by a later plan: the change that caused the conflict leads to one.
-// R2. A warning is recorded when it appears, and again when the object's spec changes.
+// R2. A warning is recorded when it appears, again when the object's spec changes, and again before its event expires.
 import type { Clock, Logger, Random } from "@lenj/base";
 import {
   type ApiClient,
@@ -16,6 +16,9 @@ import {
 import { isSameStatus } from "@lenj/controller-runtime";
 import type { StatusWrite, Warning } from "../core/objects.js";
 
+/** Events expire after an hour. */
+export const warnAgainMs = 20 * 60_000;
+
 export interface ReporterOptions {
   readonly client: ApiClient;
   readonly clock: Clock;
@@ -27,7 +30,8 @@ export class Reporter {
   readonly #options: ReporterOptions;
   readonly #sink: EventSink;
   readonly #recorder: EventRecorder;
-  #warned = new Set<string>();
+  /** When each was last recorded. */
+  #warnedAtMs = new Map<string, number>();
   /** By UID. A CRD drops the status fields that it does not know, so the stored status may never equal the planned one. */
   #written = new Map<string, { readonly resourceVersion: string | undefined; readonly status: object }>();
 
@@ -40,9 +44,13 @@ export class Reporter {
   /** R2. */
   warn(warnings: readonly Warning[]): void {
     const current = new Map(warnings.map((one) => [`${one.object.metadata?.uid} ${one.object.metadata?.generation} ${one.message}`, one]));
-    for (const [key, warning] of current)
-      if (!this.#warned.has(key)) this.#recorder.event(referenceTo(warning.object, warning), "Warning", warning.reason, warning.message);
-    this.#warned = new Set(current.keys());
+    const nowMs = this.#options.clock.wallMs();
+    this.#warnedAtMs = new Map([...this.#warnedAtMs].filter(([key, atMs]) => current.has(key) && nowMs - atMs < warnAgainMs));
+    for (const [key, warning] of current) {
+      if (this.#warnedAtMs.has(key)) continue;
+      this.#warnedAtMs.set(key, nowMs);
+      this.#recorder.event(referenceTo(warning.object, warning), "Warning", warning.reason, warning.message);
+    }
   }
 
   /** Tries all of them, then rejects with the first failure. */

@@ -105,6 +105,7 @@ describe("paths", () => {
     [{ path: "/api(/|$)(.*)", annotations: { "rewrite-target": "/$2" } }, "/api/x%20y?q=1", "web /x%20y?q=1"],
     [{ path: "/api(/|$)(.*)", annotations: { "rewrite-target": "/$2" }, className: "lenj" }, "/API", "web /"],
     [{ path: "/api(/|$)(.*)", annotations: { "rewrite-target": "/$2" } }, "/apiary", "404"],
+    [{ path: "/p/(.*)", annotations: { "rewrite-target": "/public/$1" } }, "/p/%2e./secret", "400"],
     [{ path: "/u/(.+)", annotations: { "rewrite-target": "/user?id=$1" } }, "/u/7?q=1", "web /user?id=7&q=1"],
     [{ path: "/old", pathType: "Prefix", annotations: { "rewrite-target": "/" } }, "/old/x", "web /"],
     [{ path: "/", pathType: "Prefix", annotations: { "rewrite-target": "/" } }, "/style.css", "web /style.css"],
