@@ -65,7 +65,9 @@ describeLab("behind a default-deny NetworkPolicy", () => {
     await lab.apply(policy(`${egress}, ${ingress}`), "-n", namespace);
     await eventually("DNS to work", async () => (await inPod("node", "-e", resolve)) === "10.96.0.1\n");
     await eventually("the ingress to work", async () => (await ingressStatus()) === 200);
-    const endpoint = await lab.must(["-n", "kube-system", "get", "endpoints", "kube-dns", "-o", `jsonpath={.subsets[0].addresses[0].ip}`]);
-    expect(await inPod("wget", "-qO-", `http://${endpoint}:9153/metrics`)).toContain("coredns_dns_requests_total");
+    const path = "{.subsets[0].addresses[0].ip}:{.subsets[0].ports[?(@.name=='metrics')].port}";
+    const endpoint = await lab.must(["-n", "kube-system", "get", "endpoints", "kube-dns", "-o", `jsonpath=${path}`]);
+    for (const target of [endpoint, "kube-dns.kube-system:9153"])
+      expect(await inPod("wget", "-qO-", `http://${target}/metrics`)).toContain("coredns_dns_requests_total");
   }, 300_000);
 });
