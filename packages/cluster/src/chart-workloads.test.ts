@@ -54,6 +54,20 @@ it("still refuses runAsNonRoot with runAsUser 0", async () => {
   expect(status?.containerStatuses?.[0]?.state?.waiting?.reason).toBe("CreateContainerConfigError");
 });
 
+it("mounts the Secret that a completed Job would have generated, and waits for any other", async () => {
+  await cluster.apply([job("certgen", { containers: [{ ...main, args: ["create", "--secret-name=admission"] }] })]);
+  await cluster.advance("1m");
+  await cluster.client.delete(resources.jobs, { namespace: "default", name: "certgen" }, { propagationPolicy: "Background" });
+  await cluster.advance("10s");
+  const mounting = (secretName: string) =>
+    pod(secretName, {
+      volumes: [{ name: "tls", secret: { secretName } }],
+      containers: [{ ...main, volumeMounts: [{ name: "tls", mountPath: "/tls" }] }],
+    });
+  expect((await podAfterAMinute(mounting("admission")))?.phase).toBe("Running");
+  expect((await podAfterAMinute(mounting("misspelled")))?.phase).toBe("Pending");
+});
+
 const two = { containers: [main, { name: "other", image: "app:1" }] };
 
 it.each([

@@ -86,7 +86,14 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   const addNode = ({ name = `node-${number + 1}`, labels = {}, capacity = defaultCapacity, taints = [] }: NodeSettings): PretendNode => {
     const node = new PretendNode(
       { name, number: ++number, labels, capacity, taints, behaviourOf: options.behaviourOf ?? (() => ({})) },
-      { client: plane.clientOf(`system:node:${name}`), clock, random, logger, view: watch.viewOf(name) },
+      {
+        client: plane.clientOf(`system:node:${name}`),
+        clock,
+        random,
+        logger,
+        view: watch.viewOf(name),
+        generatedSecrets: watch.generatedSecrets,
+      },
     );
     nodes.push(node);
     return node;

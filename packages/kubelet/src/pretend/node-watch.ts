@@ -3,6 +3,7 @@ import { InformerFactory, type InformerHandler, type KubeObject, resources } fro
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
 import { type ClusterView, type ClusterViewPorts, type Watched, watched } from "../cluster-view.js";
 import { pretendLabel } from "./fake-node-event.js";
+import { GeneratedSecrets } from "./generated-secrets.js";
 
 /** One node's objects, told apart from those of others. */
 interface Share<T extends KubeObject> {
@@ -13,6 +14,7 @@ interface Share<T extends KubeObject> {
 const keyOf = ({ metadata }: KubeObject): string => `${metadata?.namespace ?? ""}/${metadata?.name ?? ""}`;
 
 export class NodeWatch {
+  readonly generatedSecrets = new GeneratedSecrets();
   readonly #informers: InformerFactory;
   readonly #pods = new Map<string, Share<corev1.Pod>>();
   readonly #nodes = new Map<string, Share<corev1.Node>>();
@@ -29,6 +31,7 @@ export class NodeWatch {
     const nodes = informers.informer<corev1.Node>(resources.nodes);
     const services = informers.informer<corev1.Service>(resources.services);
     pods.addHandler(divide(this.#pods, (pod) => pod.spec?.nodeName));
+    pods.addHandler({ onAdd: (pod) => this.generatedSecrets.onPod(pod), onUpdate: (_, pod) => this.generatedSecrets.onPod(pod) });
     nodes.addHandler(divide(this.#nodes, (node) => node.metadata?.name));
     const classify = (node: corev1.Node): void => {
       if (node.metadata?.labels?.[pretendLabel] === "true") this.#realNodes.delete(keyOf(node));

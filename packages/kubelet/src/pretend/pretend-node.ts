@@ -19,6 +19,7 @@ import { PodVolumes } from "../volumes/pod-volumes.js";
 import { annotatedBehaviour, type PodBehaviour } from "./behaviour.js";
 import { withDefaultExits } from "./default-exits.js";
 import { fakeNodeEvent } from "./fake-node-event.js";
+import type { GeneratedSecrets } from "./generated-secrets.js";
 import { Plug } from "./plug.js";
 import { pretendMeter } from "./pretend-meter.js";
 import { pretendProber, withAskedProbes } from "./pretend-probes.js";
@@ -51,6 +52,8 @@ export interface PretendNodePorts {
   readonly view?: ClusterView;
   /** Whether the cluster also has real nodes. If so, each new pod gets an event that says that it does not really run. Default: no. */
   readonly hasRealNodes?: () => boolean;
+  /** Secrets that pods may mount although they do not exist. Default: none. */
+  readonly generatedSecrets?: GeneratedSecrets;
 }
 
 const minute = 60_000;
@@ -179,7 +182,7 @@ export class PretendNode {
       view: this.#view,
       cri: runtime,
       observer: runtime,
-      volumes: new PodVolumes(pretendVolumePlace(objects)),
+      volumes: new PodVolumes(pretendVolumePlace(objects, this.ports.generatedSecrets)),
       files: pretendFiles,
       devices: { prepare: () => Promise.resolve(new Map()), release: () => Promise.resolve() },
       tokens: {

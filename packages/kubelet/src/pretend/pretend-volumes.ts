@@ -6,11 +6,12 @@ import type { APIObjects, PodFiles } from "../pods/pod-ports.js";
 import { claimPlugin } from "../volumes/claim.js";
 import { payloadSources } from "../volumes/payload-sources.js";
 import type { VolumePlace, VolumePlugin } from "../volumes/plugin.js";
+import type { GeneratedSecrets } from "./generated-secrets.js";
 
 /** Every pod mounts it, and nobody here reads it: it need not be asked for. */
 const rootAuthority = "kube-root-ca.crt";
 
-export function pretendVolumePlace(objects: APIObjects): VolumePlace {
+export function pretendVolumePlace(objects: APIObjects, generatedSecrets?: GeneratedSecrets): VolumePlace {
   const folders = new Set<string>();
   const empty: VolumePlugin = {
     find: () => Promise.resolve(undefined),
@@ -29,7 +30,13 @@ export function pretendVolumePlace(objects: APIObjects): VolumePlace {
       "host-path": { ...empty, setUp: ({ volume }) => Promise.resolve({ path: volume.hostPath?.path ?? "/" }) },
       "empty-dir": empty,
       configmap: content,
-      secret: content,
+      secret: {
+        ...content,
+        setUp: (request) =>
+          generatedSecrets?.has(request.facts.pod.metadata?.namespace, request.volume.secret?.secretName) === true
+            ? Promise.resolve({ path: request.folder, isReadOnly: true })
+            : content.setUp(request),
+      },
       "downward-api": content,
       projected: content,
       csi: empty,

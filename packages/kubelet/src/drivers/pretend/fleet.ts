@@ -63,7 +63,9 @@ export class PretendFleet {
     if (address === undefined)
       throw new Error(`--node-address-range ${this.options.nodeAddressRange} has no room for more than ${this.nodes.size} nodes`);
     const client = this.clientOf({ name: `system:node:${options.name}`, group: "system:nodes" });
-    const ports = { ...this.ports, client, view: this.watch.viewOf(options.name), hasRealNodes: () => this.watch.hasRealNodes };
+    const { watch } = this;
+    const cluster = { view: watch.viewOf(options.name), generatedSecrets: watch.generatedSecrets, hasRealNodes: () => watch.hasRealNodes };
+    const ports = { ...this.ports, client, ...cluster };
     const node = new PretendNode({ leaseSeconds, ...options, addresses: [address], port: this.options.port }, ports);
     this.nodes.set(options.name, node);
     return node;
