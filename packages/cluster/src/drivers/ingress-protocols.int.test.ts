@@ -87,10 +87,11 @@ describe("TLS", () => {
         const upstream = connect({ host: "127.0.0.1", port: lab.proxy.portOf(443) ?? 1, noDelay: true });
         upstream.on("error", () => client.destroy()).pipe(client);
         client.on("error", () => upstream.destroy());
-        client.once("data", async (hello: Buffer) => {
+        const trickle = async (hello: Buffer): Promise<void> => {
           for (const byte of hello) await new Promise((resolve) => upstream.write(Buffer.of(byte), () => setImmediate(resolve)));
           client.pipe(upstream);
-        });
+        };
+        client.once("data", (hello: Buffer) => void trickle(hello));
       }),
     );
     expect(await presented({ port: slow, servername: "rsa.test" })).toBe("rsa");
