@@ -104,6 +104,21 @@ describeLab("experiments", () => {
     }
   }, 300_000);
 
+  it("see requests fail while the node of the only pod is cut off, and succeed again afterwards", async () => {
+    const namespace = await lab.namespace("isolated");
+    try {
+      const overrides = '--overrides={"spec":{"nodeName":"node-2"}}';
+      await lab.must(["-n", namespace, "run", "web", "--image=lenj.local/web:1", overrides]);
+      await lab.must(["-n", namespace, "expose", "pod", "web", "--port=80", "--target-port=8080"]);
+      const load = "{ requests: [{ service: isolated/web, perSecond: 5, timeout: 1s }] }";
+      const faults = "[{ at: 0, cut: node-2, for: 3s }]";
+      const { stdout } = await run("cut", `name: x\nduration: 1s\nload: ${load}\nfaults: ${faults}\nexpect: { failedRequests: 0 }`);
+      expect(stdout).toMatch(/^healthy .*BROKEN: \d+ of \d+ requests to isolated\/web failed/ms);
+    } finally {
+      await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+    }
+  }, 300_000);
+
   it("are inconclusive when a fault cannot be injected", async () => {
     // Whichever of the two comes second finds the node off until the run is over.
     const faults = "[{ at: 0, powerOff: node-3, for: 2s }, { at: 0, powerOff: node-3, for: 2s }]";

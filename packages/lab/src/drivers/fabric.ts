@@ -78,6 +78,10 @@ export class Fabric {
     await run("nft", ["-f", "-"], {
       input: `table bridge lenj {
   set blocked { type ifname . ifname; }
+  set unheard { type ifname; }
+  set unreached { type ifname; }
+  chain input { type filter hook input priority 0; policy accept; iifname @unheard drop; }
+  chain output { type filter hook output priority 0; policy accept; oifname @unreached drop; }
   chain loss { }
   chain forward { type filter hook forward priority 0; policy accept; iifname . oifname @blocked drop; jump loss; }
 }`,
@@ -153,6 +157,15 @@ export class Fabric {
 
   async healAll(): Promise<void> {
     await run("nft", ["flush", "set", "bridge", "lenj", "blocked"]);
+  }
+
+  /** Drops the traffic between a host and the bridge's own address, where the ingress, load balancers and experiments send from. */
+  async setIsolated(name: string, mode: "both-ways" | "one-way" | undefined): Promise<void> {
+    const element = (verb: string, set: string): string => `${verb} element bridge lenj ${set} { "${this.#interface(name)}" }`;
+    const sets = { unheard: mode !== undefined, unreached: mode === "both-ways" };
+    // Deleting an element that is absent fails, so it is added first.
+    const commands = Object.entries(sets).flatMap(([set, isIn]) => [element("add", set), ...(isIn ? [] : [element("delete", set)])]);
+    await run("nft", ["-f", "-"], { input: commands.join("\n") });
   }
 
   /** What each host sent to each other one since it was attached, in bytes; empty where the kernel does not count it. */

@@ -59,6 +59,8 @@ export class Supervisor {
   readonly #capsules = new Map<string, Capsule>();
   readonly #cgroups: CgroupLayout | undefined = detectCgroups();
   readonly #cuts = new Map<string, LabStatus["cuts"][number]>();
+  /** Nodes that are cut off from all others, and so from the lab's own address too. */
+  readonly #isolated = new Set<string>();
   readonly #closers: (() => void | Promise<void>)[] = [];
   readonly #replacement: StoreReplacement;
   readonly hardships: Hardships;
@@ -252,19 +254,27 @@ export class Supervisor {
       if (!isOneWay) await this.#fabric?.cut(other, host);
       this.#cuts.set(pairOf(host, other), isOneWay ? [host, other, "one-way"] : [host, other]);
     }
+    // The control plane stays reachable: `lenj status` and kubectl come from that address.
+    if (b !== undefined || this.#host(host).kind !== "node") return;
+    this.#isolated.add(host);
+    await this.#fabric?.setIsolated(host, isOneWay ? "one-way" : "both-ways");
   }
 
   async heal(a: string | undefined, b: string | undefined): Promise<void> {
     if (a === undefined) {
       await this.#fabric?.healAll();
       this.#cuts.clear();
-      return;
+    } else {
+      const host = this.#host(a).name;
+      for (const other of this.#others(host, b)) {
+        await this.#fabric?.heal(host, other);
+        await this.#fabric?.heal(other, host);
+        this.#cuts.delete(pairOf(host, other));
+      }
     }
-    const host = this.#host(a).name;
-    for (const other of this.#others(host, b)) {
-      await this.#fabric?.heal(host, other);
-      await this.#fabric?.heal(other, host);
-      this.#cuts.delete(pairOf(host, other));
+    for (const node of [...this.#isolated].filter((name) => ![...this.#cuts.values()].some((cut) => cut.includes(name)))) {
+      await this.#fabric?.setIsolated(node, undefined);
+      this.#isolated.delete(node);
     }
   }
 
