@@ -26,7 +26,9 @@ const listTimeoutMs = 30_000;
 export async function why(about: string, options: { readonly state: string; readonly namespace: string }): Promise<void> {
   const { kind, name } = parseAbout(about);
   const lab = readOwnLab(options.state);
-  const status = await (await controlOf(lab)).look();
+  const control = await controlOf(lab);
+  // The status of a Compose lab needs access to Docker; the API alone does not.
+  const status = await (lab.config.containers === undefined ? control.look() : control.look().catch(() => undefined));
   const config = await loadKubeconfig(`${lab.paths.state}/kubeconfig`);
   const client = await createApiClient(config, { clock: new SystemClock(), logger: silentLogger });
   try {
