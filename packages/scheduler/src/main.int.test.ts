@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 
 /** The first line of its log that says `wanted`. */
-async function logged(cluster: string, wanted: string): Promise<string> {
+async function logged(cluster: string, wanted: string, ...flags: string[]): Promise<string> {
   const kubeconfig = join(folder, "kubeconfig");
   const { port } = server.address() as AddressInfo;
   const lines = [
@@ -43,7 +43,7 @@ async function logged(cluster: string, wanted: string): Promise<string> {
     `clusters: [{name: k, cluster: {server: "https://127.0.0.1:${port}"${cluster}}}]`,
   ];
   writeFileSync(kubeconfig, lines.join("\n"));
-  const process = spawn(globalThis.process.execPath, [main, `--kubeconfig=${kubeconfig}`, "--secure-port=0"], {
+  const process = spawn(globalThis.process.execPath, [main, `--kubeconfig=${kubeconfig}`, "--secure-port=0", ...flags], {
     stdio: ["ignore", "ignore", "pipe"],
   });
   scheduler = process;
@@ -68,4 +68,11 @@ it("says at once that it does not trust the server", async () => {
 it("does not start with a CA that is no base64", async () => {
   const line = await logged(", certificate-authority-data: LS0t*", "Failed to start");
   expect(line).toContain("certificate-authority-data: illegal base64 data at input byte 4");
+});
+
+it("reads a configuration in UTF-16, and refuses a quoted leaderElect", async () => {
+  const file = join(folder, "config.yaml");
+  const text = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\nleaderElection: {leaderElect: "true"}\n';
+  writeFileSync(file, `\ufeff${text}`, "utf16le");
+  expect(await logged("", "Failed to start", `--config=${file}`)).toContain("leaderElection.leaderElect must be true or false");
 });

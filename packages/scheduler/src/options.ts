@@ -77,10 +77,13 @@ function flagsOf(document: Record<string, unknown>): Partial<SchedulerOptions> {
   const lease = ["leaseDuration", "renewDeadline", "retryPeriod"] as const;
   const names = ["resourceName", "resourceNamespace"] as const;
   const election = fieldsOf(document["leaderElection"] ?? {}, "leaderElection", ["leaderElect", "resourceLock", ...lease, ...names]);
+  const { leaderElect } = election;
+  if (leaderElect !== undefined && typeof leaderElect !== "boolean")
+    throw new Error(`leaderElection.leaderElect must be true or false, got ${JSON.stringify(leaderElect)}`);
   const flagName = (field: string): string => `leaderElect${field[0]?.toUpperCase()}${field.slice(1)}`;
   return Object.fromEntries([
     ...(kubeconfig === undefined ? [] : [["kubeconfig", String(kubeconfig)]]),
-    ...(election["leaderElect"] === undefined ? [] : [["leaderElect", election["leaderElect"] === true]]),
+    ...(leaderElect === undefined ? [] : [["leaderElect", leaderElect]]),
     ...lease.flatMap((field) => (election[field] === undefined ? [] : [[flagName(field), parseDuration(String(election[field]))]])),
     ...names.flatMap((field) => (election[field] === undefined ? [] : [[flagName(field), String(election[field])]])),
   ]) as Partial<SchedulerOptions>;

@@ -1,6 +1,8 @@
 // The scheduler on a machine: from its flags to its parts at work.
+
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
+import { decodeText } from "@lenj/apimachinery/yaml";
 import { componentAgent, kubernetesVersion, TaskGroup } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import {
@@ -20,7 +22,7 @@ import { createExtenderTransport } from "./extender-http.js";
 
 async function start(flags: SchedulerOptions, context: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = context;
-  const { options, settings, extenders } = configure(flags, (path) => readFileSync(path, "utf8"));
+  const { options, settings, extenders } = configure(flags, (path) => decodeText(readFileSync(path)));
   if (options.kubeconfig === "") throw new Error(`--kubeconfig is required where ${options.config} has no clientConnection.kubeconfig`);
   registerBuildInfo(metrics, kubernetesVersion);
   const client = await createApiClient(
