@@ -89,6 +89,17 @@ describe("compile()", () => {
     expect(run(source)).toBe(message);
   });
 
+  it.each<[string, unknown]>([
+    ["dyn(9223372036854775807) < 9223372036854775808.0", false],
+    ["dyn(9223372036854775808.0) <= 9223372036854775807", true],
+    ["dyn(18446744073709551615u) >= 18446744073709551616.0", true],
+    ["dyn(9007199254740993) == 9007199254740992.0", true],
+    ["9007199254740993 == 9007199254740992", false],
+    // In these two cel-go differs from the language's specification, and Kubernetes with it.
+    ["{true: 1, false: 2, true: 3}[true]", 3n],
+    ["dyn(1).?a.hasValue()", false],
+  ])("follows cel-go in %s", (source, expected) => expect(run(source)).toEqual(expected));
+
   it("absorbs an error that the other side of && and || decides", () => {
     expect(run("data.x == 1 || n == 5")).toBe(true);
     expect(run("n == 4 && data.x == 1")).toBe(false);

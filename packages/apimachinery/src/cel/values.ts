@@ -236,10 +236,15 @@ export function isEqual(a: Value, b: Value): boolean {
   if (a === b) return true;
   if (a instanceof CelObject) return a.equals(b);
   if (a instanceof Uint8Array) return b instanceof Uint8Array && a.length === b.length && a.every((byte, i) => byte === b[i]);
-  const left = a instanceof UInt ? a.value : a;
-  const right = b instanceof UInt ? b.value : b;
+  const [left, right] = [numberBeside(a, b), numberBeside(b, a)];
   // Numbers of different types are equal when they mean the same.
   return isNumber(left) && isNumber(right) && left <= right && left >= right;
+}
+
+/** An integer that is compared with a double is rounded to a double first, as in cel-go. */
+function numberBeside(value: Value, other: Value): Value {
+  const plain = value instanceof UInt ? value.value : value;
+  return typeof plain === "bigint" && typeof other === "number" ? Number(plain) : plain;
 }
 
 const isNumber = (value: unknown): value is bigint | number => typeof value === "bigint" || typeof value === "number";
@@ -248,8 +253,7 @@ const isNumber = (value: unknown): value is bigint | number => typeof value === 
 export function compareValues(a: Value, b: Value): number {
   if (typeof a === "string" && typeof b === "string") return compareTexts(a, b);
   if (typeof a === "bigint" && typeof b === "bigint") return a < b ? -1 : a > b ? 1 : 0;
-  const left = a instanceof UInt ? a.value : a;
-  const right = b instanceof UInt ? b.value : b;
+  const [left, right] = [numberBeside(a, b), numberBeside(b, a)];
   if (isNumber(left) && isNumber(right)) {
     if (Number.isNaN(left) || Number.isNaN(right)) throw new CelError("NaN values cannot be ordered");
     return left < right ? -1 : left > right ? 1 : 0;
