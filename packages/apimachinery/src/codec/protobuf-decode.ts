@@ -207,7 +207,8 @@ class MessagePass {
       else return false;
       return true;
     });
-    return type === 1 ? text : number;
+    // Hand-written gRPC clients set strVal and forget the type. Go clients never send a text with type 0.
+    return type === 1 || (text !== "" && number === 0) ? text : number;
   }
 
   #raw(schema: ScalarSchema): unknown {

@@ -75,6 +75,7 @@ it("reflects its services with the field names of their files", async () => {
   expect(await about("grpc.health.v1.Health")).toContain("HealthCheckRequest");
   // With the files that it needs: those of Kubernetes' own messages.
   expect(await about("lenj.apps.v1.Deployments")).toContain("revisionHistoryLimit");
+  for (const detail of ["ErrorInfo", "BadRequest", "RetryInfo"]) expect(await about(`google.rpc.${detail}`)).toContain("field_violations");
   expect(await about("lenj.apps.v1.Nonsense")).toContain("lenj.apps.v1.Nonsense not found");
 });
 

@@ -17,6 +17,8 @@ import { type CallFailure, failureOf } from "./service-errors.js";
 /** What requests have in common. */
 export interface Addressing {
   readonly ref?: ResourceRef | undefined;
+  /** The response is decoded as the resource's own kind. */
+  readonly isTyped?: boolean;
   readonly fieldSelector?: string;
   readonly labelSelector?: string;
   readonly options?: { readonly dryRun?: boolean } | Buffer | undefined;
@@ -37,7 +39,7 @@ export class CallServer {
       new Promise((resolve, reject) => {
         void this.pipeline.serve(arrivalOf(rpcCall, request, verb), {
           dispatch: async (record, signal) => {
-            const response = await run(this.#open(record, request.ref, signal), request);
+            const response = await run(this.#open(record, request, signal), request);
             begin(rpcCall, record, verb === "create" ? 201 : 200);
             resolve(response);
           },
@@ -72,17 +74,21 @@ export class CallServer {
   ): void {
     void this.pipeline.serve(arrivalOf(stream, request, verb), {
       dispatch: async (record, signal) => {
-        await run(this.#open(record, request.ref, signal), () => begin(stream, record, 200));
+        await run(this.#open(record, request, signal), () => begin(stream, record, 200));
         stream.end();
       },
       refuse: async (record, error) => stream.fail(this.#failure(record, error)),
     });
   }
 
-  #open(record: RequestRecord, ref: ResourceRef | undefined, signal: AbortSignal): Call {
+  #open(record: RequestRecord, { ref, isTyped }: Addressing, signal: AbortSignal): Call {
     if (ref === undefined) throw newBadRequest("ref must be given");
     const endpoint = this.#endpointOf(ref, record.arrival.info.verb as Verb);
-    const { declaration } = endpoint;
+    const { declaration, subresource } = endpoint;
+    if (isTyped && subresource !== undefined && subresource.gvk.kind !== declaration.gvk.kind)
+      throw newBadRequest(
+        `subresource "${subresource.name}" is a ${subresource.gvk.kind}, not a ${declaration.gvk.kind}: use lenj.api.v1.ResourceService`,
+      );
     if (declaration.scope === "Namespaced" && ref.namespace === "" && ref.name !== "") throw newBadRequest("namespace must be given");
     if (declaration.deprecationWarning !== undefined) record.warnings.add(declaration.deprecationWarning);
     return callOf(record, { endpoint, namespace: ref.namespace, name: ref.name, signal });

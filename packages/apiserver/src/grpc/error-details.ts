@@ -1,6 +1,7 @@
 // What gRPC clients of every language read from a failure by their own libraries (Go's status.Details(), Java's StatusProto):
 // google.rpc.Status with an ErrorInfo, the fields at fault and the time to wait.
 // Source: googleapis google/rpc/status.proto and error_details.proto. Few fields, so they are written by hand.
+// Reflection describes them by proto/grpc/details/error_details.proto.
 import type { Status } from "@lenj/apimachinery";
 
 /** Trailers have to stay small. */

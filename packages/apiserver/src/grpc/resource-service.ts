@@ -178,6 +178,11 @@ async function applyPatch(
     call.userAgent,
   );
   const read = isApply ? parseConfiguration(wire.bytes) : { patch: parsePatch(text) };
+  // JSON_PATCH is the enum's zero, so it is also what a request without a type has.
+  if (type === "json" && !Array.isArray(read.patch))
+    throw newBadRequest(
+      "a JSON_PATCH, the default type, is a list of operations: set type to MERGE_PATCH, STRATEGIC_MERGE_PATCH or APPLY_PATCH",
+    );
   const request = { type, ...read, text, options, force: wire.force };
   const { subresource } = call.endpoint;
   if (subresource?.scale !== undefined) return { document: await patchScale(machine, call, request), kind: subresource.gvk };

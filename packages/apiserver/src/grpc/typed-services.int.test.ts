@@ -46,7 +46,7 @@ beforeAll(async () => {
   });
   kubelet = await startKubelet(serving);
   const loaded = loadPackageDefinition(
-    loadSync(["lenj/core/v1/services.proto", "lenj/api/v1/pods.proto"], {
+    loadSync(["lenj/core/v1/services.proto", "lenj/apps/v1/services.proto", "lenj/api/v1/pods.proto"], {
       includeDirs: [protos],
       keepCase: true,
       enums: String,
@@ -57,6 +57,7 @@ beforeAll(async () => {
     ["core", "ConfigMaps"],
     ["core", "Nodes"],
     ["core", "Pods"],
+    ["apps", "Deployments"],
     ["api", "PodService"],
   ] as const) {
     const Service = loaded.lenj[group]?.["v1"]?.[service] as new (...args: unknown[]) => Calls & Client;
@@ -135,6 +136,31 @@ describe("lenj.core.v1", () => {
       code: 5,
       details: 'configmaps "typed" not found',
     });
+  });
+
+  it("refuses a subresource of another kind, whose bytes the client would misread", async () => {
+    const labels = { app: "web" };
+    const template = { metadata: { labels }, spec: { containers: [{ name: "c", image: "i" }] } };
+    await ask("Deployments", "Create", {
+      object: { metadata: ref("web"), spec: { replicas: 3, selector: { matchLabels: labels }, template } },
+    });
+    const of = (subresource: string): object => ({ ref: { ...ref("web"), subresource } });
+    const refusal = { code: 3, details: 'subresource "scale" is a Scale, not a Deployment: use lenj.api.v1.ResourceService' };
+    await expect(ask("Deployments", "Get", of("scale"))).rejects.toMatchObject(refusal);
+    const patch = { type: "MERGE_PATCH", patch: Buffer.from('{"spec":{"replicas":1}}') };
+    await expect(ask("Deployments", "Patch", { ...of("scale"), ...patch })).rejects.toMatchObject(refusal);
+    expect(await ask("Deployments", "Get", of("status"))).toMatchObject({ spec: { replicas: 3 } });
+  });
+
+  it("names the type that a patch lacks", async () => {
+    const patch = { ref: ref("typed"), patch: Buffer.from('{"data":{"b":"3"}}') };
+    await expect(ask("ConfigMaps", "Patch", patch)).rejects.toMatchObject({ code: 3, details: expect.stringContaining("set type to") });
+  });
+
+  it("reads an IntOrString that has only strVal as a string", async () => {
+    const readinessProbe = { handler: { tcpSocket: { port: { strVal: "http" } } } };
+    const object = { metadata: ref("named-port"), spec: { containers: [{ name: "c", image: "i", readinessProbe }] } };
+    expect(await ask("Pods", "Create", { object })).toMatchObject({ spec: { containers: [{ readinessProbe }] } });
   });
 
   it("tells why a watch cannot go on", async () => {

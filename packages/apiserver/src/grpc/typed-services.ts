@@ -108,7 +108,7 @@ function translationOf(declaration: ResourceDeclaration, codec: ObjectCodec): Re
     <Request extends { ref?: ResourceRef | undefined }>(type: { decode(bytes: Uint8Array): Request }) =>
     (bytes: Buffer): object => {
       const request = type.decode(bytes);
-      return { ...request, ref: refOf(request.ref), accept };
+      return { ...request, ref: refOf(request.ref), accept, isTyped: true };
     };
   const writes =
     (subresource: string, isNamed: boolean) =>
