@@ -76,6 +76,19 @@ describe("ResourceQuota", () => {
     expect(await namespaceWith(present).attempt({ of: "/pods", object })).toBe(answer);
   });
 
+  it("charges a claim for the devices of each class", async () => {
+    const name = "fast.deviceclass.resource.k8s.io/devices";
+    const { attempt, used } = namespaceWith(quota("q", { [name]: "4" }));
+    const claim = (request: object): Promise<string> =>
+      attempt({ of: "resource.k8s.io/resourceclaims", object: { metadata: { name: "c" }, spec: { devices: { requests: [request] } } } });
+    const devices = (count: number, deviceClassName = "fast"): object => ({ deviceClassName, allocationMode: "ExactCount", count });
+    expect(await claim({ exactly: devices(5) })).toContain(`exceeded quota: q, requested: ${name}=5, used: ${name}=0, limited: ${name}=4`);
+    expect(await claim({ exactly: { deviceClassName: "fast", allocationMode: "All" } })).toContain(`requested: ${name}=32`);
+    expect(await claim({ exactly: devices(5, "slow") })).toBe("admitted");
+    expect(await claim({ firstAvailable: [devices(3), devices(2)] })).toBe("admitted");
+    expect(used("q")).toEqual({ [name]: "3" });
+  });
+
   it("takes nothing from one quota when another refuses, nor for a dry run", async () => {
     const { attempt, used } = namespaceWith(quota("a", { pods: "5" }), quota("b", { "requests.cpu": "1" }));
     expect(await attempt({ of: "/pods", object: pod("2") })).toContain("exceeded quota: b");

@@ -36,7 +36,9 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     if (cache === undefined) {
       const { group, version, resource } = entry;
       const gvr = { group, version, resource };
-      cache = informers.existing<KubeObject>(gvr) ?? informers.informer<KubeObject>(gvr, { transform: metadataOnly });
+      // Claims for devices count by their spec, and are watched only once a quota names them.
+      const options = id === "resourceclaims.resource.k8s.io" ? {} : { transform: metadataOnly };
+      cache = informers.existing<KubeObject>(gvr) ?? informers.informer<KubeObject>(gvr, options);
       caches.set(id, cache);
       const onChange = (object: KubeObject): void => {
         for (const name of quotasBeside(object)) loop.queue.addAfter(name, BATCH_MS);

@@ -27,6 +27,31 @@ describe("planQuota()", () => {
 });
 
 describe("resource quota controller", () => {
+  it("counts the devices that claims request, by class", async () => {
+    const claims = { group: "resource.k8s.io", version: "v1", resource: "resourceclaims" };
+    const served = { ...claims, kind: "ResourceClaim", namespaced: true, verbs: ["list", "watch"], subresources: [] };
+    const cluster = await startTestCluster({
+      controllers: [createResourceQuotaController],
+      discover: () => ({ resources: [served], stale: [] }),
+    });
+    const { client } = cluster;
+    const used = () => client.objects<corev1.ResourceQuota>(resources.resourceQuotas)[0]?.status?.used;
+    const [metadata, name] = [{ name: "q", namespace: "shop" }, "fast.deviceclass.resource.k8s.io/devices"];
+    await client.seed(resources.resourceQuotas, { metadata, spec: { hard: { [name]: "9" } } });
+    await cluster.pass(1_000);
+    expect(used()).toEqual({ [name]: "0" });
+    await client.seed(claims, {
+      metadata,
+      spec: { devices: { requests: [{ name: "r", exactly: { deviceClassName: "fast", count: 5 } }] } },
+    });
+    await cluster.pass(1_000);
+    expect(used()).toEqual({ [name]: "5" });
+    await client.delete(claims, metadata);
+    await cluster.pass(2_000);
+    expect(used()).toEqual({ [name]: "0" });
+    await cluster.close();
+  });
+
   it("counts objects of any resource, and follows them", async () => {
     const cluster = await startTestCluster({ controllers: [createResourceQuotaController] });
     const { client } = cluster;
