@@ -169,7 +169,16 @@ const all: readonly object[] = [
   podMetrics,
 ];
 
-export const builtinResources = all as readonly ResourceDeclaration<KubernetesObject>[];
+/** Upstream checks the metadata of these groups, and of core events, by the generic rules alone. */
+const groupsWithFreeFinalizers = ["admissionregistration", "apiextensions", "apiregistration", "coordination", "node", "policy"];
+
+export const builtinResources: readonly ResourceDeclaration<KubernetesObject>[] = (all as readonly ResourceDeclaration[]).map(
+  (declaration) => ({
+    ...declaration,
+    needsQualifiedFinalizers:
+      declaration !== (event as object) && !groupsWithFreeFinalizers.includes(declaration.gvk.group.replace(".k8s.io", "")),
+  }),
+);
 
 const byPlural = new Map(
   builtinResources.map((declaration) => [`${declaration.gvk.group}/${declaration.gvk.version}/${declaration.plural}`, declaration]),
@@ -197,3 +206,4 @@ export { adoptAppArmorAnnotations } from "./core/v1/pod-spec/apparmor-annotation
 // For admission plugins.
 export { isExtendedResource } from "./core/v1/resources/resource-names.js";
 export { keepAllocations as keepServiceAllocations } from "./core/v1/service/strategy.js";
+export { validateClusterIPs } from "./core/v1/service/validation.js";

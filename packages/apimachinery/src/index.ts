@@ -60,6 +60,7 @@ export {
 export { beforeUpdate } from "./resource/update.js";
 export { defineVersion } from "./resource/version.js";
 export { stringifyExactJSON } from "./schema/exact-json.js";
+export { parseJSON } from "./schema/json-text.js";
 export { parseDurationNs } from "./schema/scalar-text.js";
 export {
   escapeFieldValue,

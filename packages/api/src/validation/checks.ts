@@ -1,5 +1,20 @@
 // Small building blocks of validation code.
-import { type FieldError, type FieldPath, invalid, notSupported, Quantity, required } from "@lenj/apimachinery";
+import {
+  duplicate,
+  type FieldError,
+  type FieldPath,
+  forbidden,
+  invalid,
+  isDNS1123Subdomain,
+  notSupported,
+  patternMessage,
+  Quantity,
+  required,
+  tooLong,
+  validateAnnotations,
+  validateLabels,
+} from "@lenj/apimachinery";
+import type { metav1 } from "@lenj/proto/k8s";
 
 /** Runs a check on every item with its path. */
 export function checkEach<T>(
@@ -70,84 +85,6 @@ export function checkLocalNonReservedPath(value: string, path: FieldPath): Field
   return errors;
 }
 
-const octet = "(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
-const ipv4Pattern = new RegExp(`^${octet}(?:\\.${octet}){3}$`);
-
-export function isIPv4(value: string): boolean {
-  return ipv4Pattern.test(value);
-}
-
-export function isIPv6(value: string): boolean {
-  if (!value.includes(":") || !/^[0-9a-fA-F:.]+$/.test(value)) return false;
-  const [head = "", tail, ...more] = value.split("::");
-  if (more.length > 0) return false;
-  const groups = (part: string): number => {
-    if (part === "") return 0;
-    let count = 0;
-    const pieces = part.split(":");
-    for (const [position, piece] of pieces.entries()) {
-      if (position === pieces.length - 1 && piece.includes(".")) {
-        if (!isIPv4(piece)) return Number.NaN;
-        count += 2;
-      } else if (/^[0-9a-fA-F]{1,4}$/.test(piece)) count += 1;
-      else return Number.NaN;
-    }
-    return count;
-  };
-  const total = groups(head) + (tail === undefined ? 0 : groups(tail));
-  return tail === undefined ? total === 8 : total <= 7;
-}
-
-/** As RFC 5952 has it: lower case, no leading zeros, the longest run of zeros left out. `value` is a valid address. */
-export function canonicalIP(value: string): string {
-  return isIPv4(value) ? value : new URL(`http://[${value}]`).hostname.slice(1, -1);
-}
-
-/** Names that are addresses: one text for each address. Source: k8s.io/apimachinery pkg/util/validation IsValidIP. */
-export function nameIsIP(name: string): string[] {
-  if (!isIPv4(name) && !isIPv6(name)) return ["must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"];
-  const canonical = canonicalIP(name);
-  if (canonical.startsWith("::ffff:") && canonical.split(":").length === 5) return ["must not be an IPv4-mapped IPv6 address"];
-  return canonical === name ? [] : [`must be in canonical form (${JSON.stringify(canonical)})`];
-}
-
-export function checkIP(value: string, path: FieldPath): FieldError[] {
-  return isIPv4(value) || isIPv6(value) ? [] : [invalid(path, value, "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)")];
-}
-
-/** Where a service's traffic may go: no address that means the machine or its own network. Source: pkg/apis/core/validation ValidateEndpointIP. */
-export function checkEndpointIP(value: string, path: FieldPath): FieldError[] {
-  const errors = checkIP(value, path);
-  if (errors.length > 0) return errors;
-  const address = isIPv4(value) ? value : unmapped(canonicalIP(value));
-  const range = reservedRanges.find(([pattern]) => pattern.test(address));
-  return range === undefined ? [] : [invalid(path, value, range[1].replace("%", value))];
-}
-
-const reservedRanges: readonly (readonly [RegExp, string])[] = [
-  [/^(0\.0\.0\.0|::)$/, "may not be unspecified (%)"],
-  [/^(127\.|::1$)/, "may not be in the loopback range (127.0.0.0/8, ::1/128)"],
-  [/^(169\.254\.|fe[89ab][0-9a-f]:)/, "may not be in the link-local range (169.254.0.0/16, fe80::/10)"],
-  [/^(224\.0\.0\.|ff[0-9a-f]2:)/, "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)"],
-];
-
-/** IPv4 in the form of IPv6 is IPv4. */
-function unmapped(canonical: string): string {
-  const [, high, low] = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(canonical) ?? [];
-  if (high === undefined || low === undefined) return canonical;
-  return [high, low].flatMap((half) => [Number.parseInt(half, 16) >> 8, Number.parseInt(half, 16) & 0xff]).join(".");
-}
-
-export function isCIDR(value: string): boolean {
-  const [address = "", bits, ...more] = value.split("/");
-  if (bits === undefined || more.length > 0 || !/^(0|[1-9][0-9]{0,2})$/.test(bits)) return false;
-  return (isIPv4(address) && Number(bits) <= 32) || (isIPv6(address) && Number(bits) <= 128);
-}
-
-export function checkCIDR(value: string, path: FieldPath): FieldError[] {
-  return isCIDR(value) ? [] : [invalid(path, value, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")];
-}
-
 /** A port by number or by name. */
 export function checkPort(
   value: number | string | undefined,
@@ -156,4 +93,48 @@ export function checkPort(
 ): FieldError[] {
   if (typeof value === "string") return checkRule(value, path, rules.name);
   return rules.number(value ?? 0).map((message) => invalid(path, value ?? 0, message));
+}
+
+/** A Duplicate error for each value that an earlier position has too. */
+export function checkUnique(values: readonly unknown[] | undefined, path: FieldPath, field?: string): FieldError[] {
+  const seen = new Set<unknown>();
+  return checkEach(values, path, (value, at) => {
+    if (seen.has(value)) return [duplicate(field === undefined ? at : at.child(field), value)];
+    seen.add(value);
+    return [];
+  });
+}
+
+/** As checkRule, for fields that may be absent and may not be empty. */
+export function checkGivenRule(value: string | undefined, path: FieldPath, rule: (value: string) => string[]): FieldError[] {
+  return value === undefined ? [] : checkRule(value, path, rule);
+}
+
+/** The name of a CSI or DRA driver. */
+export function checkDriverName(name: string | undefined, path: FieldPath): FieldError[] {
+  if (!name) return [required(path)];
+  const errors = isDNS1123Subdomain(name.toLowerCase()).map((message) => invalid(path, name, message));
+  return name.length > 63 ? [tooLong(path, 63), ...errors] : errors;
+}
+
+const urlPathPattern = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+";
+
+/** `example.com/name`. */
+export function checkPrefixedPath(text: string, path: FieldPath): FieldError[] {
+  if (text === "") return [required(path)];
+  const [host = "", rest = ""] = text.split(/\/(.*)/s);
+  if (host === "" || rest === "") return [invalid(path, text, 'must be a domain-prefixed path (such as "acme.io/foo")')];
+  const errors = checkRule(host, path, isDNS1123Subdomain);
+  return new RegExp(`^${urlPathPattern}$`).test(rest)
+    ? errors
+    : [...errors, invalid(path, rest, patternMessage("Invalid path", urlPathPattern))];
+}
+
+/** The metadata of a template for other objects: labels and annotations, and nothing else. */
+export function checkTemplateMetadata({ labels, annotations, ...rest }: metav1.ObjectMeta = {}, path: FieldPath): FieldError[] {
+  return [
+    ...validateAnnotations(annotations, path.child("annotations")),
+    ...validateLabels(labels, path.child("labels")),
+    ...Object.keys(rest).map((field) => forbidden(path.child(field), "cannot be set")),
+  ];
 }

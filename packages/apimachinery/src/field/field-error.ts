@@ -25,7 +25,7 @@ export interface FieldError {
   readonly sparesStored?: true;
 }
 
-/** For rules that a released version did not have: an object that was stored in spite of one can still be changed, and deleted. */
+/** For subresources other than status: these errors do not count when the stored object has them too. Other updates do that by default. */
 export function sparingStored(errors: readonly FieldError[]): FieldError[] {
   return errors.map((error) => ({ ...error, sparesStored: true }));
 }

@@ -5,7 +5,7 @@ import { generateName, generateUID } from "../meta/generate-name.js";
 import { withoutNulls } from "../meta/json.js";
 import { type KubernetesObject, metadataOf, type ObjectMeta } from "../meta/object.js";
 import { nameIsPathSegment } from "../validation/names.js";
-import { validateObjectMeta } from "../validation/object-meta.js";
+import { validateFinalizerDomains, validateObjectMeta } from "../validation/object-meta.js";
 import { formatTime, type RequestContext } from "./context.js";
 import type { ResourceDeclaration } from "./declaration.js";
 
@@ -60,12 +60,12 @@ export function beforeCreate<T extends KubernetesObject>(
   ensureNamespace(meta, declaration, context);
   const { strategy } = declaration;
   if (declaration.hasGeneration) meta.generation = 1;
-  else delete meta.generation;
   strategy.prepareForCreate?.(object, context);
   const given = declaration.definition === undefined ? withoutNulls(object) : object;
   // The kind's own messages come first; the looser rule for names is the backstop.
   const own = [
     ...validateObjectMeta(meta, { namespaced: declaration.scope === "Namespaced", validateName: declaration.validateName }),
+    ...(declaration.needsQualifiedFinalizers === true ? validateFinalizerDomains(meta) : []),
     ...(strategy.validateCreate?.(given, context) ?? []),
   ];
   if (own.length > 0) throw newInvalid(declaration.gvk, meta.name ?? "", own);

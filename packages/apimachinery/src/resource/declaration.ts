@@ -117,6 +117,8 @@ export interface ResourceDeclaration<T extends KubernetesObject = KubernetesObje
   readonly allowCreateOnUpdate: boolean;
   /** Checks metadata.name, or the prefix of a name to be generated. Returns upstream's messages. */
   validateName(name: string, isPrefix: boolean): string[];
+  /** A finalizer must have a domain prefix unless it is a standard one. Default false. */
+  readonly needsQualifiedFinalizers?: boolean;
   /** Sets every default that a stored or submitted object may lack. Idempotent. */
   defaults(object: T): void;
   /** Defaults that make sense for new objects only (a Pod's enableServiceLinks is not one; a generated selector is). */
@@ -127,6 +129,8 @@ export interface ResourceDeclaration<T extends KubernetesObject = KubernetesObje
   readonly table: TableDefinition<T>;
   readonly gracefulDeletion: GracefulDeletion<T> | undefined;
   readonly defaultDeletionPolicy: DefaultDeletionPolicy;
+  /** Sent when a DELETE names no propagation policy. */
+  readonly defaultDeletionWarning?: string;
   /** DELETE answers with the deleted object in place of a Status. */
   readonly returnsDeletedObject: boolean;
   /** Sent as Warning headers on every request to the resource. */

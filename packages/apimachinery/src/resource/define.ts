@@ -94,6 +94,7 @@ interface StatusOptions<T extends KubernetesObject> {
   readonly keepMetadata?: readonly ("labels" | "annotations" | "ownerReferences" | "deletionTimestamp" | "finalizers")[] | "all";
   readonly prepareForUpdate?: UpdateStrategy<T>["prepareForUpdate"];
   readonly validateUpdate?: UpdateStrategy<T>["validateUpdate"];
+  readonly warningsOnUpdate?: UpdateStrategy<T>["warningsOnUpdate"];
 }
 
 /** The `status` endpoint: everything but status and part of metadata is taken from the stored object. */
@@ -118,6 +119,7 @@ export function statusSubresource<T extends KubernetesObject>(gvk: GroupVersionK
         else for (const field of kept) keep((object.metadata ??= {}), old.metadata ?? {}, field);
         options.prepareForUpdate?.(object, old, context);
       },
+      ...(options.warningsOnUpdate && { warningsOnUpdate: options.warningsOnUpdate }),
       ...(options.validateUpdate && { validateUpdate: options.validateUpdate }),
     },
   };

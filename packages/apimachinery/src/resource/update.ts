@@ -1,10 +1,10 @@
 // What the server does to an object before it replaces a stored one. Source: k8s.io/apiserver pkg/registry/rest/update.go.
 import { newInvalid } from "../errors/status-error.js";
-import type { FieldError } from "../field/field-error.js";
+import { type FieldError, invalid } from "../field/field-error.js";
 import { withoutNulls } from "../meta/json.js";
 import { type KubernetesObject, metadataOf } from "../meta/object.js";
 import { nameIsPathSegment } from "../validation/names.js";
-import { validateObjectMeta, validateObjectMetaUpdate } from "../validation/object-meta.js";
+import { validateFinalizerDomains, validateObjectMeta, validateObjectMetaUpdate } from "../validation/object-meta.js";
 import type { RequestContext } from "./context.js";
 import { ensureNamespace } from "./create.js";
 import type { ResourceDeclaration, UpdateStrategy } from "./declaration.js";
@@ -36,10 +36,16 @@ export function beforeUpdate<T extends KubernetesObject>(
   const isCustom = declaration.definition !== undefined;
   const after = isCustom ? object : withoutNulls(object);
   const before = isCustom ? old : withoutNulls(old);
+  // Custom resources have their own ratcheting, and a subresource may refuse an object as such.
+  const sparesAll = !isCustom && (strategy === declaration.strategy || strategy.keepsGeneration === true);
   const errors = [
     ...validateObjectMeta(meta, { namespaced: declaration.scope === "Namespaced", validateName: nameIsPathSegment }),
     ...validateObjectMetaUpdate(meta, oldMeta),
-    ...newErrors((changed) => strategy.validateUpdate?.(changed, before, context) ?? [], after, before),
+    ...(meta.generateName && meta.generateName !== oldMeta.generateName ? declaration.validateName(meta.generateName, true) : []).map(
+      (message) => invalid("metadata.generateName", meta.generateName, message),
+    ),
+    ...(declaration.needsQualifiedFinalizers === true ? validateFinalizerDomains(meta, oldMeta) : []),
+    ...newErrors((changed) => strategy.validateUpdate?.(changed, before, context) ?? [], after, before, sparesAll),
   ];
   if (errors.length > 0) throw newInvalid(declaration.gvk, meta.name ?? "", errors);
   const warnings = strategy.warningsOnUpdate?.(after, before, context) ?? [];
@@ -47,10 +53,12 @@ export function beforeUpdate<T extends KubernetesObject>(
   return warnings;
 }
 
-function newErrors<T>(validate: (object: T) => FieldError[], after: T, before: T): FieldError[] {
+/** Leaves out the errors that the stored object has too: it was accepted by an earlier release, and must stay writable and deletable. */
+function newErrors<T>(validate: (object: T) => FieldError[], after: T, before: T, sparesAll: boolean): FieldError[] {
   const errors = validate(after);
-  if (!errors.some(({ sparesStored }) => sparesStored)) return errors;
-  const stored = validate(before).filter(({ sparesStored }) => sparesStored);
+  const isSpared = ({ sparesStored }: FieldError): boolean => sparesAll || sparesStored === true;
+  if (!errors.some(isSpared)) return errors;
+  const stored = validate(before).filter(isSpared);
   return errors.filter((error) => !stored.some(({ field, body }) => field === error.field && body === error.body));
 }
 

@@ -42,6 +42,8 @@ function settledField({ schema, presence }: FieldSchema, given: unknown): unknow
     return presence === "or-null" ? null : undefined;
   }
   const settled = settledValue(schema, given);
+  // The stored form cannot tell an empty list from none, so a later read would show null.
+  if (presence === "always" && Array.isArray(settled) && settled.length === 0) return null;
   return presence === "non-zero" && isZero(schema, settled) ? undefined : settled;
 }
 

@@ -94,7 +94,7 @@ export function isQualifiedName(value: string): string[] {
     ];
   }
   if (name === "") errors.push(`name part ${emptyMessage}`);
-  else if (name.length > 63) errors.push(`name part ${maxLengthMessage(63)}`);
+  else if (name.length > 63) errors.push("name part must be no more than 63 bytes");
   if (!qualifiedNamePattern.test(name)) {
     errors.push(`name part ${patternMessage(qualifiedNameMessage, qualifiedName, "MyName", "my.name", "123-abc")}`);
   }
@@ -103,7 +103,7 @@ export function isQualifiedName(value: string): string[] {
 
 export function isLabelValue(value: string): string[] {
   const errors: string[] = [];
-  if (value.length > 63) errors.push(maxLengthMessage(63));
+  if (value.length > 63) errors.push("must be no more than 63 bytes");
   if (!labelValuePattern.test(value)) errors.push(patternMessage(labelValueMessage, labelValue, "MyValue", "my_value", "12345"));
   return errors;
 }

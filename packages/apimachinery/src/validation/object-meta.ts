@@ -165,3 +165,17 @@ export function validateObjectMetaUpdate(meta: ObjectMeta, old: ObjectMeta, path
   }
   return errors;
 }
+
+const standardFinalizers: ReadonlySet<string> = new Set(["kubernetes", "orphan", "foregroundDeletion"]);
+
+export function validateFinalizerDomain(finalizer: string, path: FieldPath): FieldError[] {
+  if (finalizer.includes("/") || standardFinalizers.has(finalizer)) return [];
+  return [invalid(path, finalizer, "name is neither a standard finalizer name nor is it fully qualified")];
+}
+
+/** Finalizers that `old` has already are not checked. */
+export function validateFinalizerDomains(meta: ObjectMeta, old?: ObjectMeta): FieldError[] {
+  return (meta.finalizers ?? []).flatMap((finalizer, position) =>
+    old?.finalizers?.includes(finalizer) ? [] : validateFinalizerDomain(finalizer, FieldPath.of("metadata", "finalizers").index(position)),
+  );
+}

@@ -136,14 +136,15 @@ function unionOf(links: () => readonly Authorizer[]): Authorizer {
       return { decision: "noOpinion", reason: reasons.join("\n"), ...(problems.length > 0 && { problem: joinProblems(problems) }) };
     },
     rulesFor: (user, namespace) => {
-      if (user.groups.includes("system:masters")) {
-        return {
-          resourceRules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
-          nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["*"] }],
-          incomplete: false,
-        };
-      }
-      return joinRules(links().flatMap((authorizer) => authorizer.rulesFor?.(user, namespace) ?? []));
+      const rules = joinRules(links().flatMap((authorizer) => authorizer.rulesFor?.(user, namespace) ?? []));
+      // RBAC lists the rights of system:masters by its cluster-admin binding. They have them without it, too.
+      const isListed = rules.nonResourceRules.some(({ verbs, nonResourceURLs }) => verbs.includes("*") && nonResourceURLs?.includes("*"));
+      if (isListed || !user.groups.includes("system:masters")) return rules;
+      return {
+        resourceRules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
+        nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["*"] }],
+        incomplete: false,
+      };
     },
   };
 }

@@ -73,7 +73,7 @@ function reviewRules({ authorizer }: ReviewParts, { object, user }: ReviewReques
   const { spec } = object as KubeObject & authorizationv1.SelfSubjectRulesReview;
   if (!spec?.namespace) throw newBadRequest("no namespace on request");
   const rules = authorizer.rulesFor?.(user, spec.namespace) ?? { resourceRules: [], nonResourceRules: [], incomplete: true };
-  return { ...object, status: rules } as unknown as KubeObject;
+  return { apiVersion: object.apiVersion, kind: object.kind, metadata: {}, spec: {}, status: rules } as unknown as KubeObject;
 }
 
 function attributesOf(spec: authorizationv1.SelfSubjectAccessReviewSpec, user: UserInfo): AuthorizerAttributes {

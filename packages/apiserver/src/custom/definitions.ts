@@ -223,7 +223,11 @@ export function definitionExtension(declaration: ResourceDeclaration): ResourceE
       const meta = (definition.metadata ??= {});
       if (meta.deletionTimestamp) return beforeDelete(declaration, object, options, context);
       if (meta.finalizers?.includes(finalizer) !== true) meta.finalizers = [...(meta.finalizers ?? []), finalizer];
+      const { generation } = meta;
       const outcome = beforeDelete(declaration, object, options, context);
+      // Upstream marks a definition by its own code, which sets the timestamp alone.
+      meta.generation = generation;
+      delete meta.deletionGracePeriodSeconds;
       definition.status = withCondition(
         cloneJSON(definition.status ?? ({} as apiextensionsv1.CustomResourceDefinitionStatus)),
         {

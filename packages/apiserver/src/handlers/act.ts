@@ -23,5 +23,9 @@ export async function actOn(machine: Machine, call: Call, body: KubernetesObject
   await admitted.validate();
   if (action !== undefined) return action(machine, call, body, options);
   const { user, namespace, name, signal } = call;
-  return review?.({ user, namespace, name, object: body, dryRun, signal }) ?? {};
+  const answer = (await review?.({ user, namespace, name, object: body, dryRun, signal })) ?? {};
+  // An answer that repeats the question also shows who asked it.
+  if ((answer as { spec?: unknown }).spec !== (body as { spec?: unknown }).spec || !("spec" in body)) return answer;
+  await machine.managedFields.onCreate(body, { call, options });
+  return { ...answer, metadata: { ...body.metadata, ...(declaration.scope === "Namespaced" && { namespace }) } };
 }

@@ -30,6 +30,8 @@ export async function applyObject(machine: Machine, call: Call, request: PatchRe
     }
     const object = await apply(undefined);
     if (object.metadata?.uid) throw newConflict(groupResourceOf(call), call.name, uidWithoutObject(object.metadata.uid));
+    // An exported manifest carries the version that it had in another cluster.
+    if (!options.dryRun) delete object.metadata?.resourceVersion;
     await call.authorize?.("create");
     try {
       return { state: await createObject(machine, call, object, options, { hasManagedFields: true }), isNew: true };
@@ -62,6 +64,7 @@ export async function appliedObject(machine: Machine, call: Call, { live, config
     throw newPlainError(`failed to convert new object (${namespace}/${name}; ${formatKind(gvk)}) to proper version: ${error.message}`);
   }
   checkName(object, call);
+  if (object.metadata?.managedFields?.length === 0) delete object.metadata.managedFields;
   return object;
 }
 

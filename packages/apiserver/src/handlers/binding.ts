@@ -20,6 +20,7 @@ export async function bindPod(machine: Machine, call: Call, body: KubernetesObje
   const binding = body as corev1.Binding;
   if (binding.metadata?.name !== undefined && binding.metadata.name !== "" && binding.metadata.name !== call.name)
     throw newBadRequest("name in URL does not match name in Binding object");
+  if (call.name === "") throw newBadRequest("Name parameter required.");
   const target = binding.target ?? {};
   const errors = [];
   if (target.kind !== undefined && target.kind !== "" && target.kind !== "Node")

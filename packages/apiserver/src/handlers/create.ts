@@ -7,6 +7,7 @@ import {
   isStatusError,
   type KubernetesObject,
   metadataOf,
+  newAlreadyExists,
   newBadRequest,
   newGenerateNameConflict,
   newPlainError,
@@ -60,9 +61,10 @@ export async function createObject(
     },
   });
   const isGenerated = !meta.name && Boolean(meta.generateName);
+  const untouched = isGenerated ? cloneJSON(object) : object;
   for (let attempt = 1; ; attempt += 1) {
     // Another name for the same admitted object.
-    const candidate = isGenerated ? cloneJSON(object) : object;
+    const candidate = attempt === 1 ? object : cloneJSON(untouched);
     initializeNewObject(candidate, context);
     try {
       return await createOnce(call, candidate, { admitted, context });
@@ -84,17 +86,26 @@ async function createOnce(
   try {
     for (const warning of beforeCreate(declaration, object, context)) call.warnings.add(warning);
     await admitted.validate(object);
-    // Upstream finds it in its storage, so whatever else is wrong is said first.
-    if (object.metadata?.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");
     const store = storeOf(resource);
     const key = store.keyOf(call.namespace, object.metadata?.name ?? "");
-    if (context.dryRun) return new CachedObject(key, 0, object);
-    const created = await store.create(key, object, call.signal);
+    const stored = asReadBack(call, object);
+    if (context.dryRun) {
+      if ((await store.get(key, call.signal)) !== undefined) throw newAlreadyExists(groupResourceOf(call), object.metadata?.name ?? "");
+      return new CachedObject(key, 0, resource.codec.settle(stored, declaration.gvk));
+    }
+    // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
+    if (object.metadata?.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");
+    const created = await store.create(key, stored, call.signal);
     isCommitted = true;
     return created;
   } finally {
     await finish(isCommitted);
   }
+}
+
+/** A custom resource with the defaults that its strategy removed: every read adds them, the default of `status` among them. */
+function asReadBack({ endpoint: { declaration, resource } }: Call, object: KubernetesObject): KubernetesObject {
+  return declaration.definition === undefined ? object : resource.codec.normalize(object, declaration.gvk).object;
 }
 
 export function writeOptionsDocument(kind: string, options: WriteOptions): Record<string, unknown> {

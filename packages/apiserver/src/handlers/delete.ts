@@ -46,6 +46,8 @@ export async function deleteObject(machine: Machine, call: Call, options: Delete
     },
     call.signal,
   );
+  const warning = declaration.defaultDeletionWarning;
+  if (warning !== undefined && (options.propagationPolicy ?? options.orphanDependents ?? null) === null) call.warnings.add(warning);
   if (change === "removed") await extension?.afterDelete?.(state.object);
   return { state, isGone };
 }

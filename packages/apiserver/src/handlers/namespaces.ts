@@ -14,6 +14,7 @@ export function createNamespaceExtension(declaration: ResourceDeclaration): Reso
       const hasContent = (namespace.spec?.finalizers ?? []).length > 0;
       if (hasContent) (namespace.metadata ??= {}).finalizers = [...(namespace.metadata.finalizers ?? []), contentRemains];
       const outcome = beforeDelete(declaration, object, options, context);
+      if (hasContent) delete namespace.metadata?.deletionGracePeriodSeconds;
       const remaining = (namespace.metadata?.finalizers ?? []).filter((finalizer) => finalizer !== contentRemains);
       if (namespace.metadata !== undefined) {
         if (remaining.length === 0) delete namespace.metadata.finalizers;

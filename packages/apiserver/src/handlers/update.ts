@@ -83,7 +83,10 @@ export async function updateObject(machine: Machine, call: Call, request: Update
       },
       call.signal,
     );
-    if (request.options.dryRun) return { state: new CachedObject(key, state.revision, planned as KubernetesObject), isNew: false };
+    if (request.options.dryRun) {
+      const object = call.endpoint.resource.codec.settle(planned as KubernetesObject, call.endpoint.declaration.gvk);
+      return { state: new CachedObject(key, state.revision, object), isNew: false };
+    }
     isCommitted = true;
     if (change === "removed") await extension?.afterDelete?.(state.object);
     return { state, isNew: false };

@@ -74,7 +74,9 @@ describe.each(
     const before = gvk.kind === "EndpointSlice" ? 2 : 1;
     expect((await send("GET", url)).metadata.generation).toBe(hasGeneration ? before : undefined);
     if (change === undefined) return;
-    expect((await send("PATCH", url, change, merge)).metadata.generation).toBe(hasGeneration ? before + 1 : undefined);
+    // Upstream counts a CSIDriver's changes from 0, and a PriorityClass's not at all.
+    const after = ["CSIDriver", "PriorityClass"].includes(gvk.kind) ? 1 : hasGeneration ? before + 1 : undefined;
+    expect((await send("PATCH", url, change, merge)).metadata.generation).toBe(after);
   });
 
   if (subresources.some((subresource) => subresource.name === "status"))

@@ -1,11 +1,13 @@
 // What services have allocated: cluster IPs and node ports, taken before the service is written and given back when it is not.
 // Source: pkg/registry/core/service/storage (alloc.go, storage.go).
+
 import { keepServiceAllocations } from "@lenj/api";
 import { type FieldError, field, type KubernetesObject, newInternalError, newInvalid } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { parseIP } from "../core/ip-range.js";
 import type { FinishWrite, ResourceExtension } from "../handlers/extension.js";
 import { type AddressAllocator, type AddressOwner, AllocationError } from "./address-allocator.js";
+import { chooseFamilies } from "./ip-families.js";
 import type { PortAllocator } from "./port-allocator.js";
 
 export interface ServiceAllocators {
@@ -56,9 +58,14 @@ class Allocation {
     const spec = (this.service.spec ??= {});
     if (this.before !== undefined) keepServiceAllocations(this.service, { spec: this.before });
     if (spec.type === "ExternalName") return;
-    chooseFamilies(spec, this.allocators);
+    const errors = chooseFamilies(
+      spec,
+      this.before,
+      this.allocators.addresses.map(({ family }) => family),
+    );
+    if (errors.length > 0) throw newInvalid(kind, this.service.metadata?.name ?? "", errors);
     await this.#takeAddresses(spec);
-    await this.#takePorts(spec);
+    if (spec.type === "NodePort" || spec.type === "LoadBalancer") await this.#takePorts(spec);
   }
 
   /** Gives back what a failed write took, or what a successful one no longer needs. */
@@ -76,11 +83,8 @@ class Allocation {
   }
 
   async #takeAddresses(spec: Spec): Promise<void> {
-    if (spec.clusterIP === "None" || spec.clusterIPs?.[0] === "None") {
-      spec.clusterIP = "None";
-      spec.clusterIPs = ["None"];
-      return;
-    }
+    // Validation refuses to give a headless service an address.
+    if (spec.clusterIP === "None" || this.before?.clusterIP === "None") return;
     const owner: AddressOwner = { namespace: this.service.metadata?.namespace ?? "", name: this.service.metadata?.name ?? "" };
     const held = addressesOf(this.before);
     const addresses: string[] = [];
@@ -135,7 +139,9 @@ class Allocation {
     }
     if (spec.type !== "LoadBalancer" || spec.externalTrafficPolicy !== "Local") return;
     if (!spec.healthCheckNodePort) spec.healthCheckNodePort = await this.#takeAnyPort();
-    else if (!held.has(spec.healthCheckNodePort)) await this.#takePort(spec.healthCheckNodePort, "spec.healthCheckNodePort");
+    // Validation refuses to replace the port: nothing is taken for that.
+    else if (!held.has(spec.healthCheckNodePort) && !this.before?.healthCheckNodePort)
+      await this.#takePort(spec.healthCheckNodePort, "spec.healthCheckNodePort");
   }
 
   async #takePort(port: number, path: string): Promise<void> {
@@ -162,25 +168,6 @@ class Allocation {
   #invalid(error: FieldError): Error {
     return newInvalid(kind, this.service.metadata?.name ?? "", [error]);
   }
-}
-
-function chooseFamilies(spec: Spec, { addresses }: ServiceAllocators): void {
-  const served = addresses.map((allocator) => allocator.family);
-  if (spec.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP];
-  if (!spec.clusterIP && spec.clusterIPs?.[0]) spec.clusterIP = spec.clusterIPs[0];
-  const named = (spec.clusterIPs ?? []).flatMap((address) => parseIP(address)?.family ?? []);
-  // A headless service without selector may have endpoints of any family. Source: alloc.go defaultOnWrite.
-  spec.ipFamilyPolicy ??= (spec.ipFamilies ?? []).length > 1 || named.length > 1 ? "RequireDualStack" : "SingleStack";
-  const families = spec.ipFamilies ?? (named.length > 0 ? named : served.slice(0, 1));
-  const unserved = families.find((family) => !served.includes(family as (typeof served)[number]));
-  if (unserved !== undefined) throw newInvalid(kind, "", [field.invalid("spec.ipFamilies[0]", unserved, "not configured on this cluster")]);
-  if (spec.ipFamilyPolicy === "RequireDualStack" && served.length < 2) {
-    throw newInvalid(kind, "", [
-      field.invalid("spec.ipFamilyPolicy", spec.ipFamilyPolicy, "this cluster is not configured for dual-stack services"),
-    ]);
-  }
-  if (spec.ipFamilyPolicy !== "SingleStack") for (const family of served) if (!families.includes(family)) families.push(family);
-  spec.ipFamilies = spec.ipFamilyPolicy === "SingleStack" ? families.slice(0, 1) : families;
 }
 
 export function addressesOf(spec: Spec | undefined): string[] {

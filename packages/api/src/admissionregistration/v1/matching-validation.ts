@@ -11,7 +11,7 @@ import {
   validateLabelSelector,
 } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
-import { checkEach, checkOneOf, checkOptionalOneOf, checkRequired, checkRequiredRule, checkRule } from "../../validation/checks.js";
+import { checkEach, checkOptionalOneOf, checkRequired, checkRequiredRule, checkRule } from "../../validation/checks.js";
 
 export const failurePolicies = ["Fail", "Ignore"];
 export const matchPolicies = ["Equivalent", "Exact"];
@@ -59,7 +59,7 @@ export function checkMatchResources(resources: admissionregistrationv1.MatchReso
   if (resources === undefined) return [];
   const { matchPolicy, namespaceSelector, objectSelector, resourceRules, excludeResourceRules } = resources;
   return [
-    ...checkOneOf(matchPolicy, path.child("matchPolicy"), matchPolicies),
+    ...checkOptionalOneOf(matchPolicy, path.child("matchPolicy"), matchPolicies),
     ...validateLabelSelector(namespaceSelector, path.child("namespaceSelector")),
     ...validateLabelSelector(objectSelector, path.child("objectSelector")),
     ...checkEach(resourceRules, path.child("resourceRules"), checkNamedRule),

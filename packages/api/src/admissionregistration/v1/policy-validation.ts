@@ -41,7 +41,7 @@ type AnySpec = Pick<
 function checkShared(spec: AnySpec): FieldError[] {
   const constraints = root.child("matchConstraints");
   return [
-    ...checkOneOf(spec.failurePolicy, root.child("failurePolicy"), failurePolicies),
+    ...checkOptionalOneOf(spec.failurePolicy, root.child("failurePolicy"), failurePolicies),
     ...(spec.paramKind === undefined ? [] : checkParamKind(spec.paramKind, root.child("paramKind"))),
     ...checkRequired(spec.matchConstraints, constraints),
     ...checkMatchResources(spec.matchConstraints, constraints),

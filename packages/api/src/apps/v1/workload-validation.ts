@@ -2,9 +2,10 @@
 import {
   compileLabelSelector,
   type FieldError,
-  type FieldPath,
+  FieldPath,
   forbidden,
   invalid,
+  type KubernetesObject,
   type LabelSelector,
   notSupported,
   percentOf,
@@ -31,7 +32,9 @@ interface WorkloadNames {
 export function validateSelectorAndTemplate(spec: Replicated, path: FieldPath, names: WorkloadNames): FieldError[] {
   const errors: FieldError[] = [];
   const { selector } = spec;
-  if (selector === undefined || selector === null) errors.push(required(path.child("selector")));
+  // A DaemonSet's missing selector selects nothing, which is reported at the template's labels.
+  const isDaemonSet = names.runner === "DaemonSet";
+  if (selector === undefined || selector === null) errors.push(...(isDaemonSet ? [] : [required(path.child("selector"))]));
   else {
     errors.push(...validateLabelSelector(selector, path.child("selector")));
     if (isEmptySelector(selector)) errors.push(invalid(path.child("selector"), selector, `empty selector is invalid for ${names.kind}`));
@@ -44,8 +47,7 @@ export function validateSelectorAndTemplate(spec: Replicated, path: FieldPath, n
       errors.push(invalid(at.child("metadata", "labels"), template.metadata?.labels, "`selector` does not match template `labels`"));
     }
   } catch {
-    errors.push(invalid(path.child("selector"), selector, "invalid label selector"));
-    return errors;
+    if (!isDaemonSet) return [...errors, invalid(path.child("selector"), selector, "invalid label selector")];
   }
   errors.push(...validatePodTemplate(template, at));
   const restartPolicy = template.spec?.restartPolicy;
@@ -86,4 +88,29 @@ export function validateNotGreater(
 
 export function validateCollisionCount(count: number | undefined, old: number | undefined, path: FieldPath): FieldError[] {
   return old !== undefined && (count ?? -1) < old ? [invalid(path.child("collisionCount"), count ?? 0, "cannot be decremented")] : [];
+}
+
+/** Of a ReplicaSet or a ReplicationController. */
+export function validateReplicaStatus({ status = {} }: KubernetesObject & { readonly status?: object | undefined }): FieldError[] {
+  const path = FieldPath.of("status");
+  return [
+    ...validateCounters(status, path, [
+      "replicas",
+      "fullyLabeledReplicas",
+      "readyReplicas",
+      "availableReplicas",
+      "observedGeneration",
+      "terminatingReplicas",
+    ]),
+    ...validateNotGreater(status, path, {
+      fields: ["fullyLabeledReplicas", "readyReplicas", "availableReplicas"],
+      whole: "replicas",
+      message: "cannot be greater than status.replicas",
+    }),
+    ...validateNotGreater(status, path, {
+      fields: ["availableReplicas"],
+      whole: "readyReplicas",
+      message: "cannot be greater than readyReplicas",
+    }),
+  ];
 }

@@ -10,7 +10,7 @@ import {
   required,
 } from "@lenj/apimachinery";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
-import { checkEach, checkOneOf, checkOptionalOneOf, checkRange, checkRequired, checkRule } from "../../validation/checks.js";
+import { checkEach, checkOptionalOneOf, checkRange, checkRequired, checkRule, checkUnique } from "../../validation/checks.js";
 
 const root = FieldPath.of("spec");
 const precedenceMax = 10_000;
@@ -167,7 +167,7 @@ function checkLimited(limited: flowcontrolv1.LimitedPriorityLevelConfiguration, 
   const type = limitResponse?.type;
   return [
     ...checkShares(limited, path),
-    ...checkOneOf(type, response.child("type"), ["Queue", "Reject"]),
+    ...checkOptionalOneOf(type ?? "", response.child("type"), ["Queue", "Reject"]),
     ...(type === "Reject" && limitResponse?.queuing !== undefined
       ? [forbidden(queuing, "must be nil if limited.limitResponse.type is not Limited")]
       : []),
@@ -196,4 +196,10 @@ function checkQueuing(
     ...(queues > queuesMax ? [invalid(path.child("queues"), queues, `must not be greater than ${queuesMax}`)] : []),
     ...checkHand(),
   ];
+}
+
+export function validateConditionTypes({ status }: flowcontrolv1.FlowSchema | flowcontrolv1.PriorityLevelConfiguration): FieldError[] {
+  const path = FieldPath.of("status", "conditions");
+  const types = status?.conditions?.map(({ type = "" }) => type);
+  return [...checkEach(types, path, (type, at) => checkRequired(type, at.child("type"))), ...checkUnique(types, path, "type")];
 }

@@ -7,17 +7,16 @@ import {
   isDNS1123Label,
   isDNS1123Subdomain,
   isPathSegmentName,
-  patternMessage,
   required,
   tooLong,
   validateImmutable,
 } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
-import { checkCIDR, checkEach, checkOneOf, checkOptionalRule, checkRequiredRule, checkRule } from "../../validation/checks.js";
+import { checkCIDR, checkInterfaceAddress } from "../../validation/addresses.js";
+import { checkEach, checkGivenRule, checkOptionalOneOf, checkPrefixedPath, checkRequiredRule, checkRule } from "../../validation/checks.js";
 
 const root = FieldPath.of("spec");
 const controllerMax = 250;
-const pathPattern = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+";
 
 export function validateIngressClass({ spec = {} }: networkingv1.IngressClass, old?: networkingv1.IngressClass): FieldError[] {
   const { controller = "", parameters } = spec;
@@ -30,28 +29,25 @@ export function validateIngressClass({ spec = {} }: networkingv1.IngressClass, o
   ];
 }
 
-function checkPrefixedPath(text: string, path: FieldPath): FieldError[] {
-  if (text === "") return [required(path)];
-  const [host = "", rest = ""] = text.split(/\/(.*)/s);
-  if (host === "" || rest === "") return [invalid(path, text, 'must be a domain-prefixed path (such as "acme.io/foo")')];
-  const errors = checkRule(host, path, isDNS1123Subdomain);
-  return new RegExp(`^${pathPattern}$`).test(rest) ? errors : [...errors, invalid(path, rest, patternMessage("Invalid path", pathPattern))];
-}
-
 function checkParameters(
   { apiGroup, kind, name, scope, namespace }: networkingv1.IngressClassParametersReference,
   path: FieldPath,
 ): FieldError[] {
   const at = path.child("namespace");
   return [
-    ...checkOptionalRule(apiGroup, path.child("apiGroup"), isDNS1123Subdomain),
+    ...checkGivenRule(apiGroup, path.child("apiGroup"), isDNS1123Subdomain),
     ...checkRequiredRule(kind, path.child("kind"), isPathSegmentName),
     ...checkRequiredRule(name, path.child("name"), isPathSegmentName),
-    ...checkOneOf(scope, path.child("scope"), ["Cluster", "Namespace"]),
+    ...checkOptionalOneOf(scope, path.child("scope"), ["Cluster", "Namespace"]),
     ...(scope === "Namespace" && namespace === undefined ? [required(at, "`parameters.scope` is set to 'Namespace'")] : []),
     ...(scope === "Namespace" && namespace !== undefined ? checkRule(namespace, at, isDNS1123Label) : []),
     ...(scope === "Cluster" && namespace !== undefined ? [forbidden(at, "`parameters.scope` is set to 'Cluster'")] : []),
   ];
+}
+
+function checkCanonicalCIDR(range: string, path: FieldPath): FieldError[] {
+  const errors = checkCIDR(range, path);
+  return errors.length > 0 ? errors : checkInterfaceAddress(range, path);
 }
 
 /** One range may be joined by one of the other family; else they stay as they are. */
@@ -68,7 +64,7 @@ export function validateServiceCIDR({ spec }: networkingv1.ServiceCIDR, old?: ne
   const why = "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64";
   return [
     ...changed,
-    ...checkEach(ranges, path, checkCIDR),
+    ...checkEach(ranges, path, checkCanonicalCIDR),
     ...(ranges.length === 2 && isIPv6[0] === isIPv6[1] ? [invalid(path, ranges, why)] : []),
   ];
 }

@@ -1,7 +1,16 @@
 // Rules that both kinds of binding, and both kinds of role, share. Source: kubernetes pkg/apis/rbac.
-import { type FieldError, FieldPath, invalid, isDNS1123Subdomain, notSupported, required, semanticEqual } from "@lenj/apimachinery";
+import {
+  type FieldError,
+  FieldPath,
+  invalid,
+  isDNS1123Subdomain,
+  isPathSegmentName,
+  notSupported,
+  required,
+  semanticEqual,
+} from "@lenj/apimachinery";
 import type { rbacv1 } from "@lenj/proto/k8s";
-import { checkEach, checkOptionalRule } from "../../validation/checks.js";
+import { checkEach, checkOptionalRule, checkRequiredRule } from "../../validation/checks.js";
 
 export const rbacGroup = "rbac.authorization.k8s.io";
 
@@ -18,7 +27,7 @@ export function validateBinding({ roleRef, subjects }: Binding, options: { names
   const errors: FieldError[] = [];
   if (roleRef?.apiGroup !== rbacGroup) errors.push(notSupported(at.child("apiGroup"), roleRef?.apiGroup ?? "", [rbacGroup]));
   if (!kinds.includes(roleRef?.kind ?? "")) errors.push(notSupported(at.child("kind"), roleRef?.kind ?? "", kinds));
-  if (!roleRef?.name) errors.push(required(at.child("name")));
+  errors.push(...checkRequiredRule(roleRef?.name, at.child("name"), isPathSegmentName));
   return [
     ...errors,
     ...checkEach(subjects, FieldPath.of("subjects"), (subject, where) => validateSubject(subject, where, options.namespaced)),

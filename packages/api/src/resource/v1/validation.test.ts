@@ -1,12 +1,7 @@
 import { FieldPath, formatFieldError } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
-import {
-  defaultRequests,
-  dropStatusOfReturnedDevices,
-  validateClaimStatus,
-  validateDeviceClaim,
-  validateDeviceClass,
-} from "./validation.js";
+import { dropStatusOfReturnedDevices, validateClaimStatus } from "./resource-claim/status.js";
+import { defaultRequests, validateDeviceClaim, validateDeviceClass } from "./validation.js";
 
 const exactly = { deviceClassName: "gpu" } as resourcev1.ExactDeviceRequest;
 
@@ -41,8 +36,12 @@ it.each<[string, resourcev1.DeviceRequest[], string[]]>([
 
 it("knows the requests that constraints name", () => {
   const requests = [{ name: "a", exactly: { ...exactly, allocationMode: "ExactCount" as const, count: 1 } }];
-  expect(validateDeviceClaim({ requests, constraints: [{ requests: ["a"] }] }, FieldPath.of("x"))).toEqual([]);
-  expect(validateDeviceClaim({ requests, constraints: [{ requests: ["b"] }] }, FieldPath.of("x"))).toHaveLength(1);
+  expect(validateDeviceClaim({ requests, constraints: [{ requests: ["a"], matchAttribute: "a.example/b" }] }, FieldPath.of("x"))).toEqual(
+    [],
+  );
+  expect(
+    validateDeviceClaim({ requests, constraints: [{ requests: ["b"], matchAttribute: "a.example/b" }] }, FieldPath.of("x")),
+  ).toHaveLength(1);
   expect(validateDeviceClass({ spec: { selectors: [{}], config: [{}] } })).toHaveLength(2);
 });
 

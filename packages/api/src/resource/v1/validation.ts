@@ -1,54 +1,85 @@
 // Claims of devices and their classes. Source: pkg/apis/resource/validation, pkg/apis/resource/v1/defaults.go.
 // Expressions are compiled by the api-server's admission.
+
 import {
-  duplicate,
   type FieldError,
   FieldPath,
-  forbidden,
   invalid,
   isDNS1123Label,
   isDNS1123Subdomain,
+  isJSONObject,
+  isLabelValue,
+  isQualifiedName,
   required,
+  stringifyExactJSON,
   tooLong,
   tooMany,
-  validateImmutable,
 } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
-import { checkEach, checkOneOf, checkRequiredRule, checkRule } from "../../validation/checks.js";
+import { isExtendedResource } from "../../core/v1/resources/resource-names.js";
+import {
+  checkDriverName,
+  checkEach,
+  checkGivenRule,
+  checkOneOf,
+  checkOptionalOneOf,
+  checkOptionalRule,
+  checkRequiredRule,
+  checkRule,
+  checkUnique,
+} from "../../validation/checks.js";
+import { checkFew, validateAttributeName } from "./resource-slice/device-validation.js";
 
 type Request = resourcev1.ExactDeviceRequest | resourcev1.DeviceSubRequest;
 
-const most = { requests: 32, alternatives: 8, selectors: 32, reservations: 256 };
+const most = { requests: 32, constraints: 32, config: 32, alternatives: 8, selectors: 32, parameterBytes: 10 * 1024 };
 
 export function defaultRequests(devices: resourcev1.DeviceClaim | undefined): void {
   for (const { exactly, firstAvailable = [] } of devices?.requests ?? [])
     for (const request of exactly === undefined ? firstAvailable : [exactly, ...firstAvailable]) {
       request.allocationMode ||= "ExactCount";
       if (request.allocationMode === "ExactCount") request.count ||= 1;
+      for (const toleration of request.tolerations ?? []) toleration.operator ||= "Equal";
     }
 }
 
-export function validateDeviceClaim(
-  { requests = [], constraints = [], config = [] }: resourcev1.DeviceClaim,
-  path: FieldPath,
-): FieldError[] {
-  const known = new Set(
-    requests.flatMap(({ name = "", firstAvailable = [] }) => [name, ...firstAvailable.map((alternative) => `${name}/${alternative.name}`)]),
-  );
-  const references = (names: readonly string[] | undefined, at: FieldPath): FieldError[] =>
-    checkEach(names, at, (name, place) =>
-      known.has(name)
-        ? []
-        : [invalid(place, name, "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'")],
-    );
+export function validateDeviceClaim(claim: resourcev1.DeviceClaim, path: FieldPath): FieldError[] {
+  const { requests = [], constraints = [], config = [] } = claim;
   return [
     ...checkNamed(requests, path.child("requests"), most.requests, validateRequest),
-    ...checkEach(constraints, path.child("constraints"), (constraint, at) => references(constraint.requests, at.child("requests"))),
-    ...checkEach(config, path.child("config"), (each, at) => [
-      ...references(each.requests, at.child("requests")),
+    ...checkFew(constraints, path.child("constraints"), most.constraints, (constraint, at) => [
+      ...validateReferences(constraint.requests, claim, at.child("requests")),
+      ...validateConstraint(constraint, at),
+    ]),
+    ...checkFew(config, path.child("config"), most.config, (each, at) => [
+      ...validateReferences(each.requests, claim, at.child("requests")),
       ...validateConfiguration(each, at),
     ]),
   ];
+}
+
+export function validateReference(reference: string, { requests = [] }: resourcev1.DeviceClaim, path: FieldPath): FieldError[] {
+  const isKnown = requests.some(
+    ({ name, firstAvailable = [] }) =>
+      reference === name || firstAvailable.some((alternative) => reference === `${name}/${alternative.name}`),
+  );
+  return isKnown
+    ? []
+    : [invalid(path, reference, "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'")];
+}
+
+export function validateReferences(names: readonly string[] | undefined, claim: resourcev1.DeviceClaim, path: FieldPath): FieldError[] {
+  return [...checkFew(names ?? [], path, most.requests, (name, at) => validateReference(name, claim, at)), ...checkUnique(names, path)];
+}
+
+function validateConstraint(constraint: resourcev1.DeviceConstraint, path: FieldPath): FieldError[] {
+  const field = constraint.matchAttribute === undefined ? "distinctAttribute" : "matchAttribute";
+  const name = constraint[field];
+  if (name === undefined) return [required(path, 'exactly one of "matchAttribute" or "distinctAttribute" is required')];
+  const errors = validateAttributeName(name, path.child(field));
+  return name.includes("/")
+    ? errors
+    : [...errors, invalid(path.child(field), name, "a fully qualified name must be a domain and a name separated by a slash")];
 }
 
 /** Each item checked, and no name twice. */
@@ -58,11 +89,12 @@ function checkNamed<T extends { readonly name?: string }>(
   limit: number,
   check: (item: T, path: FieldPath) => FieldError[],
 ): FieldError[] {
-  if (items.length > limit) return [tooMany(path, items.length, limit)];
-  const names = items.map(({ name }) => name);
   return [
-    ...checkEach(items, path, check),
-    ...checkEach(names, path, (name, at, position) => (names.indexOf(name) < position ? [duplicate(at, name)] : [])),
+    ...checkFew(items, path, limit, check),
+    ...checkUnique(
+      items.map(({ name }) => name),
+      path,
+    ),
   ];
 }
 
@@ -82,11 +114,12 @@ function validateRequest({ name = "", exactly, firstAvailable = [] }: resourcev1
   ];
 }
 
-function validateWish({ deviceClassName, selectors, allocationMode, count = 0 }: Request, path: FieldPath): FieldError[] {
+function validateWish({ deviceClassName, selectors, allocationMode, count = 0, tolerations }: Request, path: FieldPath): FieldError[] {
   const errors = [
     ...checkRequiredRule(deviceClassName, path.child("deviceClassName"), isDNS1123Subdomain),
     ...validateSelectors(selectors, path.child("selectors")),
     ...checkOneOf(allocationMode, path.child("allocationMode"), ["All", "ExactCount"]),
+    ...checkEach(tolerations, path.child("tolerations"), validateToleration),
   ];
   if (allocationMode === "All" && count !== 0)
     errors.push(invalid(path.child("count"), count, "must not be specified when allocationMode is 'All'"));
@@ -94,66 +127,42 @@ function validateWish({ deviceClassName, selectors, allocationMode, count = 0 }:
   return errors;
 }
 
+function validateToleration({ key, operator, value = "", effect }: resourcev1.DeviceToleration, path: FieldPath): FieldError[] {
+  return [
+    ...checkOptionalRule(key, path.child("key"), isQualifiedName),
+    ...checkOneOf(operator, path.child("operator"), ["Equal", "Exists"]),
+    ...(operator === "Exists" && value !== "" ? [invalid(path.child("value"), value, "must be empty for operator `Exists`")] : []),
+    ...(operator === "Equal" ? checkRule(value, path.child("value"), isLabelValue) : []),
+    ...checkOptionalOneOf(effect || undefined, path.child("effect"), ["NoExecute", "NoSchedule", "None"]),
+  ];
+}
+
 function validateSelectors(selectors: readonly resourcev1.DeviceSelector[] = [], path: FieldPath): FieldError[] {
   if (selectors.length > most.selectors) return [tooMany(path, selectors.length, most.selectors)];
   return checkEach(selectors, path, ({ cel }, at) => (cel === undefined ? [required(at.child("cel"))] : []));
 }
 
-function validateConfiguration({ opaque }: resourcev1.DeviceConfiguration, path: FieldPath): FieldError[] {
+export function validateConfiguration({ opaque }: resourcev1.DeviceConfiguration, path: FieldPath): FieldError[] {
   if (opaque === undefined) return [required(path.child("opaque"))];
   return [
-    ...validateDriver(opaque.driver, path.child("opaque", "driver")),
-    ...(opaque.parameters === undefined ? [required(path.child("opaque", "parameters"))] : []),
+    ...checkDriverName(opaque.driver, path.child("opaque", "driver")),
+    ...validateOpaqueObject(opaque.parameters, path.child("opaque", "parameters")),
   ];
+}
+
+export function validateOpaqueObject(value: unknown, path: FieldPath): FieldError[] {
+  if (value === undefined) return [required(path)];
+  if (Buffer.byteLength(stringifyExactJSON(value)) > most.parameterBytes) return [tooLong(path, most.parameterBytes)];
+  return isJSONObject(value) ? [] : [invalid(path, "<value omitted>", "must be a valid JSON object")];
 }
 
 export function validateDeviceClass({ spec }: resourcev1.DeviceClass): FieldError[] {
   const path = FieldPath.of("spec");
   return [
     ...validateSelectors(spec?.selectors, path.child("selectors")),
-    ...checkEach(spec?.config, path.child("config"), validateConfiguration),
+    ...checkFew(spec?.config ?? [], path.child("config"), most.config, validateConfiguration),
+    ...checkGivenRule(spec?.extendedResourceName, path.child("extendedResourceName"), (name) =>
+      isExtendedResource(name) ? [] : ["must be a valid extended resource name"],
+    ),
   ];
-}
-
-export function validateDriver(name: string | undefined, path: FieldPath): FieldError[] {
-  if (!name) return [required(path)];
-  const errors = name.length > 63 ? [tooLong(path, 63)] : [];
-  return [...errors, ...isDNS1123Subdomain(name.toLowerCase()).map((message) => invalid(path, name, message))];
-}
-
-/** Allocated once, a claim keeps its devices until it gives all of them back. */
-export function validateClaimStatus(claim: resourcev1.ResourceClaim, old: resourcev1.ResourceClaim): FieldError[] {
-  const path = FieldPath.of("status");
-  const { allocation, reservedFor = [] } = claim.status ?? {};
-  const place = path.child("reservedFor");
-  if (reservedFor.length > most.reservations) return [tooMany(place, reservedFor.length, most.reservations)];
-  const uids = reservedFor.map(({ uid }) => uid);
-  const errors = checkEach(reservedFor, place, ({ resource, name, uid }, at, position) => [
-    ...(resource ? [] : [required(at.child("resource"))]),
-    ...(name ? [] : [required(at.child("name"))]),
-    ...(uid ? [] : [required(at.child("uid"))]),
-    ...(uids.indexOf(uid) < position ? [duplicate(at, uid)] : []),
-  ]);
-  const before = new Set((old.status?.reservedFor ?? []).map(({ uid }) => uid));
-  if (reservedFor.length > 0 && allocation === undefined) errors.push(forbidden(place, "may not be specified when `allocated` is not set"));
-  else if (claim.metadata?.deletionTimestamp !== undefined && uids.some((uid) => !before.has(uid)))
-    errors.push(forbidden(place, "new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set"));
-  if (allocation !== undefined && old.status?.allocation !== undefined)
-    errors.push(...validateImmutable(allocation, old.status.allocation, path.child("allocation")));
-  return errors;
-}
-
-/** Drivers that do not know a device's status leave it behind when the device is given back. */
-export function dropStatusOfReturnedDevices({ status }: resourcev1.ResourceClaim, old: resourcev1.ResourceClaim): void {
-  if (status?.devices === undefined) return;
-  const keysOf = (allocation: resourcev1.AllocationResult | undefined): Set<string> =>
-    new Set((allocation?.devices?.results ?? []).map(keyOf));
-  const [now, before] = [keysOf(status.allocation), keysOf(old.status?.allocation)];
-  const kept = status.devices.filter((device) => now.has(keyOf(device)) || !before.has(keyOf(device)));
-  if (kept.length === 0) delete status.devices;
-  else status.devices = kept;
-}
-
-function keyOf({ driver, pool, device, shareID }: resourcev1.AllocatedDeviceStatus | resourcev1.DeviceRequestAllocationResult): string {
-  return [driver, pool, device, shareID].join("/");
 }

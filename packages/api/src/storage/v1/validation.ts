@@ -1,4 +1,5 @@
 // Drivers of volumes and what they tell about nodes and volumes. Source: pkg/apis/storage/validation.
+
 import {
   duplicate,
   type FieldError,
@@ -12,24 +13,30 @@ import {
   semanticEqual,
   tooLong,
   validateImmutable,
+  validateLabelName,
   validateLabelSelector,
   validateNonNegative,
 } from "@lenj/apimachinery";
-import type { storagev1 } from "@lenj/proto/k8s";
-import { checkEach, checkNonNegativeQuantity, checkOptionalOneOf, checkRequired, checkRule } from "../../validation/checks.js";
+import type { corev1, storagev1 } from "@lenj/proto/k8s";
+import { validateInlineVolume } from "../../core/v1/persistent-volume/validation.js";
+import {
+  checkDriverName,
+  checkEach,
+  checkNonNegativeQuantity,
+  checkOptionalOneOf,
+  checkRange,
+  checkRequired,
+  checkRequiredRule,
+  checkRule,
+  checkUnique,
+} from "../../validation/checks.js";
 
 const root = FieldPath.of("spec");
-const driverNameMax = 63;
+const errorLengthMax = 1_024;
 const nodeIDMax = 256;
 const tokenSecondsMin = 600;
 const parametersMax = 512;
 const parametersBytesMax = 256 * 1_024;
-
-function checkDriverName(name: string | undefined, path: FieldPath): FieldError[] {
-  if (!name) return [required(path)];
-  const errors = isDNS1123Subdomain(name.toLowerCase()).map((message) => invalid(path, name, message));
-  return name.length > driverNameMax ? [tooLong(path, driverNameMax), ...errors] : errors;
-}
 
 export function validateDriver({ spec = {} }: storagev1.CSIDriver, old?: storagev1.CSIDriver): FieldError[] {
   const { tokenRequests = [], nodeAllocatableUpdatePeriodSeconds: period } = spec;
@@ -49,6 +56,15 @@ export function validateDriver({ spec = {} }: storagev1.CSIDriver, old?: storage
       .map((mode) => notSupported(root.child("volumeLifecycleModes"), mode, modes)),
     ...(period !== undefined && Number(period) < 10
       ? [invalid(root.child("nodeAllocatableUpdatePeriodSeconds"), Number(period), "must be greater than or equal to 10 seconds")]
+      : []),
+    ...(spec.serviceAccountTokenInSecrets !== undefined && tokenRequests.length === 0
+      ? [
+          invalid(
+            root.child("serviceAccountTokenInSecrets"),
+            spec.serviceAccountTokenInSecrets,
+            "serviceAccountTokenInSecrets is set but no tokenRequests are specified",
+          ),
+        ]
       : []),
     ...(old === undefined
       ? []
@@ -88,12 +104,9 @@ export function validateCSINode({ spec }: storagev1.CSINode, old?: storagev1.CSI
 export function validateStorageCapacity(object: storagev1.CSIStorageCapacity, old?: storagev1.CSIStorageCapacity): FieldError[] {
   const { nodeTopology, storageClassName = "", capacity } = object;
   const [topologyPath, classPath] = [FieldPath.of("nodeTopology"), FieldPath.of("storageClassName")];
-  if (old !== undefined)
-    return [
-      ...validateImmutable(nodeTopology, old.nodeTopology, topologyPath),
-      ...validateImmutable(storageClassName, old.storageClassName, classPath),
-    ];
   return [
+    ...(old === undefined ? [] : validateImmutable(nodeTopology, old.nodeTopology, topologyPath)),
+    ...(old === undefined ? [] : validateImmutable(storageClassName, old.storageClassName ?? "", classPath)),
     ...validateLabelSelector(nodeTopology, topologyPath),
     ...checkRule(storageClassName, classPath, isDNS1123Subdomain),
     ...(capacity === undefined ? [] : checkNonNegativeQuantity(capacity, FieldPath.of("capacity"))),
@@ -110,26 +123,79 @@ export function validateAttachment({ spec }: storagev1.VolumeAttachment, old?: s
     ...(volume === undefined && inline === undefined ? [required(path, one)] : []),
     ...(volume !== undefined && inline !== undefined ? [forbidden(path, one)] : []),
     ...(volume === "" ? [required(path.child("persistentVolumeName"), "must specify non empty persistentVolumeName")] : []),
+    ...(volume === undefined && inline !== undefined ? validateInlineVolume(inline, path.child("inlineVolumeSpec")) : []),
     ...checkRule(nodeName, root.child("nodeName"), isDNS1123Subdomain),
     ...(volume === undefined ? [] : checkRule(volume, path.child("persistentVolumeName"), isDNS1123Subdomain)),
     ...(old === undefined ? [] : validateImmutable(spec, old.spec, root)),
   ];
 }
 
+export function validateAttachmentStatus({ status }: storagev1.VolumeAttachment): FieldError[] {
+  return (["attachError", "detachError"] as const).flatMap((field) => {
+    const { message = "", errorCode } = status?.[field] ?? {};
+    const path = FieldPath.of("status", field);
+    return [
+      ...(message.length > errorLengthMax ? [tooLong(path.child("message"), errorLengthMax)] : []),
+      ...checkRange(errorCode, path.child("errorCode"), 0, 2 ** 31 - 1),
+    ];
+  });
+}
+
+export function validateStorageClass(object: storagev1.StorageClass, old?: storagev1.StorageClass): FieldError[] {
+  const { provisioner, parameters = {}, reclaimPolicy, volumeBindingMode, allowedTopologies } = object;
+  const fixed = ["parameters", "provisioner", "reclaimPolicy", "volumeBindingMode"] as const;
+  return [
+    ...checkRequiredRule(provisioner?.toLowerCase(), FieldPath.of("provisioner"), isQualifiedName),
+    ...validateParameters(parameters, FieldPath.of("parameters")),
+    ...checkOptionalOneOf(reclaimPolicy || undefined, FieldPath.of("reclaimPolicy"), ["Delete", "Retain"]),
+    ...checkOptionalOneOf(volumeBindingMode, FieldPath.of("volumeBindingMode"), ["Immediate", "WaitForFirstConsumer"]),
+    ...validateTopologies(allowedTopologies ?? [], FieldPath.of("allowedTopologies")),
+    ...(old === undefined ? [] : fixed.flatMap((field) => validateImmutable(object[field], old[field], FieldPath.of(field)))),
+  ];
+}
+
+function validateTopologies(terms: readonly corev1.TopologySelectorTerm[], path: FieldPath): FieldError[] {
+  const meanings = terms.map(({ matchLabelExpressions = [] }) =>
+    JSON.stringify(matchLabelExpressions.map(({ key, values }) => [key, values?.toSorted()]).sort()),
+  );
+  return checkEach(terms, path, ({ matchLabelExpressions: requirements = [] }, at, position) => {
+    const list = at.child("matchLabelExpressions");
+    return [
+      ...checkEach(requirements, list, ({ key, values }, where) => [
+        ...(values?.length ? [] : [required(where.child("values"))]),
+        ...checkUnique(values, where.child("values")),
+        ...validateLabelName(key, where.child("key")),
+      ]),
+      ...checkUnique(
+        requirements.map(({ key }) => key),
+        list,
+        "key",
+      ),
+      ...(requirements.length === 0 || meanings.indexOf(meanings[position] ?? "") < position ? [duplicate(list, "")] : []),
+    ];
+  });
+}
+
+function validateParameters(parameters: Readonly<Record<string, string>>, path: FieldPath): FieldError[] {
+  const entries = Object.entries(parameters);
+  if (entries.length > parametersMax) return [tooLong(path, parametersMax)];
+  const bytes = entries.reduce((sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value), 0);
+  return [
+    ...(Object.hasOwn(parameters, "") ? [invalid(path, "", "field can not be empty.")] : []),
+    ...(bytes > parametersBytesMax ? [tooLong(path, parametersBytesMax)] : []),
+  ];
+}
+
 export function validateAttributesClass(object: storagev1.VolumeAttributesClass, old?: storagev1.VolumeAttributesClass): FieldError[] {
   const { driverName = "", parameters = {} } = object;
   const [driverPath, parametersPath] = [FieldPath.of("driverName"), FieldPath.of("parameters")];
-  const entries = Object.entries(parameters);
-  const bytes = entries.reduce((sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value), 0);
   return [
     ...(old === undefined || old.driverName === driverName ? [] : [forbidden(driverPath, "updates to driverName are forbidden.")]),
     ...(old === undefined || semanticEqual(parameters, old.parameters ?? {})
       ? []
       : [forbidden(parametersPath, "updates to parameters are forbidden.")]),
     ...(driverName === "" ? [required(driverPath)] : checkRule(driverName.toLowerCase(), driverPath, isQualifiedName)),
-    ...(entries.length === 0 ? [required(parametersPath, "must contain at least one key/value pair")] : []),
-    ...(entries.length > parametersMax ? [tooLong(parametersPath, parametersMax)] : []),
-    ...entries.filter(([key]) => key === "").map(() => invalid(parametersPath, "", "field can not be empty.")),
-    ...(bytes > parametersBytesMax ? [tooLong(parametersPath, parametersBytesMax)] : []),
+    ...(Object.keys(parameters).length === 0 ? [required(parametersPath, "must contain at least one key/value pair")] : []),
+    ...validateParameters(parameters, parametersPath),
   ];
 }

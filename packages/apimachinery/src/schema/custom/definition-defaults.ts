@@ -12,7 +12,10 @@ import { createValueValidation } from "./value-rules.js";
 export function checkDefaults(props: JSONSchemaProps, path: FieldPath, isInsideMeta = false, isRoot = true): FieldError[] {
   const isObject = isRoot || props["x-kubernetes-embedded-resource"] === true;
   const check = isInsideMeta && !isObject ? checkMetaDefault : checkDefault;
-  const errors = props.default === undefined || props.default === null ? [] : check(props, props.default, path.child("default"));
+  const errors =
+    props.default === undefined || props.default === null
+      ? []
+      : check(isRoot ? { ...props, "x-kubernetes-embedded-resource": true } : props, props.default, path.child("default"));
   const items = itemsOf(props);
   if (items !== undefined) errors.push(...checkDefaults(items, path.child("items"), isInsideMeta, false));
   for (const [name, child] of Object.entries(props.properties ?? {})) {
@@ -30,7 +33,8 @@ function checkMetaDefault(props: JSONSchemaProps, value: unknown, path: FieldPat
 function checkDefault(props: JSONSchemaProps, value: unknown, path: FieldPath): FieldError[] {
   const unknown = hasUnknownFields(value, props) ? [invalid(path, value, "must not have unknown fields")] : [];
   const at = path.toString();
-  const errors = [...validateEmbedded(value, props, at), ...createValueValidation(props).validate(value, at)];
+  const embedded = validateEmbedded(value, props, at);
+  const errors = embedded.length > 0 ? embedded : createValueValidation(props).validate(value, at);
   // What is said of the whole value has no place of its own.
   if (errors.length > 0) return [...unknown, ...errors.map((error) => (error.field === "<nil>" ? { ...error, field: at } : error))];
   const type = celTypeOf(props, "selfType", props["x-kubernetes-embedded-resource"] === true);

@@ -2,6 +2,7 @@
 //
 // D1. Rules are compiled only when the schema itself is right: their mistakes would be its echo.
 // Source: k8s.io/apiextensions-apiserver pkg/apis/apiextensions/validation.
+
 import { escapeName } from "../../cel/field-names.js";
 import { type FieldError, forbidden, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
@@ -9,6 +10,7 @@ import { celTypeOf } from "./cel-types.js";
 import { checkDefaults } from "./definition-defaults.js";
 import { checkNodeKeywords, type KeywordContext } from "./definition-keywords.js";
 import { checkNodeRules, checkTotalCost, type RuleContext, type RuleCost } from "./definition-rules.js";
+import { formatCheck } from "./formats.js";
 import { validateStructural } from "./invariants.js";
 import { additionalOf, itemsOf, type JSONSchemaProps, metaFields } from "./props.js";
 
@@ -32,6 +34,7 @@ const rootNames =
 export function validateDefinitionSchema(props: JSONSchemaProps, path: FieldPath, options: DefinitionSchemaOptions): FieldError[] {
   const errors: FieldError[] = options.hasStatus ? checkRoot(props, path) : [];
   if (props.nullable === true) errors.push(forbidden(path.child("nullable"), "nullable cannot be true at the root"));
+  if (someSchema(props, ({ $schema }) => Boolean($schema))) errors.push(invalid(path, "", "OpenAPIV3Schema 'schema' is not supported"));
   const shape = hasOnlyKnownForms(props) ? validateStructural(props, path) : [];
   if (shape.length === 0) shape.push(...checkDefaults(props, path));
   errors.push(...shape);
@@ -41,6 +44,20 @@ export function validateDefinitionSchema(props: JSONSchemaProps, path: FieldPath
   const walk = new SchemaWalk(costs, options.isUnchanged === true);
   const found = walk.visit(props, path, { keywords: { isRoot: true }, rules: type && { type, cardinality: 1 } });
   return [...errors, ...found.schema, ...found.rules, ...checkTotalCost(costs, path)];
+}
+
+const numberFormats: Readonly<Record<string, readonly string[]>> = { integer: ["int32", "int64"], number: ["float", "double"] };
+
+/** The formats, anywhere in the schema, that no value is checked against. */
+export function unrecognizedFormats(props: JSONSchemaProps): string[] {
+  const { format, type } = props;
+  const below = schemasIn(props).flatMap(unrecognizedFormats);
+  if (!format) return below;
+  const isKnown =
+    !type || type === "string"
+      ? formatCheck(format) !== undefined
+      : Object.hasOwn(numberFormats, type) && numberFormats[type]?.includes(format);
+  return isKnown ? below : [format, ...below];
 }
 
 function checkRoot(props: JSONSchemaProps, path: FieldPath): FieldError[] {
@@ -64,8 +81,10 @@ function hasOnlyKnownForms(props: JSONSchemaProps): boolean {
   return schemasIn(props).every(hasOnlyKnownForms);
 }
 
-function hasRules(props: JSONSchemaProps): boolean {
-  return (props["x-kubernetes-validations"]?.length ?? 0) > 0 || schemasIn(props).some(hasRules);
+const hasRules = (props: JSONSchemaProps): boolean => someSchema(props, (node) => (node["x-kubernetes-validations"]?.length ?? 0) > 0);
+
+function someSchema(props: JSONSchemaProps, test: (props: JSONSchemaProps) => boolean): boolean {
+  return test(props) || schemasIn(props).some((child) => someSchema(child, test));
 }
 
 function schemasIn(props: JSONSchemaProps): JSONSchemaProps[] {

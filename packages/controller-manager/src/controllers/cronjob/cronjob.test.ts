@@ -63,7 +63,9 @@ describe("cronjob controller", () => {
   const jobs = (): string[] => cluster.client.objects<batchv1.Job>(resources.jobs).map(({ metadata }) => metadata?.name ?? "");
   const finish = async (name: string, type: "Complete" | "Failed" = "Complete"): Promise<void> => {
     const now = new Date(cluster.clock.wallMs()).toISOString();
-    const body = { status: { startTime: now, completionTime: now, conditions: [{ type, status: "True", lastTransitionTime: now }] } };
+    const types = [type === "Complete" ? "SuccessCriteriaMet" : "FailureTarget", type];
+    const conditions = types.map((one) => ({ type: one, status: "True", lastTransitionTime: now }));
+    const body = { status: { startTime: now, ...(type === "Complete" && { completionTime: now }), conditions } };
     await cluster.client.patch(resources.jobs, { namespace: "default", name }, { type: "merge", body }, { subresource: "status" });
     await cluster.pass();
   };

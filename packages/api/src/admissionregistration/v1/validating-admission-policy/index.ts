@@ -1,5 +1,17 @@
-import { age, column, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
+import {
+  age,
+  column,
+  defineResource,
+  defineTable,
+  type FieldError,
+  FieldPath,
+  name,
+  statusSubresource,
+  withStatus,
+} from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
+import { checkEach, checkRequired } from "../../../validation/checks.js";
+import { checkConditions } from "../../../validation/conditions.js";
 import { defaultMatchResources, paramKindCell } from "../policies.js";
 import { validateValidatingPolicy } from "../policy-validation.js";
 
@@ -22,7 +34,7 @@ export const validatingAdmissionPolicy = defineResource<admissionregistrationv1.
     validateCreate: (object) => validateValidatingPolicy(object),
     validateUpdate: (object) => validateValidatingPolicy(object),
   }),
-  subresources: [statusSubresource(gvk, { keepMetadata: "all" })],
+  subresources: [statusSubresource(gvk, { keepMetadata: "all", validateUpdate: validateStatus })],
   table: defineTable<admissionregistrationv1.ValidatingAdmissionPolicy>([
     name,
     [column("Validations", { type: "integer" }), ({ spec }) => (spec?.validations ?? []).length],
@@ -30,3 +42,18 @@ export const validatingAdmissionPolicy = defineResource<admissionregistrationv1.
     age,
   ]),
 });
+
+function validateStatus({ status }: admissionregistrationv1.ValidatingAdmissionPolicy): FieldError[] {
+  const path = FieldPath.of("status");
+  return [
+    ...checkEach(
+      status?.typeChecking?.expressionWarnings,
+      path.child("typeChecking", "expressionWarnings"),
+      ({ warning, fieldRef }, at) => [
+        ...checkRequired(warning, at.child("warning")),
+        ...checkRequired(fieldRef?.trim(), at.child("fieldRef")),
+      ],
+    ),
+    ...checkConditions(status?.conditions, path.child("conditions")),
+  ];
+}

@@ -1,6 +1,7 @@
 import { defineResource, statusSubresource, withStatus } from "@lenj/apimachinery";
+import { type JSONSchemaProps, unrecognizedFormats } from "@lenj/apimachinery/schema";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
-import { validateDefinition } from "./validation.js";
+import { validateDefinition, validateDefinitionStatus } from "./validation.js";
 
 const gvk = { group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition" } as const;
 
@@ -21,7 +22,9 @@ export const customResourceDefinition = defineResource<apiextensionsv1.CustomRes
       spec.names.singular ||= (spec.names.kind ?? "").toLowerCase();
       if (spec.names.kind) spec.names.listKind ||= `${spec.names.kind}List`;
     }
-    (spec.conversion ??= { strategy: "None" }).strategy ||= "None";
+    spec.conversion ??= { strategy: "None" };
+    const { clientConfig, conversionReviewVersions } = spec.conversion.webhook ?? {};
+    if (clientConfig === undefined && (conversionReviewVersions ?? []).length === 0) delete spec.conversion.webhook;
     if (spec.conversion.webhook?.clientConfig?.service !== undefined) spec.conversion.webhook.clientConfig.service.port ??= 443;
   },
   strategy: withStatus<apiextensionsv1.CustomResourceDefinition>({
@@ -37,6 +40,16 @@ export const customResourceDefinition = defineResource<apiextensionsv1.CustomRes
     },
     validateCreate: (object) => validateDefinition(object),
     validateUpdate: validateDefinition,
+    warningsOnCreate: formatWarnings,
+    warningsOnUpdate(object, old) {
+      const known = formatWarnings(old);
+      return formatWarnings(object).filter((warning) => !known.includes(warning));
+    },
   }),
-  subresources: [statusSubresource(gvk)],
+  subresources: [statusSubresource(gvk, { validateUpdate: validateDefinitionStatus })],
 });
+
+function formatWarnings({ spec }: apiextensionsv1.CustomResourceDefinition): string[] {
+  const formats = (spec.versions ?? []).flatMap(({ schema }) => unrecognizedFormats((schema?.openAPIV3Schema ?? {}) as JSONSchemaProps));
+  return [...new Set(formats)].map((format) => `unrecognized format ${JSON.stringify(format)}`);
+}

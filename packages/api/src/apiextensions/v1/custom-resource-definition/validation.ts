@@ -46,11 +46,16 @@ export function validateDefinition(object: Definition, old?: Definition): FieldE
   return errors.filter(({ body }) => !broken.some((rule) => body.endsWith(rule)));
 }
 
+export function validateDefinitionStatus({ status }: Definition): FieldError[] {
+  return validateNames(status?.acceptedNames, FieldPath.of("status", "acceptedNames"));
+}
+
 function allErrors(object: Definition, old?: Definition): FieldError[] {
   const { metadata, spec, status } = object;
   const wanted = `${spec.names?.plural ?? ""}.${spec.group ?? ""}`;
   const name = metadata?.name ?? "";
-  const errors = name === wanted ? [] : [invalid("metadata.name", name, 'must be spec.names.plural+"."+spec.group')];
+  const errors =
+    name === wanted || name === "" || old !== undefined ? [] : [invalid("metadata.name", name, 'must be spec.names.plural+"."+spec.group')];
   errors.push(...validateSpec(spec, old?.spec));
   if (old !== undefined) errors.push(...validateImmutables(object, old));
   errors.push(...validateNames(status?.acceptedNames, FieldPath.of("status", "acceptedNames")));
@@ -77,7 +82,7 @@ function validateSpec(spec: Definition["spec"], old: Definition["spec"] | undefi
   const errors = [...validateGroup(spec.group), ...validateScope(spec.scope)];
   for (const [i, version] of versions.entries()) {
     const messages = isDNS1035Label(version.name ?? "");
-    const places = [specPath.child("versions").index(i).child("name"), ...(i === 0 ? [specPath.child("version")] : [])];
+    const places = [specPath.child("versions").index(i).child("name"), ...(i === 0 && version.name ? [specPath.child("version")] : [])];
     if (messages.length > 0) errors.push(...places.map((place) => invalid(place, version.name ?? "", messages.join(","))));
   }
   errors.push(...versions.flatMap((version, i) => validateVersion(version, specPath.child("versions").index(i), { versions, old })));
@@ -299,7 +304,7 @@ function validateStoredVersions(stored: readonly string[], versions: readonly Ve
   const path = FieldPath.of("status", "storedVersions");
   if (stored.length === 0) return [invalid(path, stored, "must have at least one stored version")];
   const errors = versions
-    .filter(({ name, storage }) => storage && !stored.includes(name))
+    .filter(({ name, storage }, i) => storage && (!stored.includes(name) || versions.findIndex((other) => other.name === name) < i))
     .map(({ name }) => invalid(path, stored, `must have the storage version ${name}`));
   const known = new Set(versions.map(({ name }) => name));
   for (const [i, name] of stored.entries()) {

@@ -10,7 +10,7 @@ import {
   withStatus,
 } from "@lenj/apimachinery";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
-import { validateAPIService } from "./validation.js";
+import { validateAPIService, validateAPIServiceStatus } from "./validation.js";
 
 const gvk = { group: "apiregistration.k8s.io", version: "v1", kind: "APIService" } as const;
 
@@ -24,6 +24,7 @@ export const apiService = defineResource<apiregistrationv1.APIService>({
   storage: { prefix: "apiregistration.k8s.io/apiservices" },
   // The core group's ends with a dot.
   validateName: nameIsPathSegment,
+  defaults: ({ spec }) => void (spec?.service && (spec.service.port ??= 443)),
   strategy: withStatus({
     validateCreate: validateAPIService,
     validateUpdate: validateAPIService,
@@ -32,7 +33,12 @@ export const apiService = defineResource<apiregistrationv1.APIService>({
       if (object.spec?.service === undefined) object.status = { conditions: [locallyAvailable(formatTime(clock.wallMs()))] };
     },
   }),
-  subresources: [statusSubresource(gvk)],
+  subresources: [
+    statusSubresource(gvk, {
+      keepMetadata: ["labels", "annotations", "finalizers", "ownerReferences"],
+      validateUpdate: validateAPIServiceStatus,
+    }),
+  ],
   table: defineTable<apiregistrationv1.APIService>([
     name,
     [

@@ -1,7 +1,7 @@
 // Source: k8s.io/kube-aggregator pkg/apis/apiregistration/validation.
 import { type FieldError, FieldPath, invalid, isDNS1035Label, isDNS1123Subdomain, required } from "@lenj/apimachinery";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
-import { checkRule } from "../../../validation/checks.js";
+import { checkEach, checkOptionalOneOf, checkRule } from "../../../validation/checks.js";
 
 const groupPriorityMax = 20_000;
 const versionPriorityMax = 1_000;
@@ -11,7 +11,7 @@ export function validateAPIService({ metadata, spec }: apiregistrationv1.APIServ
   const { group = "", version = "", groupPriorityMinimum = 0, versionPriority = 0, service, caBundle, insecureSkipTLSVerify } = spec ?? {};
   const errors: FieldError[] = [];
   const name = metadata?.name ?? "";
-  if (name !== `${version}.${group}`)
+  if (name !== "" && name !== `${version}.${group}`)
     errors.push(invalid("metadata.name", name, `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(`${version}.${group}`)}`));
   if (group !== "") errors.push(...checkRule(group, path.child("group"), isDNS1123Subdomain));
   else if (version !== "v1") errors.push(required(path.child("group"), "only v1 may have an empty group and it better be legacy kube"));
@@ -28,6 +28,15 @@ export function validateAPIService({ metadata, spec }: apiregistrationv1.APIServ
   }
   if (!service.namespace) errors.push(required(path.child("service", "namespace")));
   if (!service.name) errors.push(required(path.child("service", "name")));
+  const { port = 443 } = service;
+  if (port < 1 || port > 65_535)
+    errors.push(invalid(path.child("service", "port"), port, "port is not valid: must be between 1 and 65535, inclusive"));
   if (insecureSkipTLSVerify && caBundle) errors.push(invalid(skips, true, "may not be true if caBundle is present"));
   return errors;
+}
+
+export function validateAPIServiceStatus({ status }: apiregistrationv1.APIService): FieldError[] {
+  return checkEach(status?.conditions, FieldPath.of("status", "conditions"), (condition, at) =>
+    checkOptionalOneOf(condition.status ?? "", at.child("status"), ["True", "False", "Unknown"]),
+  );
 }

@@ -5,6 +5,7 @@ import {
   defineTable,
   type FieldError,
   FieldPath,
+  isJSONObject,
   name,
   parseAPIVersion,
   required,
@@ -19,8 +20,12 @@ export const controllerRevision = defineResource<appsv1.ControllerRevision>({
   scope: "Namespaced",
   storageVersionHash: "85nkx63pcBU=",
   strategy: {
-    validateCreate: (object) =>
-      object.data === undefined ? [...validate(object), required("data", "data is mandatory")] : validate(object),
+    validateCreate: (object) => [
+      ...validate(object),
+      ...(isJSONObject(object.data)
+        ? []
+        : [required("data", object.data === undefined ? "data is mandatory" : "data must be a valid JSON object")]),
+    ],
     validateUpdate: (object, old) => [...validate(object), ...validateImmutable(object.data, old.data, FieldPath.of("data"))],
   },
   table: defineTable<appsv1.ControllerRevision>([

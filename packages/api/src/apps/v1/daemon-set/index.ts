@@ -10,6 +10,7 @@ import {
   name,
   notSupported,
   required,
+  semanticEqual,
   statusSubresource,
   validateImmutable,
   validateNonNegative,
@@ -19,9 +20,10 @@ import {
 } from "@lenj/apimachinery";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { setPodTemplateDefaults } from "../../../core/v1/pod-spec/defaults.js";
+import { podTemplateWarnings } from "../../../core/v1/pod-spec/warnings.js";
 import { selectorCell, templateCells } from "../../../table/cells.js";
+import { specWarnings } from "../../../validation/warnings.js";
 import { countOrPercent, validateCollisionCount, validateCounters, validateSelectorAndTemplate } from "../workload-validation.js";
-import { workloadNameWarnings } from "../workload-warnings.js";
 
 const gvk = { group: "apps", version: "v1", kind: "DaemonSet" } as const;
 const specPath = FieldPath.of("spec");
@@ -36,14 +38,22 @@ export const daemonSet = defineResource<appsv1.DaemonSet>({
   hasGeneration: true,
   defaults: setDefaults,
   strategy: withStatus({
+    prepareForCreate: (object) => setTemplateGeneration(object, Math.max(templateGenerationOf(object), 1)),
+    prepareForUpdate: (object, old) =>
+      setTemplateGeneration(object, templateGenerationOf(old) + Number(!semanticEqual(object.spec?.template, old.spec?.template))),
     validateCreate: validate,
     validateUpdate: (object, old) => [
       ...validateImmutable(object.spec?.selector, old.spec?.selector, specPath.child("selector")),
       ...validate(object),
     ],
-    warningsOnCreate: (object) => workloadNameWarnings(object, object.spec?.template),
+    ...specWarnings(({ spec }: appsv1.DaemonSet) => podTemplateWarnings(spec?.template)),
   }),
-  subresources: [statusSubresource(gvk, { validateUpdate: validateStatus })],
+  subresources: [
+    statusSubresource<appsv1.DaemonSet>(gvk, {
+      prepareForUpdate: (object, old) => setTemplateGeneration(object, templateGenerationOf(old)),
+      validateUpdate: validateStatus,
+    }),
+  ],
   table: defineTable<appsv1.DaemonSet>([
     name,
     [
@@ -70,7 +80,10 @@ export const daemonSet = defineResource<appsv1.DaemonSet>({
   ]),
 });
 
-function setDefaults({ spec }: appsv1.DaemonSet): void {
+function setDefaults(object: appsv1.DaemonSet): void {
+  const { spec } = object;
+  // Present before owners are tracked, so that the writer owns it, as upstream.
+  setTemplateGeneration(object, templateGenerationOf(object));
   if (spec === undefined) return;
   spec.updateStrategy ??= {};
   spec.updateStrategy.type ||= "RollingUpdate";
@@ -81,6 +94,15 @@ function setDefaults({ spec }: appsv1.DaemonSet): void {
   }
   spec.revisionHistoryLimit ??= 10;
   setPodTemplateDefaults(spec.template);
+}
+
+/** Counts the changes of the template. */
+const templateGeneration = "deprecated.daemonset.template.generation";
+
+const templateGenerationOf = ({ metadata }: appsv1.DaemonSet): number => Number(metadata?.annotations?.[templateGeneration]) || 0;
+
+function setTemplateGeneration(object: appsv1.DaemonSet, generation: number): void {
+  ((object.metadata ??= {}).annotations ??= {})[templateGeneration] = String(generation);
 }
 
 function validate({ spec = {} as appsv1.DaemonSetSpec }: appsv1.DaemonSet): FieldError[] {

@@ -1,7 +1,8 @@
 import { defineResource, scaleSubresource, semanticEqual, specChanges, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { appsv1 } from "@lenj/proto/k8s";
+import { podTemplateWarnings } from "../../../core/v1/pod-spec/warnings.js";
 import { scaleSelector } from "../../../table/scale-selector.js";
-import { workloadNameWarnings } from "../workload-warnings.js";
+import { specWarnings } from "../../../validation/warnings.js";
 import { setDeploymentDefaults } from "./defaults.js";
 import { deploymentTable } from "./table.js";
 import { validateDeployment, validateDeploymentStatus, validateDeploymentUpdate } from "./validation.js";
@@ -23,9 +24,7 @@ export const deployment = defineResource<appsv1.Deployment>({
   strategy: withStatus({
     validateCreate: validateDeployment,
     validateUpdate: validateDeploymentUpdate,
-    warningsOnCreate: (object) => workloadNameWarnings(object, object.spec?.template),
-    warningsOnUpdate: (object, old) =>
-      object.metadata?.generation === old.metadata?.generation ? [] : workloadNameWarnings(undefined, object.spec?.template),
+    ...specWarnings(({ spec }: appsv1.Deployment) => podTemplateWarnings(spec?.template), { hasName: true }),
   }),
   subresources: [
     statusSubresource(gvk, { keepMetadata: ["labels"], validateUpdate: validateDeploymentStatus }),

@@ -14,10 +14,11 @@ import {
 } from "@lenj/apimachinery";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { setPodTemplateDefaults } from "../../../core/v1/pod-spec/defaults.js";
+import { podTemplateWarnings } from "../../../core/v1/pod-spec/warnings.js";
 import { selectorCell, templateCells } from "../../../table/cells.js";
 import { scaleSelector } from "../../../table/scale-selector.js";
-import { validateCounters, validateNotGreater, validateSelectorAndTemplate } from "../workload-validation.js";
-import { workloadNameWarnings } from "../workload-warnings.js";
+import { specWarnings } from "../../../validation/warnings.js";
+import { validateReplicaStatus, validateSelectorAndTemplate } from "../workload-validation.js";
 
 const gvk = { group: "apps", version: "v1", kind: "ReplicaSet" } as const;
 const specPath = FieldPath.of("spec");
@@ -41,10 +42,10 @@ export const replicaSet = defineResource<appsv1.ReplicaSet>({
       ...validate(object),
       ...validateImmutable(object.spec?.selector, old.spec?.selector, specPath.child("selector")),
     ],
-    warningsOnCreate: (object) => workloadNameWarnings(object, object.spec?.template),
+    ...specWarnings(({ spec }: appsv1.ReplicaSet) => podTemplateWarnings(spec?.template), { hasName: true }),
   }),
   subresources: [
-    statusSubresource(gvk, { validateUpdate: validateStatus }),
+    statusSubresource(gvk, { validateUpdate: validateReplicaStatus }),
     scaleSubresource({
       replicas: ({ spec }) => spec?.replicas ?? 0,
       setReplicas: (object, replicas) => void (object.spec && (object.spec.replicas = replicas)),
@@ -69,29 +70,5 @@ function validate({ spec = {} as appsv1.ReplicaSetSpec }: appsv1.ReplicaSet): Fi
     ...validateNonNegative(spec.minReadySeconds, specPath.child("minReadySeconds")),
     // Upstream names the wrong kind here.
     ...validateSelectorAndTemplate(spec, specPath, { kind: "deployment", runner: "ReplicaSet" }),
-  ];
-}
-
-function validateStatus({ status = { replicas: 0 } }: appsv1.ReplicaSet): FieldError[] {
-  const path = FieldPath.of("status");
-  return [
-    ...validateCounters(status, path, [
-      "replicas",
-      "fullyLabeledReplicas",
-      "readyReplicas",
-      "availableReplicas",
-      "observedGeneration",
-      "terminatingReplicas",
-    ]),
-    ...validateNotGreater(status, path, {
-      fields: ["fullyLabeledReplicas", "readyReplicas", "availableReplicas"],
-      whole: "replicas",
-      message: "cannot be greater than status.replicas",
-    }),
-    ...validateNotGreater(status, path, {
-      fields: ["availableReplicas"],
-      whole: "readyReplicas",
-      message: "cannot be greater than readyReplicas",
-    }),
   ];
 }

@@ -24,7 +24,6 @@ import {
 } from "../workload-validation.js";
 
 const specPath = FieldPath.of("spec");
-export const templatePath = specPath.child("template");
 
 export function validateStatefulSet({ spec = {} as appsv1.StatefulSetSpec }: appsv1.StatefulSet): FieldError[] {
   const claims = (spec.volumeClaimTemplates ?? []).flatMap((claim, position) =>

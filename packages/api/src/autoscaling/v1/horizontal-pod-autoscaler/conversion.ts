@@ -52,17 +52,15 @@ function toV1({ metadata, spec, status }: V2): V1 {
         maxReplicas: spec.maxReplicas,
         targetCPUUtilizationPercentage: metrics.find(isCPUTarget)?.resource?.target.averageUtilization,
       }),
-    status:
-      status &&
-      given<autoscalingv1.HorizontalPodAutoscalerStatus>({
-        observedGeneration: status.observedGeneration,
-        lastScaleTime: status.lastScaleTime,
-        currentReplicas: status.currentReplicas ?? 0,
-        desiredReplicas: status.desiredReplicas ?? 0,
-        currentCPUUtilizationPercentage: currentMetrics.findLast(
-          ({ type, resource }) => type === "Resource" && resource?.name === "cpu" && resource.current.averageUtilization !== undefined,
-        )?.resource?.current.averageUtilization,
-      }),
+    status: given<autoscalingv1.HorizontalPodAutoscalerStatus>({
+      observedGeneration: status?.observedGeneration,
+      lastScaleTime: status?.lastScaleTime,
+      currentReplicas: status?.currentReplicas ?? 0,
+      desiredReplicas: status?.desiredReplicas ?? 0,
+      currentCPUUtilizationPercentage: currentMetrics.findLast(
+        ({ type, resource }) => type === "Resource" && resource?.name === "cpu" && resource.current.averageUtilization !== undefined,
+      )?.resource?.current.averageUtilization,
+    }),
   });
 }
 

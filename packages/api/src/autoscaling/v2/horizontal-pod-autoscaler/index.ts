@@ -1,7 +1,7 @@
 import { age, column, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
 import { setDefaults } from "./defaults.js";
-import { validateAutoscaler } from "./validation.js";
+import { validateAutoscaler, validateAutoscalerStatus } from "./validation.js";
 
 const gvk = { group: "autoscaling", version: "v2", kind: "HorizontalPodAutoscaler" } as const;
 
@@ -17,7 +17,7 @@ export const horizontalPodAutoscaler = defineResource<autoscalingv2.HorizontalPo
     validateCreate: (object) => validateAutoscaler(object),
     validateUpdate: validateAutoscaler,
   }),
-  subresources: [statusSubresource(gvk)],
+  subresources: [statusSubresource<autoscalingv2.HorizontalPodAutoscaler>(gvk, { validateUpdate: validateAutoscalerStatus })],
   table: defineTable<autoscalingv2.HorizontalPodAutoscaler>([
     name,
     [column("Reference"), ({ spec }) => `${spec?.scaleTargetRef?.kind ?? ""}/${spec?.scaleTargetRef?.name ?? ""}`],

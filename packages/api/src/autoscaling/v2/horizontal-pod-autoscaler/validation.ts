@@ -1,11 +1,20 @@
 // Source: pkg/apis/autoscaling/validation.
-import { type FieldError, FieldPath, forbidden, invalid, isDNS1123Label, isPathSegmentName, Quantity, required } from "@lenj/apimachinery";
+import {
+  type FieldError,
+  FieldPath,
+  forbidden,
+  invalid,
+  isDNS1123Label,
+  isPathSegmentName,
+  Quantity,
+  required,
+  validateNonNegative,
+} from "@lenj/apimachinery";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
 import { validateContainerResourceName } from "../../../core/v1/resources/resource-names.js";
 import {
   checkEach,
   checkNonNegativeQuantity,
-  checkOneOf,
   checkOptionalOneOf,
   checkRequired,
   checkRequiredRule,
@@ -14,6 +23,7 @@ import {
 
 type Autoscaler = autoscalingv2.HorizontalPodAutoscaler;
 type Reference = autoscalingv2.CrossVersionObjectReference;
+type Counts = Partial<Pick<autoscalingv2.HorizontalPodAutoscalerStatus, "currentReplicas" | "desiredReplicas">>;
 type Target = autoscalingv2.MetricTarget;
 
 const root = FieldPath.of("spec");
@@ -35,9 +45,18 @@ export function validateAutoscaler(object: Autoscaler, old?: Autoscaler): FieldE
     ...(maxReplicas < minReplicas ? [invalid(maxPath, maxReplicas, "must be greater than or equal to `minReplicas`")] : []),
     ...checkReference(scaleTargetRef, root.child("scaleTargetRef"), isSameKind || scaleTargetRef.kind === "ReplicationController"),
     ...checkEach(metrics, root.child("metrics"), checkMetric),
+    ...(minReplicas === 0 && !metrics?.some(({ type }) => type === "Object" || type === "External")
+      ? [forbidden(root.child("metrics"), "must specify at least one Object or External metric to support scaling to zero replicas")]
+      : []),
     ...checkRules(behavior?.scaleUp, root.child("behavior", "scaleUp")),
     ...checkRules(behavior?.scaleDown, root.child("behavior", "scaleDown")),
   ];
+}
+
+export function validateAutoscalerStatus({ status }: Pick<Autoscaler, "metadata"> & { status?: Counts | undefined }): FieldError[] {
+  return (["currentReplicas", "desiredReplicas"] as const).flatMap((field) =>
+    validateNonNegative(status?.[field], FieldPath.of("status", field)),
+  );
 }
 
 function checkReference({ kind, name, apiVersion = "" }: Partial<Reference>, path: FieldPath, isGroupOptional: boolean): FieldError[] {
@@ -58,13 +77,16 @@ const sources = {
 } as const;
 
 function checkMetric(metric: autoscalingv2.MetricSpec, path: FieldPath): FieldError[] {
-  const { type } = metric;
-  if (!type) return [required(path.child("type"), "must specify a metric source type")];
-  if (!Object.hasOwn(sources, type)) return checkOneOf(type, path.child("type"), Object.keys(sources));
-  const wanted = sources[type as keyof typeof sources];
-  const others = Object.values(sources).filter((name) => name !== wanted && metric[name] !== undefined);
+  const { type = "" } = metric;
+  const wanted = Object.hasOwn(sources, type) ? sources[type as keyof typeof sources] : undefined;
+  const given = Object.values(sources).filter((name) => metric[name] !== undefined);
+  const others = given.length > 1 ? given.filter((name) => name !== wanted) : [];
   return [
-    ...(metric[wanted] === undefined ? [required(path.child(wanted), "must populate information for the given metric source")] : []),
+    ...checkRequired(type, path.child("type"), "must specify a metric source type"),
+    ...checkOptionalOneOf(type, path.child("type"), Object.keys(sources)),
+    ...(wanted !== undefined && metric[wanted] === undefined
+      ? [required(path.child(wanted), "must populate information for the given metric source")]
+      : []),
     ...checkSource(metric, path),
     ...others.map((name) => forbidden(path.child(name), "must populate the given metric source only")),
   ];

@@ -8,18 +8,20 @@ import {
   formatAge,
   invalid,
   name,
+  notSupported,
   required,
   statusSubresource,
   validateNonNegative,
   withStatus,
 } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
-import { setPodTemplateDefaults } from "../../../core/v1/pod-spec/defaults.js";
-import { podTemplateWarnings } from "../../../core/v1/pod-spec/warnings.js";
 import { selectorCell, templateCells } from "../../../table/cells.js";
 import { checkOneOf } from "../../../validation/checks.js";
+import { specWarnings } from "../../../validation/warnings.js";
+import { setJobTemplateDefaults } from "../job/defaults.js";
 import { validateJobTemplateSpec } from "../job/validation.js";
-import { isTimeZone, parseCronSchedule } from "./schedule.js";
+import { jobSpecWarnings } from "../job/warnings.js";
+import { isTZDatabaseName, parseCronSchedule } from "./schedule.js";
 
 const gvk = { group: "batch", version: "v1", kind: "CronJob" } as const;
 
@@ -37,13 +39,14 @@ export const cronJob = defineResource<batchv1.CronJob>({
     spec.suspend ??= false;
     spec.successfulJobsHistoryLimit ??= 3;
     spec.failedJobsHistoryLimit ??= 1;
-    setPodTemplateDefaults(spec.jobTemplate?.spec?.template);
+    setJobTemplateDefaults(spec.jobTemplate?.spec);
   },
   strategy: withStatus({
     validateCreate: validate,
     validateUpdate: validate,
-    warningsOnCreate: ({ spec }) =>
-      podTemplateWarnings(spec?.jobTemplate?.spec?.template, FieldPath.of("spec", "jobTemplate", "spec", "template")),
+    ...specWarnings(({ spec }: batchv1.CronJob) => jobSpecWarnings(spec?.jobTemplate?.spec, FieldPath.of("spec", "jobTemplate", "spec")), {
+      hasName: true,
+    }),
   }),
   subresources: [statusSubresource(gvk)],
   table: defineTable<batchv1.CronJob>([
@@ -70,7 +73,10 @@ function validate({ metadata, spec }: batchv1.CronJob): FieldError[] {
   errors.push(...checkOneOf(spec?.concurrencyPolicy, path.child("concurrencyPolicy"), ["Allow", "Forbid", "Replace"]));
   for (const field of ["startingDeadlineSeconds", "successfulJobsHistoryLimit", "failedJobsHistoryLimit"] as const)
     errors.push(...validateNonNegative(spec?.[field], path.child(field)));
-  return [...errors, ...validateJobTemplateSpec(spec?.jobTemplate?.spec, path.child("jobTemplate", "spec"))];
+  const [job, at] = [spec?.jobTemplate?.spec, path.child("jobTemplate", "spec")];
+  if (job?.selector !== undefined) errors.push(invalid(at.child("selector"), job.selector, "`selector` will be auto-generated"));
+  if (job?.manualSelector === true) errors.push(notSupported(at.child("manualSelector"), true, ["nil", "false"]));
+  return [...errors, ...validateJobTemplateSpec(job, at)];
 }
 
 function validateSchedule(schedule: string, path: FieldPath): FieldError[] {
@@ -87,5 +93,5 @@ function validateTimeZone(timeZone: string, path: FieldPath): FieldError[] {
   if (timeZone === "") return [invalid(path, timeZone, "timeZone must be nil or non-empty string")];
   if (timeZone.toLowerCase() === "local")
     return [invalid(path, timeZone, "timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones")];
-  return isTimeZone(timeZone) ? [] : [invalid(path, timeZone, `unknown time zone ${timeZone}`)];
+  return isTZDatabaseName(timeZone) ? [] : [invalid(path, timeZone, `unknown time zone ${timeZone}`)];
 }

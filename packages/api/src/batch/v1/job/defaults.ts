@@ -10,13 +10,18 @@ export function setJobDefaults(job: batchv1.Job): void {
   if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
   spec.parallelism ??= 1;
   spec.backoffLimit ??= spec.backoffLimitPerIndex === undefined ? 6 : int32Max;
-  const labels = spec.template?.metadata?.labels;
-  if (labels !== undefined && Object.keys(job.metadata?.labels ?? {}).length === 0) (job.metadata ??= {}).labels = { ...labels };
+  setLabelDefaults(job);
   spec.completionMode ??= "NonIndexed";
   spec.suspend ??= false;
   spec.manualSelector ??= false;
   spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? "TerminatingOrFailed" : "Failed";
-  setPodTemplateDefaults(spec.template);
+  setJobTemplateDefaults(spec);
+}
+
+/** The defaults that a CronJob's template gets too. */
+export function setJobTemplateDefaults(spec: batchv1.JobSpec | undefined): void {
+  for (const rule of spec?.podFailurePolicy?.rules ?? []) for (const pattern of rule.onPodConditions ?? []) pattern.status ||= "True";
+  setPodTemplateDefaults(spec?.template);
 }
 
 /** A job finds its pods by its own uid, unless it brings a selector of its own. */
@@ -24,15 +29,20 @@ export function generateSelector(job: batchv1.Job, _context: RequestContext): vo
   const { spec, metadata } = job;
   if (spec === undefined || spec.manualSelector === true) return;
   const uid = metadata?.uid ?? "";
-  const name = metadata?.name ?? "";
   const template = (spec.template ??= {});
   const labels = ((template.metadata ??= {}).labels ??= {});
-  Object.assign(labels, {
-    "controller-uid": uid,
-    "batch.kubernetes.io/controller-uid": uid,
-    "job-name": name,
-    "batch.kubernetes.io/job-name": name,
-  });
+  for (const [key, value] of Object.entries(generatedLabels(job))) labels[key] ??= value;
+  if (metadata !== undefined && Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = labels;
   spec.selector ??= {};
   (spec.selector.matchLabels ??= {})["batch.kubernetes.io/controller-uid"] ??= uid;
+}
+
+export function generatedLabels({ metadata: { uid = "", name = "" } = {} }: batchv1.Job): Record<string, string> {
+  return { "controller-uid": uid, "batch.kubernetes.io/controller-uid": uid, "job-name": name, "batch.kubernetes.io/job-name": name };
+}
+
+export function setLabelDefaults(job: batchv1.Job): void {
+  // One map for both, so that the Job also gets the labels that generateSelector adds.
+  const labels = job.spec?.template?.metadata?.labels;
+  if (labels !== undefined && Object.keys(job.metadata?.labels ?? {}).length === 0) (job.metadata ??= {}).labels = labels;
 }

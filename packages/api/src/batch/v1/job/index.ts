@@ -10,10 +10,12 @@ import {
   withStatus,
 } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
-import { podTemplateWarnings } from "../../../core/v1/pod-spec/warnings.js";
 import { selectorCell, templateCells } from "../../../table/cells.js";
-import { generateSelector, setJobDefaults } from "./defaults.js";
-import { validateJobSpec, validateJobUpdate } from "./validation.js";
+import { specWarnings } from "../../../validation/warnings.js";
+import { generateSelector, setJobDefaults, setLabelDefaults } from "./defaults.js";
+import { validateJobStatus } from "./status-validation.js";
+import { validateJob, validateJobUpdate } from "./validation.js";
+import { jobSpecWarnings } from "./warnings.js";
 
 const gvk = { group: "batch", version: "v1", kind: "Job" } as const;
 
@@ -25,14 +27,16 @@ export const job = defineResource<batchv1.Job>({
   categories: ["all"],
   hasGeneration: true,
   defaultDeletionPolicy: "Orphan",
+  defaultDeletionWarning:
+    "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning",
   defaults: setJobDefaults,
   strategy: withStatus({
     prepareForCreate: generateSelector,
-    validateCreate: ({ spec }) => validateJobSpec(spec, FieldPath.of("spec")),
+    validateCreate: (object) => validateJob(object),
     validateUpdate: validateJobUpdate,
-    warningsOnCreate: ({ spec }) => podTemplateWarnings(spec?.template, FieldPath.of("spec", "template")),
+    ...specWarnings(({ spec }: batchv1.Job) => jobSpecWarnings(spec, FieldPath.of("spec")), { hasName: true }),
   }),
-  subresources: [statusSubresource(gvk)],
+  subresources: [statusSubresource(gvk, { prepareForUpdate: setLabelDefaults, validateUpdate: validateJobStatus })],
   selectableFields: [{ label: "status.successful", value: ({ status }) => String(status?.succeeded ?? 0) }],
   table: defineTable<batchv1.Job>([
     name,

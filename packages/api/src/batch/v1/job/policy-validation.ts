@@ -1,9 +1,11 @@
 // Rules about what a Job says of failures and successes. Source: kubernetes pkg/apis/batch/validation.
+
 import {
   duplicate,
   type FieldError,
   type FieldPath,
   invalid,
+  isQualifiedName,
   notSupported,
   required,
   tooLong,
@@ -11,6 +13,7 @@ import {
   validateNonNegative,
 } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
+import { checkEach, checkOptionalOneOf, checkRule } from "../../../validation/checks.js";
 
 const rulesMax = 20;
 const exitCodesMax = 255;
@@ -40,6 +43,7 @@ export function validatePolicies(spec: batchv1.JobSpec, path: FieldPath): FieldE
 }
 
 function validateNotIndexed(spec: batchv1.JobSpec, path: FieldPath): FieldError[] {
+  if ((spec.completionMode ?? "NonIndexed") !== "NonIndexed") return [];
   return (["backoffLimitPerIndex", "maxFailedIndexes", "successPolicy"] as const)
     .filter((field) => spec[field] !== undefined)
     .map((field) => invalid(path.child(field), spec[field], "requires indexed completion mode"));
@@ -78,9 +82,12 @@ function validateFailurePolicy(spec: batchv1.JobSpec, { rules = [] }: batchv1.Po
     const conditions = rule.onPodConditions ?? [];
     if (rule.onExitCodes !== undefined) errors.push(...validateExitCodes(rule.onExitCodes, containers, at.child("onExitCodes")));
     if (conditions.length > patternsMax) errors.push(tooMany(at.child("onPodConditions"), conditions.length, patternsMax));
-    for (const [number, { status }] of conditions.entries())
-      if (status !== undefined && !["False", "True", "Unknown"].includes(status))
-        errors.push(notSupported(at.child("onPodConditions").index(number).child("status"), status, ["False", "True", "Unknown"]));
+    errors.push(
+      ...checkEach(conditions, at.child("onPodConditions"), ({ type, status }, where) => [
+        ...checkRule(type, where.child("type"), isQualifiedName),
+        ...checkOptionalOneOf(status, where.child("status"), ["False", "True", "Unknown"]),
+      ]),
+    );
     if (rule.onExitCodes !== undefined && conditions.length > 0)
       errors.push(invalid(at, rule, "specifying both OnExitCodes and OnPodConditions is not supported"));
     if (rule.onExitCodes === undefined && conditions.length === 0)
@@ -127,7 +134,7 @@ function validateSuccessPolicy({ rules = [] }: batchv1.SuccessPolicy, completion
       const read = countIndexes(succeededIndexes, completions);
       if (typeof read === "string")
         errors.push(invalid(at.child("succeededIndexes"), succeededIndexes, `error parsing succeededIndexes: ${read}`));
-      else named = read;
+      named = typeof read === "string" ? 0 : read;
     }
     if (succeededCount === undefined) continue;
     const count = at.child("succeededCount");

@@ -6,9 +6,7 @@ import type { batchv1, corev1 } from "@lenj/proto/k8s";
 export function validateTemplateUpdate(object: batchv1.Job, old: batchv1.Job, path: FieldPath): FieldError[] {
   const [next, before] = [object.spec?.template, old.spec?.template];
   if (next?.spec === undefined || before?.spec === undefined || !isOpen(old)) return validateImmutable(next, before, path);
-  const { labels, annotations } = next.metadata ?? {};
-  const allowed = { ...before, metadata: { ...before.metadata, labels, annotations }, spec: withOpenFields(before.spec, next.spec) };
-  return validateImmutable({ ...next, metadata: { ...next.metadata } }, allowed, path);
+  return validateImmutable(next.spec, withOpenFields(before.spec, next.spec), path.child("spec"));
 }
 
 function isOpen({ spec, status }: batchv1.Job): boolean {

@@ -9,7 +9,6 @@ import {
   nameIsPathSegment,
   objectSubresource,
   type RequestContext,
-  statusSubresource,
   withStatus,
 } from "@lenj/apimachinery";
 import type { certificatesv1 } from "@lenj/proto/k8s";
@@ -27,6 +26,7 @@ export const certificateSigningRequest = defineResource<CSR>({
   storageVersionHash: "95fRKMXA+00=",
   shortNames: ["csr"],
   strategy: withStatus({
+    resetFields: [["spec"], ["status"]],
     // Who asks is what the server saw, not what the object says.
     prepareForCreate(object, { user }) {
       if (object.spec === undefined) return;
@@ -48,8 +48,11 @@ export const certificateSigningRequest = defineResource<CSR>({
       },
       validateUpdate: (object, old) => validateProgress(object, old, "approval"),
     }),
-    statusSubresource(gvk, {
+    objectSubresource("status", gvk, {
+      keepsGeneration: true,
+      resetFields: [["spec"], ["status", "conditions"]],
       prepareForUpdate(object, old, context) {
+        if (old.spec !== undefined) object.spec = old.spec;
         for (const verdict of ["Approved", "Denied"]) keepConditions(object, old, verdict);
         dateConditions(object, old, context);
       },

@@ -16,7 +16,9 @@ import {
   semanticEqual,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { checkEach, checkEndpointIP, checkOneOf, checkOptionalRule, checkRule } from "../../../validation/checks.js";
+import { addressWarnings, checkEndpointIP } from "../../../validation/addresses.js";
+import { checkEach, checkOneOf, checkOptionalRule, checkRule } from "../../../validation/checks.js";
+import { alwaysWarnings, warnEach } from "../../../validation/warnings.js";
 
 export const endpoints = defineResource<corev1.Endpoints>({
   gvk: { group: "", version: "v1", kind: "Endpoints" },
@@ -34,6 +36,7 @@ export const endpoints = defineResource<corev1.Endpoints>({
     validateCreate: validate,
     // What was accepted once may stay.
     validateUpdate: (object, old) => (semanticEqual(object.subsets, old.subsets) ? [] : validate(object)),
+    ...alwaysWarnings(warningsOf),
   },
   unknownFieldLabel: coreUnknownFieldLabel,
   deprecationWarning: "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
@@ -80,4 +83,12 @@ function validate({ subsets }: corev1.Endpoints): FieldError[] {
       ]),
     ];
   });
+}
+
+function warningsOf({ subsets }: corev1.Endpoints): string[] {
+  return warnEach(subsets, FieldPath.of("subsets"), (subset, path) =>
+    (["addresses", "notReadyAddresses"] as const).flatMap((field) =>
+      warnEach(subset[field], path.child(field), ({ ip }, at) => addressWarnings(ip, at.child("ip"))),
+    ),
+  );
 }

@@ -1,5 +1,5 @@
 // What events say of whom. Both groups store the same objects; the younger one asks for more. Source: pkg/apis/core/validation/events.go.
-import { type FieldError, FieldPath, invalid, isQualifiedName, required } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, invalid, isQualifiedName, required, validateImmutable } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkRule } from "../../../validation/checks.js";
 
@@ -35,13 +35,36 @@ export function validateNewEvent(event: corev1.Event): FieldError[] {
   const unset = (field: string, value: unknown): FieldError[] => (value ? [invalid(field, "", "needs to be unset")] : []);
   return [
     ...validateEvent(event, "reportingController"),
-    ...(series !== undefined && (series.count ?? 0) < 2 ? [invalid("series.count", "", "should be at least 2")] : []),
-    ...(series !== undefined && !series.lastObservedTime ? [required("series.lastObservedTime")] : []),
+    ...validateSeries(series),
     ...(eventTime ? [] : [required("eventTime")]),
     ...(type === "Normal" || type === "Warning" ? [] : [invalid("type", "", `has invalid value: ${type}`)]),
     ...unset("firstTimestamp", firstTimestamp),
     ...unset("lastTimestamp", lastTimestamp),
     ...unset("count", count),
     ...unset("source", source?.component || source?.host),
+  ];
+}
+
+const fixedFields = [
+  ...["involvedObject", "reason", "message", "source", "firstTimestamp", "lastTimestamp", "count", "type", "eventTime", "action"],
+  ...["related", "reportingComponent", "reportingInstance"],
+] as readonly (keyof corev1.Event)[];
+
+/** Through events.k8s.io/v1 only the series may change; both events in the stored form. */
+export function validateEventUpdate(event: corev1.Event, old: corev1.Event): FieldError[] {
+  return [
+    ...validateEvent(event, "reportingController"),
+    ...validateSeries(event.series),
+    ...fixedFields.flatMap((field) =>
+      validateImmutable(event[field], old[field], FieldPath.of(field === "reportingComponent" ? "reportingController" : field)),
+    ),
+  ];
+}
+
+function validateSeries(series: corev1.EventSeries | undefined): FieldError[] {
+  if (series === undefined) return [];
+  return [
+    ...((series.count ?? 0) < 2 ? [invalid("series.count", "", "should be at least 2")] : []),
+    ...(series.lastObservedTime ? [] : [required("series.lastObservedTime")]),
   ];
 }

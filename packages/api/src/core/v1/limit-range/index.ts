@@ -1,4 +1,4 @@
-import { coreUnknownFieldLabel, defaultTable, defineResource } from "@lenj/apimachinery";
+import { coreUnknownFieldLabel, defaultTable, defineResource, generateUID } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { setLimitRangeDefaults } from "./defaults.js";
 import { validateLimitRange } from "./validation.js";
@@ -11,7 +11,11 @@ export const limitRange = defineResource<corev1.LimitRange>({
   storageVersionHash: "EBKMFVe6cwo=",
   allowCreateOnUpdate: true,
   defaults: setLimitRangeDefaults,
-  strategy: { validateCreate: validateLimitRange, validateUpdate: (object) => validateLimitRange(object) },
+  strategy: {
+    prepareForCreate: (object, { random }) => void ((object.metadata ??= {}).name ||= generateUID(random)),
+    validateCreate: validateLimitRange,
+    validateUpdate: (object) => validateLimitRange(object),
+  },
   unknownFieldLabel: coreUnknownFieldLabel,
   table: defaultTable,
 });

@@ -12,19 +12,21 @@ import {
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkRule } from "../../../validation/checks.js";
-import { validateResourceName } from "../resources/resource-names.js";
+import { isOvercommitAllowed, validateContainerResourceName, validateResourceName } from "../resources/resource-names.js";
 
 type Bounds = Record<string, string>;
 
 export function validateLimitRange({ spec }: corev1.LimitRange): FieldError[] {
   const seen = new Set<string>();
-  return (spec?.limits ?? []).flatMap((item, position) => {
+  return (spec?.limits ?? []).flatMap((given, position) => {
+    // A pod's defaults are forbidden, and not looked into.
+    const item = given.type === "Pod" ? { ...given, default: undefined, defaultRequest: undefined } : given;
     const path = FieldPath.of("spec", "limits").index(position);
     const errors: FieldError[] = [];
     errors.push(...validateType(item.type ?? "", path.child("type")));
     if (seen.has(item.type)) errors.push(duplicate(path.child("type"), item.type));
     seen.add(item.type);
-    errors.push(...validateNames(item, path), ...validatePlacement(item, path));
+    errors.push(...validateNames(item, path), ...validatePlacement(given, path));
     const resources = new Set(
       [item.max, item.min, item.default, item.defaultRequest, item.maxLimitRequestRatio].flatMap((list) => Object.keys(list ?? {})),
     );
@@ -43,8 +45,9 @@ function validateType(type: string, path: FieldPath): FieldError[] {
 }
 
 function validateNames(item: corev1.LimitRangeItem, path: FieldPath): FieldError[] {
+  const validateName = item.type === "Pod" || item.type === "Container" ? validateContainerResourceName : validateResourceName;
   return (["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] as const).flatMap((field) =>
-    Object.keys(item[field] ?? {}).flatMap((resource) => validateResourceName(resource, path.child(field).key(resource))),
+    Object.keys(item[field] ?? {}).flatMap((resource) => validateName(resource, path.child(field).key(resource))),
   );
 }
 
@@ -77,5 +80,22 @@ function validateBounds(item: corev1.LimitRangeItem, resource: string, path: Fie
   const ratio = value(item.maxLimitRequestRatio);
   if (ratio !== undefined && ratio.compare(Quantity.of(1)) < 0)
     errors.push(invalid(path.child("maxLimitRequestRatio").key(resource), ratio.toString(), `ratio ${ratio} is less than 1`));
+  const widest = min === undefined || max === undefined ? Number.POSITIVE_INFINITY : max.milliValue() / min.milliValue();
+  if (ratio !== undefined && ratio.milliValue() / 1000 > widest)
+    errors.push(
+      invalid(
+        path.child("maxLimitRequestRatio").key(resource),
+        ratio.toString(),
+        `ratio ${ratio} is greater than max/min = ${widest.toFixed(6)}`,
+      ),
+    );
+  if (!isOvercommitAllowed(resource) && byDefault !== undefined && request !== undefined && !byDefault.equals(request))
+    errors.push(
+      invalid(
+        path.child("defaultRequest").key(resource),
+        request.toString(),
+        `default value ${byDefault} must equal to defaultRequest value ${request} in ${resource}`,
+      ),
+    );
   return errors;
 }

@@ -4,16 +4,20 @@ import {
   coreUnknownFieldLabel,
   defineResource,
   defineTable,
+  type FieldError,
   FieldPath,
   invalid,
   isQualifiedName,
   name,
   nameIsDNSLabel,
   objectSubresource,
+  sparingStored,
   statusSubresource,
+  validateFinalizerDomain,
   withStatus,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { checkRule } from "../../../validation/checks.js";
 
 const gvk = { group: "", version: "v1", kind: "Namespace" } as const;
 const finalizersPath = FieldPath.of("spec", "finalizers");
@@ -26,7 +30,8 @@ export const namespace = defineResource<corev1.Namespace>({
   verbs: ["create", "delete", "get", "list", "patch", "update", "watch"],
   storageVersionHash: "Q3oi5N2YM8M=",
   validateName: nameIsDNSLabel,
-  defaults({ metadata }) {
+  defaults({ metadata, status }) {
+    if (status !== undefined) status.phase ||= "Active";
     // Selectable by name, whoever made it; generated names get it in prepareForCreate.
     if (metadata?.name) (metadata.labels ??= {})["kubernetes.io/metadata.name"] = metadata.name;
   },
@@ -39,7 +44,7 @@ export const namespace = defineResource<corev1.Namespace>({
     },
     // Only the finalize endpoint may take these away.
     prepareForUpdate: (object, old) => void (object.spec = { ...object.spec, finalizers: old.spec?.finalizers ?? [] }),
-    validateCreate: validateFinalizers,
+    validateCreate: (object) => validateFinalizers(object, () => finalizersPath),
   }),
   subresources: [
     objectSubresource(
@@ -48,7 +53,7 @@ export const namespace = defineResource<corev1.Namespace>({
       {
         resetFields: [["status"]],
         prepareForUpdate: (object, old) => void (object.status = old.status),
-        validateUpdate: validateFinalizers,
+        validateUpdate: (object) => sparingStored(validateFinalizers(object, (position) => finalizersPath.index(position))),
       },
       ["update"],
     ),
@@ -75,12 +80,9 @@ export const namespace = defineResource<corev1.Namespace>({
   ]),
 });
 
-function validateFinalizers({ spec }: corev1.Namespace) {
-  return (spec?.finalizers ?? []).flatMap((finalizer, position) => {
-    const at = finalizersPath.index(position);
-    const malformed = isQualifiedName(finalizer).map((message) => invalid(finalizersPath, finalizer, message));
-    if (!finalizer.includes("/") && finalizer !== "kubernetes")
-      malformed.push(invalid(at, finalizer, "name is neither a standard finalizer name nor is it fully qualified"));
-    return malformed;
-  });
+function validateFinalizers({ spec }: corev1.Namespace, pathOf: (position: number) => FieldPath): FieldError[] {
+  return (spec?.finalizers ?? []).flatMap((finalizer, position) => [
+    ...checkRule(finalizer, pathOf(position), isQualifiedName),
+    ...validateFinalizerDomain(finalizer, pathOf(position)),
+  ]);
 }

@@ -5,23 +5,15 @@ import {
   coreUnknownFieldLabel,
   defineResource,
   defineTable,
-  duplicate,
-  type FieldError,
-  FieldPath,
-  forbidden,
-  invalid,
-  isLabelValue,
   name,
   statusSubresource,
-  validateLabelName,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { checkCIDR, checkEach, checkOptionalRule } from "../../../validation/checks.js";
+import { alwaysWarnings } from "../../../validation/warnings.js";
 import { roundResourceList } from "../pod-spec/defaults.js";
-import { validateTaintEffect } from "../pod-spec/scheduling-validation.js";
+import { nodeWarnings, validateNode, validateNodeStatus, validateNodeUpdate } from "./validation.js";
 
 const gvk = { group: "", version: "v1", kind: "Node" } as const;
-const specPath = FieldPath.of("spec");
 
 export const node = defineResource<corev1.Node>({
   gvk,
@@ -42,13 +34,25 @@ export const node = defineResource<corev1.Node>({
   // Kubelets register themselves with a status, so a new node may bring one.
   strategy: {
     resetFields: [["status"]],
-    prepareForUpdate: (object, old) => void (object.status = old.status),
-    validateCreate: validate,
-    validateUpdate: (object, old) => [...validate(object), ...validateFixed(object, old)],
+    // Dynamic kubelet configuration was removed, and its fields are dropped.
+    prepareForCreate({ spec, status }) {
+      delete spec?.configSource;
+      delete status?.config;
+    },
+    prepareForUpdate(object, old) {
+      object.status = old.status;
+      if (old.spec?.configSource === undefined) delete object.spec?.configSource;
+    },
+    validateCreate: validateNode,
+    validateUpdate: validateNodeUpdate,
+    ...alwaysWarnings(nodeWarnings),
   },
   subresources: [
     actionSubresource("proxy", { group: "", version: "v1", kind: "NodeProxyOptions" }, ["create", "delete", "get", "patch", "update"]),
-    statusSubresource(gvk),
+    statusSubresource<corev1.Node>(gvk, {
+      prepareForUpdate: ({ status }) => void delete status?.config,
+      validateUpdate: validateNodeStatus,
+    }),
   ],
   selectableFields: [{ label: "spec.unschedulable", value: ({ spec }) => String(spec?.unschedulable ?? false) }],
   unknownFieldLabel: coreUnknownFieldLabel,
@@ -65,37 +69,6 @@ export const node = defineResource<corev1.Node>({
     [column("Container-Runtime", { wide: true }), ({ status }) => status?.nodeInfo?.containerRuntimeVersion || "<unknown>"],
   ]),
 });
-
-function validate({ spec = {} }: corev1.Node): FieldError[] {
-  const seen = new Set<string>();
-  const taints = checkEach(spec.taints, specPath.child("taints"), (taint, at) => {
-    const errors = [
-      ...validateLabelName(taint.key ?? "", at.child("key")),
-      ...checkOptionalRule(taint.value, at.child("value"), isLabelValue),
-      ...validateTaintEffect(taint.effect, at.child("effect")),
-    ];
-    const key = `${taint.key}:${taint.effect}`;
-    if (seen.has(key))
-      errors.push({
-        ...duplicate(at, taint),
-        body: `Duplicate value: ${JSON.stringify(taint)}: taints must be unique by key and effect pair`,
-      });
-    seen.add(key);
-    return errors;
-  });
-  return [...taints, ...checkEach(spec.podCIDRs, specPath.child("podCIDRs"), checkCIDR)];
-}
-
-function validateFixed({ spec = {} }: corev1.Node, { spec: old = {} }: corev1.Node): FieldError[] {
-  const errors: FieldError[] = [];
-  if ((old.podCIDRs ?? []).length > 0 && JSON.stringify(old.podCIDRs) !== JSON.stringify(spec.podCIDRs))
-    errors.push(forbidden(specPath.child("podCIDRs"), 'node updates may not change podCIDR except from "" to valid'));
-  if (old.providerID && old.providerID !== spec.providerID)
-    errors.push(forbidden(specPath.child("providerID"), 'node updates may not change providerID except from "" to valid'));
-  if (spec.configSource !== undefined && old.configSource === undefined)
-    errors.push(invalid(specPath.child("configSource"), spec.configSource, "configSource is not supported"));
-  return errors;
-}
 
 function formatStatus({ spec, status }: corev1.Node): string {
   const ready = status?.conditions?.find((condition) => condition.type === "Ready");

@@ -11,8 +11,9 @@ import {
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatAccessModes } from "../../../table/cells.js";
-import { setClaimDefaults } from "./defaults.js";
-import { validateClaimSpec, validateClaimUpdate } from "./validation.js";
+import { linkDataSources, setClaimDefaults } from "./defaults.js";
+import { validateClaimSpec, validateClaimStatus, validateClaimUpdate } from "./validation.js";
+import { claimWarnings } from "./warnings.js";
 
 const gvk = { group: "", version: "v1", kind: "PersistentVolumeClaim" } as const;
 
@@ -24,15 +25,20 @@ export const persistentVolumeClaim = defineResource<corev1.PersistentVolumeClaim
   storageVersionHash: "QWTyNDq0dC4=",
   defaults: setClaimDefaults,
   strategy: withStatus({
-    prepareForCreate: (object) => void (object.status = { phase: "Pending" }),
+    prepareForCreate(object) {
+      object.status = { phase: "Pending" };
+      linkDataSources(object);
+    },
+    prepareForUpdate: (object, old) => linkDataSources(object, old),
     validateCreate: ({ spec }) => validateClaimSpec(spec ?? {}, FieldPath.of("spec")),
     validateUpdate: validateClaimUpdate,
-    warningsOnCreate: ({ spec }) =>
-      Object.keys(spec?.resources?.limits ?? {}).length === 0
-        ? []
-        : ["spec.resources.limits: a volume may be larger; the field has no effect"],
+    warningsOnCreate: (claim) => [
+      ...claimWarnings(claim),
+      ...(claim.spec?.resources?.limits === undefined ? [] : ["spec.resources.limits: a volume may be larger; the field has no effect"]),
+    ],
+    warningsOnUpdate: claimWarnings,
   }),
-  subresources: [statusSubresource(gvk)],
+  subresources: [statusSubresource(gvk, { validateUpdate: validateClaimStatus })],
   unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.PersistentVolumeClaim>([

@@ -1,11 +1,15 @@
 // Source: kubernetes pkg/apis/core/validation (PersistentVolumeClaim).
+
 import {
   cloneJSON,
   type FieldError,
   FieldPath,
   forbidden,
+  immutableMessage,
   invalid,
+  isDNS1123Label,
   isDNS1123Subdomain,
+  isQualifiedName,
   notSupported,
   Quantity,
   required,
@@ -14,9 +18,11 @@ import {
   validateLabelSelector,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { checkOptionalOneOf, checkOptionalRule } from "../../../validation/checks.js";
+import { checkNonNegativeQuantity, checkOptionalOneOf, checkOptionalRule, checkRequired, checkRule } from "../../../validation/checks.js";
+import { isNativeResource } from "../resources/resource-names.js";
 
 export const accessModes = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
+const classAnnotation = "volume.beta.kubernetes.io/storage-class";
 const specPath = FieldPath.of("spec");
 
 export function validateClaimSpec(spec: corev1.PersistentVolumeClaimSpec, path: FieldPath): FieldError[] {
@@ -28,7 +34,38 @@ export function validateClaimSpec(spec: corev1.PersistentVolumeClaimSpec, path: 
   if (storage === undefined) errors.push(required(at));
   else if (Quantity.parse(storage).sign() <= 0) errors.push(invalid(at, storage, "must be greater than zero"));
   errors.push(...checkOptionalRule(spec.storageClassName, path.child("storageClassName"), isDNS1123Subdomain));
-  return [...errors, ...checkOptionalOneOf(spec.volumeMode, path.child("volumeMode"), ["Block", "Filesystem"])];
+  return [
+    ...errors,
+    ...checkOptionalOneOf(spec.volumeMode, path.child("volumeMode"), ["Block", "Filesystem"]),
+    ...validateDataSources(spec, path),
+    ...checkOptionalRule(spec.volumeAttributesClassName, path.child("volumeAttributesClassName"), isDNS1123Subdomain),
+  ];
+}
+
+function validateDataSources({ dataSource, dataSourceRef }: corev1.PersistentVolumeClaimSpec, path: FieldPath): FieldError[] {
+  const errors = [
+    ...validateDataSource(dataSource, path.child("dataSource")),
+    ...validateDataSource(dataSourceRef, path.child("dataSourceRef")),
+  ];
+  if (dataSource === undefined || dataSourceRef === undefined) return errors;
+  const { namespace, ...local } = dataSourceRef;
+  if (namespace) errors.push(invalid(path, "dataSource", "may not be specified when dataSourceRef.namespace is specified"));
+  else if (!semanticEqual(dataSource, local)) errors.push(invalid(path, "dataSource", "must match dataSourceRef"));
+  return errors;
+}
+
+function validateDataSource(source: corev1.TypedObjectReference | undefined, path: FieldPath): FieldError[] {
+  if (source === undefined) return [];
+  const { apiGroup, kind, name, namespace } = source;
+  return [
+    ...checkRequired(name, path.child("name")),
+    ...checkRequired(kind, path.child("kind")),
+    ...(apiGroup || kind === "PersistentVolumeClaim"
+      ? []
+      : [invalid(path, kind, "must be 'PersistentVolumeClaim' when referencing the default apiGroup")]),
+    ...checkOptionalRule(apiGroup ?? undefined, path.child("apiGroup"), isDNS1123Subdomain),
+    ...checkOptionalRule(namespace, path.child("namespace"), isDNS1123Label),
+  ];
 }
 
 export function validateAccessModes(modes: readonly string[], path: FieldPath): FieldError[] {
@@ -44,7 +81,21 @@ export function validateClaimUpdate(claim: corev1.PersistentVolumeClaim, old: co
   const before = cloneJSON(old.spec ?? {});
   // A claim is bound once, by naming its volume.
   if (!before.volumeName) before.volumeName = rest.volumeName;
-  if (before.storageClassName === undefined) before.storageClassName = rest.storageClassName;
+  const [annotated, wasAnnotated] = [claim, old].map(({ metadata }) => metadata?.annotations?.[classAnnotation]);
+  // A class is set once. Where the old annotation names one, the field may take its place.
+  const setsClass = before.storageClassName === undefined && (wasAnnotated === undefined || rest.storageClassName === wasAnnotated);
+  if (setsClass) before.storageClassName = rest.storageClassName;
+  if ((annotated ?? "") !== (wasAnnotated ?? "") && !(setsClass && annotated === undefined))
+    errors.push(invalid(FieldPath.of("metadata", "annotations", classAnnotation), annotated ?? "", immutableMessage));
+  const attributesClass = rest.volumeAttributesClassName;
+  if (
+    old.status?.currentVolumeAttributesClassName !== undefined &&
+    !attributesClass &&
+    attributesClass !== before.volumeAttributesClassName
+  ) {
+    const why = `update to ${attributesClass === undefined ? "nil" : "empty string"} is forbidden when status.currentVolumeAttributesClassName is not nil`;
+    errors.push(forbidden(specPath.child("volumeAttributesClassName"), why));
+  }
   if (claim.status?.phase === "Bound") {
     const size = before.resources?.requests?.["storage"];
     if (size !== undefined && rest.resources?.requests !== undefined) rest.resources.requests["storage"] = size;
@@ -60,4 +111,32 @@ export function validateClaimUpdate(claim: corev1.PersistentVolumeClaim, old: co
     errors.push(forbidden(specPath.child("resources", "requests", "storage"), "field can not be less than status.capacity"));
   }
   return [...errors, ...validateImmutable(claim.spec?.volumeMode, old.spec?.volumeMode, FieldPath.of("volumeMode"))];
+}
+
+const resizeStates = [
+  "ControllerResizeInProgress",
+  "ControllerResizeInfeasible",
+  "NodeResizeInProgress",
+  "NodeResizeInfeasible",
+  "NodeResizePending",
+];
+
+export function validateClaimStatus({ status = {} }: corev1.PersistentVolumeClaim): FieldError[] {
+  const path = FieldPath.of("status");
+  const [statesPath, allocatedPath] = [path.child("allocatedResourceStatuses"), path.child("allocatedResources")];
+  const checkKey = (key: string, at: FieldPath): FieldError[] => {
+    const errors = checkRule(key, at, isQualifiedName);
+    return errors.length === 0 && isNativeResource(key) && key !== "storage" ? [notSupported(at, key, ["storage"])] : errors;
+  };
+  return [
+    ...Object.entries(status.capacity ?? {}).flatMap(([key, text]) => checkNonNegativeQuantity(text, path.child("capacity").key(key))),
+    ...Object.entries(status.allocatedResourceStatuses ?? {}).flatMap(([key, state]) => [
+      ...checkKey(key, statesPath),
+      ...checkOptionalOneOf(state, statesPath, resizeStates),
+    ]),
+    ...Object.entries(status.allocatedResources ?? {}).flatMap(([key, text]) => {
+      const errors = checkKey(key, allocatedPath);
+      return errors.length > 0 ? errors : checkNonNegativeQuantity(text, allocatedPath.key(key));
+    }),
+  ];
 }

@@ -4,25 +4,21 @@ import {
   coreUnknownFieldLabel,
   defineResource,
   defineTable,
-  type FieldError,
   FieldPath,
-  forbidden,
-  invalid,
+  formatTime,
   name,
-  Quantity,
-  required,
-  semanticEqual,
+  type RequestContext,
   statusSubresource,
-  validateImmutable,
   withStatus,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatAccessModes } from "../../../table/cells.js";
-import { checkNoBacksteps, checkOptionalOneOf } from "../../../validation/checks.js";
-import { validateAccessModes } from "../persistent-volume-claim/validation.js";
-import { roundResourceList } from "../pod-spec/defaults.js";
-import { setStorageSystemDefaults } from "../pod-spec/volume-defaults.js";
-import { validateHostPath } from "../pod-spec/volume-validation.js";
+import { alwaysWarnings, annotationWarnings } from "../../../validation/warnings.js";
+import { expressionWarnings } from "../node/deprecated-labels.js";
+import { storageClassAnnotation } from "../persistent-volume-claim/warnings.js";
+import { deprecatedSourceWarnings } from "../pod-spec/volume-warnings.js";
+import { setVolumeSpecDefaults } from "./defaults.js";
+import { validateVolume, validateVolumeUpdate } from "./validation.js";
 
 const gvk = { group: "", version: "v1", kind: "PersistentVolume" } as const;
 const specPath = FieldPath.of("spec");
@@ -35,25 +31,16 @@ export const persistentVolume = defineResource<corev1.PersistentVolume>({
   storageVersionHash: "HN/zwEC+JgM=",
   defaults(volume) {
     (volume.status ??= {}).phase ||= "Pending";
-    const { spec } = volume;
-    if (spec === undefined) return;
-    spec.persistentVolumeReclaimPolicy ||= "Retain";
-    spec.volumeMode ??= "Filesystem";
-    if (spec.hostPath !== undefined) spec.hostPath.type ??= "";
-    roundResourceList(spec.capacity);
-    setStorageSystemDefaults({ rbd: spec.rbd, azureDisk: spec.azureDisk, scaleIO: spec.scaleIO });
+    setVolumeSpecDefaults(volume.spec);
   },
   strategy: withStatus({
-    prepareForCreate: (object) => void (object.status = { phase: "Pending" }),
-    validateCreate: validate,
-    validateUpdate(object, old) {
-      const errors = validate(object);
-      if (!semanticEqual(sourceOf(object), sourceOf(old)))
-        errors.push(forbidden(FieldPath.of("spec", "persistentvolumesource"), "spec.persistentvolumesource is immutable after creation"));
-      return [...errors, ...validateImmutable(object.spec?.volumeMode, old.spec?.volumeMode, FieldPath.of("volumeMode"))];
-    },
+    prepareForCreate: (object, { clock }) =>
+      void (object.status = { phase: "Pending", lastPhaseTransitionTime: formatTime(clock.wallMs()) }),
+    validateCreate: validateVolume,
+    validateUpdate: validateVolumeUpdate,
+    ...alwaysWarnings(warningsOf),
   }),
-  subresources: [statusSubresource(gvk)],
+  subresources: [statusSubresource<corev1.PersistentVolume>(gvk, { prepareForUpdate: stampPhase })],
   unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.PersistentVolume>([
@@ -74,51 +61,27 @@ export const persistentVolume = defineResource<corev1.PersistentVolume>({
   ]),
 });
 
-const commonFields = new Set([
-  "capacity",
-  "accessModes",
-  "claimRef",
-  "persistentVolumeReclaimPolicy",
-  "storageClassName",
-  "mountOptions",
-  "volumeMode",
-  "nodeAffinity",
-  "volumeAttributesClassName",
-]);
-
-/** The storage behind the volume: the one field that is not common to all. */
-function sourceOf({ spec }: corev1.PersistentVolume): object {
-  return Object.fromEntries(Object.entries(spec ?? {}).filter(([field, value]) => !commonFields.has(field) && value !== undefined));
+/** Keeps the time of the last change of phase, unless the client sets one. */
+function stampPhase(volume: corev1.PersistentVolume, { status: old }: corev1.PersistentVolume, { clock }: RequestContext): void {
+  const status = (volume.status ??= {});
+  const before = old?.lastPhaseTransitionTime;
+  if (status.phase === old?.phase) status.lastPhaseTransitionTime ??= before;
+  else if (!status.lastPhaseTransitionTime || status.lastPhaseTransitionTime === before)
+    status.lastPhaseTransitionTime = formatTime(clock.wallMs());
 }
 
-function validateLocal({ local, nodeAffinity }: corev1.PersistentVolumeSpec): FieldError[] {
-  const path = specPath.child("local", "path");
+function warningsOf({ metadata, spec = {} }: corev1.PersistentVolume): string[] {
+  const terms = specPath.child("nodeAffinity", "required", "nodeSelectorTerms");
+  const recycle = "The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.";
+  // Upstream warns about these two in pods only.
+  const { flocker: _flocker, quobyte: _quobyte, ...sources } = spec;
   return [
-    ...(local?.path ? checkNoBacksteps(local.path, path) : [required(path)]),
-    ...(nodeAffinity === undefined ? [required(specPath.child("nodeAffinity"), "Local volume requires node affinity")] : []),
+    ...annotationWarnings(metadata?.annotations, FieldPath.of("metadata", "annotations"), {
+      ...storageClassAnnotation,
+      "volume.beta.kubernetes.io/mount-options": 'deprecated since v1.31; use "mountOptions" attribute instead',
+    }),
+    ...(spec.persistentVolumeReclaimPolicy === "Recycle" ? [`spec.persistentVolumeReclaimPolicy: ${recycle}`] : []),
+    ...(spec.nodeAffinity?.required?.nodeSelectorTerms ?? []).flatMap((term, position) => expressionWarnings(term, terms.index(position))),
+    ...deprecatedSourceWarnings(sources, specPath),
   ];
-}
-
-function validate(volume: corev1.PersistentVolume): FieldError[] {
-  const spec = volume.spec ?? {};
-  const modes = spec.accessModes ?? [];
-  const errors: FieldError[] = modes.length === 0 ? [required(specPath.child("accessModes"))] : [];
-  errors.push(...validateAccessModes(modes, specPath.child("accessModes")));
-  const storage = spec.capacity?.["storage"];
-  if (storage === undefined) errors.push(required(specPath.child("capacity")));
-  else if (Quantity.parse(storage).sign() <= 0)
-    errors.push(invalid(specPath.child("capacity").key("storage"), storage, "must be greater than zero"));
-  errors.push(
-    ...checkOptionalOneOf(spec.persistentVolumeReclaimPolicy, specPath.child("persistentVolumeReclaimPolicy"), [
-      "Delete",
-      "Recycle",
-      "Retain",
-    ]),
-  );
-  const sources = Object.keys(sourceOf(volume));
-  if (sources.length === 0) errors.push(required(specPath, "must specify a volume type"));
-  if (spec.hostPath !== undefined) errors.push(...validateHostPath(spec.hostPath, specPath.child("hostPath")));
-  if (spec.local !== undefined) errors.push(...validateLocal(spec));
-  for (const extra of sources.slice(1)) errors.push(forbidden(specPath.child(extra), "may not specify more than 1 volume type"));
-  return [...errors, ...checkOptionalOneOf(spec.volumeMode, specPath.child("volumeMode"), ["Block", "Filesystem"])];
 }

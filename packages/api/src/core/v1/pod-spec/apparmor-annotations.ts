@@ -1,16 +1,16 @@
 // AppArmor profiles as older manifests name them: by an annotation for each container. Nodes read only the field.
 // Source: kubernetes pkg/registry/core/pod/strategy.go (applyAppArmorVersionSkew), pkg/apis/core/validation.
-import { type FieldError, FieldPath, forbidden, invalid, semanticEqual, sparingStored } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, forbidden, invalid, semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { placedContainers } from "./containers.js";
 
-const prefix = "container.apparmor.security.beta.kubernetes.io/";
+export const appArmorPrefix = "container.apparmor.security.beta.kubernetes.io/";
 const localPrefix = "localhost/";
 
 /** Pairs of a container's name and its annotation. */
 function annotationsOf({ metadata }: corev1.PodTemplateSpec): [name: string, text: string][] {
   return Object.entries(metadata?.annotations ?? {}).flatMap(([key, text]) =>
-    key.startsWith(prefix) ? [[key.slice(prefix.length), text] as [string, string]] : [],
+    key.startsWith(appArmorPrefix) ? [[key.slice(appArmorPrefix.length), text] as [string, string]] : [],
   );
 }
 
@@ -37,7 +37,7 @@ export function adoptAppArmorAnnotations(pod: corev1.Pod): void {
 /** Of a pod or a template. */
 export function validateAppArmorAnnotations(pod: corev1.PodTemplateSpec, annotationsPath: FieldPath, specPath: FieldPath): FieldError[] {
   const errors = annotationsOf(pod).flatMap(([name, text]) => {
-    const at = annotationsPath.key(prefix + name);
+    const at = annotationsPath.key(appArmorPrefix + name);
     const found = placedContainers(pod.spec ?? { containers: [] }, specPath).find(({ container }) => container.name === name);
     if (found === undefined) return [invalid(at, name, "container not found")];
     const profile = parseProfile(text);
@@ -48,11 +48,11 @@ export function validateAppArmorAnnotations(pod: corev1.PodTemplateSpec, annotat
     const [part, word] = field.type === profile?.type ? ["localhostProfile", "profile"] : ["type", "type"];
     return [forbidden(found.at.child("securityContext", "appArmorProfile", part), `apparmor ${word} in annotation and field must match`)];
   });
-  return sparingStored(errors);
+  return errors;
 }
 
 export function appArmorAnnotationWarnings(pod: corev1.PodTemplateSpec, annotationsPath: FieldPath): string[] {
   return annotationsOf(pod).map(
-    ([name]) => `${annotationsPath.key(prefix + name)}: deprecated since v1.30; use the "appArmorProfile" field instead`,
+    ([name]) => `${annotationsPath.key(appArmorPrefix + name)}: deprecated since v1.30; use the "appArmorProfile" field instead`,
   );
 }

@@ -11,6 +11,7 @@ import {
   notFound,
   notSupported,
   required,
+  tooMany,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkEach, checkOneOf, checkRequired, checkRequiredRule } from "../../../validation/checks.js";
@@ -52,7 +53,7 @@ export function validateInitContainers(path: FieldPath, surroundings: ContainerS
   const at = path.child("initContainers");
   const names = new Set((spec.containers ?? []).map((container) => container.name));
   return checkEach(spec.initContainers, at, (container, where) => {
-    const errors = [...validateShared(container, where, surroundings), ...validateRestartRules(container, where)];
+    const errors = [...validateShared(container, where, surroundings), ...validateRestartRules(container, where, true)];
     if (names.has(container.name)) errors.push(duplicate(where.child("name"), container.name));
     else if (container.name) names.add(container.name);
     errors.push(...validateHostPorts([container], at));
@@ -114,7 +115,7 @@ export function validateEphemeralContainers(path: FieldPath, surroundings: Conta
     if (container.targetContainerName && !others.has(container.targetContainerName))
       errors.push(notFound(where.child("targetContainerName"), container.targetContainerName));
     for (const [field, value] of Object.entries(container)) {
-      if (!ephemeralFields.has(field) && !isUnset(value))
+      if (!ephemeralFields.has(field) && !(field === "resources" ? isUnset(value) : value === undefined))
         errors.push(forbidden(where.child(field), "cannot be set for an Ephemeral Container"));
     }
     for (const [position, mount] of (container.volumeMounts ?? []).entries()) {
@@ -210,18 +211,21 @@ function validateResizePolicy(
 const restartActions = ["Restart", "RestartAllContainers"];
 const restartPolicies = ["Always", "Never", "OnFailure"];
 
-function validateRestartRules(container: corev1.Container, path: FieldPath): FieldError[] {
+function validateRestartRules(container: corev1.Container, path: FieldPath, isInit = false): FieldError[] {
   const rules = container.restartPolicyRules ?? [];
   const errors: FieldError[] = [];
   if (container.restartPolicy === undefined) {
     if (rules.length > 0) errors.push(required(path.child("restartPolicy"), "must specify restartPolicy when restart rules are used"));
+    if (isInit) return errors;
   } else if (!restartPolicies.includes(container.restartPolicy)) {
     errors.push(notSupported(path.child("restartPolicy"), container.restartPolicy, restartPolicies));
   }
+  if (rules.length > 20) errors.push(tooMany(path.child("restartPolicyRules"), rules.length, 20));
   const more = checkEach(rules, path.child("restartPolicyRules"), (rule, at) => {
     const own = restartActions.includes(rule.action ?? "") ? [] : [notSupported(at.child("action"), rule.action ?? "", restartActions)];
     if (rule.exitCodes === undefined) return [...own, required(at.child("exitCodes"), "must be specified")];
-    const { operator } = rule.exitCodes;
+    const { operator, values = [] } = rule.exitCodes;
+    if (values.length > 255) own.push(tooMany(at.child("exitCodes", "values"), values.length, 255));
     return operator === "In" || operator === "NotIn"
       ? own
       : [...own, notSupported(at.child("exitCodes", "operator"), operator ?? "", ["In", "NotIn"])];

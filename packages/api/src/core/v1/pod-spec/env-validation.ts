@@ -1,4 +1,5 @@
 // Environment of containers. Source: kubernetes pkg/apis/core/validation (ValidateEnv, ValidateEnvFrom).
+
 import {
   type FieldError,
   type FieldPath,
@@ -8,12 +9,14 @@ import {
   isDNS1123Subdomain,
   isEnvVarName,
   isQualifiedName,
+  notFound,
   notSupported,
   Quantity,
   required,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkEach, checkNoBacksteps, checkOptionalRule, checkRequiredRule, checkRule } from "../../../validation/checks.js";
+import { placedContainers } from "./containers.js";
 
 export function validateEnv(variables: readonly corev1.EnvVar[] | undefined, path: FieldPath): FieldError[] {
   return checkEach(variables, path, (variable, at) => [
@@ -74,7 +77,8 @@ export function validateFieldRef(ref: corev1.ObjectFieldSelector, path: FieldPat
       ),
     ];
   }
-  if (supported.includes(ref.fieldPath)) return [];
+  // spec.host is the old name of spec.nodeName.
+  if (supported.includes(ref.fieldPath === "spec.host" ? "spec.nodeName" : ref.fieldPath)) return [];
   // Labels that no conversion knows fail before the list of this place is asked.
   if (!knownFieldPaths.has(ref.fieldPath))
     return [invalid(path.child("fieldPath"), ref.fieldPath, `error converting fieldPath: field label not supported: ${ref.fieldPath}`)];
@@ -121,7 +125,7 @@ function validateDivisor({ resource, divisor }: corev1.ResourceFieldSelector, pa
       ? []
       : [invalid(path, resource, "only divisor's values 1m and 1 are supported with the cpu resource")];
   }
-  if (byteDivisors.includes(divisor)) return [];
+  if (byteDivisors.includes(divisor) || !/^(limits|requests)\.(memory$|ephemeral-storage$|hugepages-)/.test(resource)) return [];
   const what = resource.endsWith(".memory") ? "memory" : resource.endsWith(".ephemeral-storage") ? "local ephemeral storage" : "hugepages";
   return [
     invalid(
@@ -157,4 +161,18 @@ export function validateEnvFrom(sources: readonly corev1.EnvFromSource[] | undef
     if (named.length > 1) errors.push(invalid(path, "", "may not have more than one field specified at a time"));
     return errors;
   });
+}
+
+/** Variables come only from files in emptyDir volumes. */
+export function validateEnvFileVolumes(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
+  return placedContainers(spec, path).flatMap(({ container, at }) =>
+    checkEach(container.env, at.child("env"), ({ valueFrom }, where) => {
+      if (valueFrom?.fileKeyRef === undefined) return [];
+      const { volumeName } = valueFrom.fileKeyRef;
+      const volume = spec.volumes?.find(({ name }) => name === volumeName);
+      const place = where.child("valueFrom", "fileKeyRef", "volumeName");
+      if (volume === undefined) return [notFound(place, volumeName)];
+      return volume.emptyDir === undefined ? [invalid(place, volumeName, "referenced volume must be of type emptyDir")] : [];
+    }),
+  );
 }

@@ -1,7 +1,7 @@
 // Volumes as containers see them. Source: kubernetes pkg/apis/core/validation (ValidateVolumeMounts, ValidateVolumeDevices).
 import { type FieldError, type FieldPath, forbidden, invalid, notFound, required } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { checkEach, checkLocalDescendingPath, checkNoBacksteps } from "../../../validation/checks.js";
+import { checkEach, checkLocalDescendingPath, checkNoBacksteps, checkOptionalOneOf } from "../../../validation/checks.js";
 
 export type VolumesByName = ReadonlyMap<string, corev1.Volume>;
 
@@ -40,12 +40,13 @@ function validatePropagation(mount: corev1.VolumeMount, container: ContainerLike
   if (mount.mountPropagation === undefined) return [];
   if (mount.mountPropagation === "Bidirectional" && container.securityContext?.privileged !== true)
     return [forbidden(path, "Bidirectional mount propagation is available only to privileged containers")];
-  return [];
+  return checkOptionalOneOf(mount.mountPropagation, path, ["Bidirectional", "HostToContainer", "None"]);
 }
 
 function validateRecursiveReadOnly(mount: corev1.VolumeMount, path: FieldPath): FieldError[] {
   const mode = mount.recursiveReadOnly;
   if (mode === undefined || mode === "Disabled") return [];
+  if (mode !== "Enabled" && mode !== "IfPossible") return checkOptionalOneOf(mode, path, ["Disabled", "Enabled", "IfPossible"]);
   const errors: FieldError[] = [];
   if (mount.readOnly !== true) errors.push(forbidden(path, "may only be specified when readOnly is true"));
   if (mount.mountPropagation !== undefined && mount.mountPropagation !== "None")

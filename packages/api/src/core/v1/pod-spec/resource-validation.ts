@@ -1,26 +1,26 @@
 // Requests and limits of a pod as a whole. Source: kubernetes pkg/apis/core/validation (validatePodResources).
-import { type FieldError, type FieldPath, forbidden, invalid, notSupported, sparingStored } from "@lenj/apimachinery";
+import { type FieldError, type FieldPath, forbidden, invalid, notSupported } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type Amounts, parseAmounts, pickAmounts } from "../resources/amounts.js";
 import { containersNeed, isPodLevelResource } from "../resources/pod-amounts.js";
 import { validateResourceRequirements } from "../resources/requirements.js";
-import { isHugePages } from "../resources/resource-names.js";
+import { isHugePages, validateResourceName } from "../resources/resource-names.js";
 
 export function validatePodResources(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
   const { resources } = spec;
   if (resources === undefined) return [];
   const at = path.child("resources");
-  if (spec.os?.name === "windows") return sparingStored([forbidden(at, "may not be set for a windows pod")]);
-  const unsupported = (["limits", "requests"] as const).flatMap((which) =>
-    Object.keys(resources[which] ?? {})
-      .filter((name) => !isPodLevelResource(name))
-      .map((name) => notSupported(at.child(which).key(name), name, ["cpu", "hugepages-", "memory"])),
-  );
+  if (spec.os?.name === "windows") return [forbidden(at, "may not be set for a windows pod")];
   return [
     ...(resources.claims === undefined ? [] : [forbidden(at.child("claims"), "claims may not be set for Resources at pod-level")]),
-    ...validateResourceRequirements({ ...resources, claims: undefined }, at, new Set()),
-    ...sparingStored([...unsupported, ...validateRoomForContainers(spec, at)]),
+    ...validateResourceRequirements(resources, at, new Set(spec.resourceClaims?.map(({ name }) => name)), validatePodResourceName),
+    ...validateRoomForContainers(spec, at),
   ];
+}
+
+function validatePodResourceName(name: string, path: FieldPath): FieldError[] {
+  const errors = validateResourceName(name, path);
+  return errors.length > 0 || isPodLevelResource(name) ? errors : [notSupported(path, name, ["cpu", "hugepages-", "memory"])];
 }
 
 function validateRoomForContainers(spec: corev1.PodSpec, path: FieldPath): FieldError[] {

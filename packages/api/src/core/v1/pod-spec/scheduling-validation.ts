@@ -190,6 +190,12 @@ function validateMatchLabelKeys(term: LabelKeys, path: FieldPath): FieldError[] 
     if (term.labelSelector === undefined) errors.push(forbidden(path.child(field), "must not be specified when labelSelector is not set"));
     else errors.push(...checkEach(keys, path.child(field), (key, at) => validateLabelName(key, at)));
   }
+  // A new pod's keys have been merged into its selector by now, so a key that the user also put there occurs twice.
+  const { matchLabels = {}, matchExpressions = [] } = term.labelSelector ?? {};
+  for (const [position, key] of (term.matchLabelKeys ?? []).entries()) {
+    const uses = matchExpressions.filter((requirement) => requirement.key === key).length + Number(Object.hasOwn(matchLabels, key));
+    if (uses > 1) errors.push(invalid(path.index(position), key, "exists in both matchLabelKeys and labelSelector"));
+  }
   const mismatched = new Set(term.mismatchLabelKeys ?? []);
   for (const [position, key] of (term.matchLabelKeys ?? []).entries()) {
     if (mismatched.has(key))

@@ -1,5 +1,5 @@
 // Security contexts. Source: kubernetes pkg/apis/core/validation (ValidateSecurityContext, validatePodSpecSecurityContext).
-import { duplicate, type FieldError, type FieldPath, forbidden, invalid, notSupported, required, sparingStored } from "@lenj/apimachinery";
+import { duplicate, type FieldError, type FieldPath, forbidden, invalid, notSupported, required, tooLong } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkEach, checkLocalDescendingPath, checkOptionalOneOf, checkRange } from "../../../validation/checks.js";
 import { placedContainers } from "./containers.js";
@@ -26,7 +26,7 @@ export function validatePodSecurityContext(spec: corev1.PodSpec, path: FieldPath
     ...validateAppArmor(context.appArmorProfile, at.child("appArmorProfile")),
     ...checkOptionalOneOf(context.supplementalGroupsPolicy, at.child("supplementalGroupsPolicy"), ["Merge", "Strict"]),
     ...checkOptionalOneOf(context.seLinuxChangePolicy, at.child("seLinuxChangePolicy"), ["MountOption", "Recursive"]),
-    ...(spec.hostUsers === false ? sparingStored(validateOwnUsers(spec, path)) : []),
+    ...(spec.hostUsers === false ? validateOwnUsers(spec, path) : []),
   ];
 }
 
@@ -91,7 +91,9 @@ const profileTypes = ["Localhost", "RuntimeDefault", "Unconfined"];
 
 function validateSeccomp(profile: corev1.SeccompProfile | undefined, path: FieldPath): FieldError[] {
   if (profile === undefined) return [];
-  const errors = checkOptionalOneOf(profile.type ?? "", path.child("type"), profileTypes);
+  const errors = profile.type
+    ? checkOptionalOneOf(profile.type, path.child("type"), profileTypes)
+    : [required(path.child("type"), "type is required when seccompProfile is set")];
   const at = path.child("localhostProfile");
   if (profile.type !== "Localhost")
     return profile.localhostProfile === undefined
@@ -107,12 +109,12 @@ function validateAppArmor(profile: corev1.AppArmorProfile | undefined, path: Fie
   if (!profile.type) return [required(path.child("type"), "type is required when appArmorProfile is set")];
   const errors = checkOptionalOneOf(profile.type, path.child("type"), profileTypes);
   if (profile.type !== "Localhost")
-    return profile.localhostProfile === undefined
+    return profile.localhostProfile === undefined || errors.length > 0
       ? errors
-      : [...errors, invalid(at, profile.localhostProfile, "can only be set when AppArmor type is Localhost")];
+      : [invalid(at, profile.localhostProfile, "can only be set when AppArmor type is Localhost")];
   if (profile.localhostProfile === undefined) return [...errors, required(at, "must be set when AppArmor type is Localhost")];
   if (profile.localhostProfile.trim() !== profile.localhostProfile)
     errors.push(invalid(at, profile.localhostProfile, "must not be padded with whitespace"));
   else if (profile.localhostProfile === "") errors.push(required(at, "must be set when AppArmor type is Localhost"));
-  return errors;
+  return profile.localhostProfile.length > 4095 ? [...errors, tooLong(at, 4095)] : errors;
 }

@@ -1,4 +1,5 @@
 // Rules of pod specs, in pods and in templates. Source: kubernetes pkg/apis/core/validation (ValidatePodSpec, ValidatePodTemplateSpec).
+
 import {
   duplicate,
   type FieldError,
@@ -9,25 +10,18 @@ import {
   isDNS1123Subdomain,
   isQualifiedName,
   required,
-  sparingStored,
   tooLong,
   validateAnnotations,
   validateLabels,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import {
-  checkEach,
-  checkIP,
-  checkNonNegativeQuantity,
-  checkOneOf,
-  checkOptionalOneOf,
-  checkOptionalRule,
-  checkRange,
-  checkRule,
-} from "../../../validation/checks.js";
-import { validateAppArmorAnnotations } from "./apparmor-annotations.js";
+import { checkIP } from "../../../validation/addresses.js";
+import { checkEach, checkGivenRule, checkOneOf, checkOptionalRule, checkRange, checkRule } from "../../../validation/checks.js";
+import { validateResourceRequirements } from "../resources/requirements.js";
+import { validatePodAnnotations } from "./annotation-validation.js";
 import { validateContainers, validateEphemeralContainers, validateInitContainers } from "./container-validation.js";
-import { placedContainers } from "./containers.js";
+import { validateEnvFileVolumes } from "./env-validation.js";
+import { validateOS } from "./os-validation.js";
 import { validatePodResources } from "./resource-validation.js";
 import { validateScheduling } from "./scheduling-validation.js";
 import { validatePodSecurityContext } from "./security-validation.js";
@@ -38,7 +32,7 @@ export function validatePodTemplate(template: corev1.PodTemplateSpec, path: Fiel
   const errors = [
     ...validateLabels(template.metadata?.labels, path.child("labels")),
     ...validateAnnotations(template.metadata?.annotations, path.child("annotations")),
-    ...validateAppArmorAnnotations(template, path.child("annotations"), path.child("spec")),
+    ...validatePodAnnotations(template, path.child("annotations"), path.child("spec")),
     ...validatePodSpec(spec, path.child("spec"), { podName: "", isPod: false }),
   ];
   if ((spec.ephemeralContainers ?? []).length > 0)
@@ -75,12 +69,15 @@ export function validatePodSpec(spec: corev1.PodSpec, path: FieldPath, options: 
     ...validateNames(spec, path),
     ...checkRange(spec.activeDeadlineSeconds, path.child("activeDeadlineSeconds"), 1, 2 ** 31 - 1),
     ...checkEach(spec.hostAliases, path.child("hostAliases"), validateHostAlias),
-    ...checkOptionalOneOf(spec.preemptionPolicy, path.child("preemptionPolicy"), ["PreemptLowerPriority", "Never"]),
-    ...Object.entries(spec.overhead ?? {}).flatMap(([resource, text]) =>
-      checkNonNegativeQuantity(text, path.child("overhead").key(resource)),
-    ),
+    ...validatePreemptionPolicy(spec.preemptionPolicy, path.child("preemptionPolicy")),
+    ...validateResourceRequirements(spec.overhead && { limits: spec.overhead }, path.child("overhead"), new Set()),
     ...validateOS(spec, path),
+    ...validateEnvFileVolumes(spec, path),
   ];
+}
+
+export function validatePreemptionPolicy(policy: string | undefined, path: FieldPath): FieldError[] {
+  return policy === undefined ? [] : checkOneOf(policy, path, ["PreemptLowerPriority", "Never"]);
 }
 
 function validateNames(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
@@ -90,7 +87,7 @@ function validateNames(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
     ...checkOptionalRule(spec.hostname, path.child("hostname"), isDNS1123Label),
     ...checkOptionalRule(spec.subdomain, path.child("subdomain"), isDNS1123Label),
     ...checkOptionalRule(spec.priorityClassName, path.child("priorityClassName"), isDNS1123Subdomain),
-    ...checkOptionalRule(spec.runtimeClassName, path.child("runtimeClassName"), isDNS1123Subdomain),
+    ...checkGivenRule(spec.runtimeClassName, path.child("runtimeClassName"), isDNS1123Subdomain),
   ];
   const override = spec.hostnameOverride;
   if (override === undefined) return errors;
@@ -119,7 +116,11 @@ function validateResourceClaims(claims: readonly corev1.PodResourceClaim[] | und
       errors.push(invalid(at, claim, "at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified"));
     if (resourceClaimName === undefined && resourceClaimTemplateName === undefined)
       errors.push(invalid(at, claim, "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`"));
-    return errors;
+    return [
+      ...errors,
+      ...checkGivenRule(resourceClaimName, at.child("resourceClaimName"), isDNS1123Subdomain),
+      ...checkGivenRule(resourceClaimTemplateName, at.child("resourceClaimTemplateName"), isDNS1123Subdomain),
+    ];
   });
 }
 
@@ -167,18 +168,4 @@ function validateDNSConfig({ dnsPolicy, dnsConfig }: corev1.PodSpec, path: Field
 function isSearchDomain(value: string): string[] {
   if (value.includes("_")) return isDNS1123Subdomain(value.replace(/(^|\.)_/g, "$1").replaceAll("_", "-"));
   return isDNS1123Subdomain(value);
-}
-
-function validateOS(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
-  if (spec.os === undefined) return [];
-  const at = path.child("os", "name");
-  if (!spec.os.name) return [required(at, "cannot be empty")];
-  const errors = checkOptionalOneOf(spec.os.name, at, ["linux", "windows"]);
-  if (spec.os.name !== "linux") return errors;
-  const refuse = ({ securityContext }: Pick<corev1.Container, "securityContext">, where: FieldPath): FieldError[] =>
-    securityContext?.windowsOptions === undefined
-      ? []
-      : [forbidden(where.child("securityContext", "windowsOptions"), "windows options cannot be set for a linux pod")];
-  const ofContainers = placedContainers(spec, path).flatMap(({ container, at: where }) => refuse(container, where));
-  return [...errors, ...refuse(spec, path), ...sparingStored(ofContainers)];
 }

@@ -1,5 +1,7 @@
 // Defaults of volumes. Source: kubernetes pkg/apis/core/v1/defaults.go.
+
 import type { corev1 } from "@lenj/proto/k8s";
+import { setClaimSpecDefaults } from "../persistent-volume-claim/defaults.js";
 import { defaultPullPolicy } from "./defaults.js";
 
 const modeOfFiles = 0o644;
@@ -15,7 +17,7 @@ export function setVolumeDefaults(volume: corev1.Volume): void {
     setDownwardDefaults(volume.downwardAPI.items);
   }
   if (volume.projected !== undefined) setProjectedDefaults(volume.projected);
-  if (volume.ephemeral?.volumeClaimTemplate?.spec !== undefined) volume.ephemeral.volumeClaimTemplate.spec.volumeMode ??= "Filesystem";
+  setClaimSpecDefaults(volume.ephemeral?.volumeClaimTemplate?.spec);
   if (volume.image !== undefined) volume.image.pullPolicy ||= defaultPullPolicy(volume.image.reference);
   setStorageSystemDefaults(volume);
 }

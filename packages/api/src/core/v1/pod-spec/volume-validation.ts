@@ -1,4 +1,5 @@
 // Volumes of pods. Source: kubernetes pkg/apis/core/validation (ValidateVolumes, validateVolumeSource).
+
 import {
   duplicate,
   type FieldError,
@@ -6,24 +7,25 @@ import {
   forbidden,
   invalid,
   isDNS1123Label,
+  isDNS1123Subdomain,
   Quantity,
   required,
-  validateAnnotations,
-  validateLabels,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import {
+  checkDriverName,
   checkEach,
   checkLocalDescendingPath,
   checkLocalNonReservedPath,
-  checkNoBacksteps,
   checkOptionalOneOf,
-  checkRequired,
+  checkOptionalRule,
   checkRequiredRule,
+  checkTemplateMetadata,
 } from "../../../validation/checks.js";
 import { validateClaimSpec } from "../persistent-volume-claim/validation.js";
 import { validateFieldRef, validateResourceFieldRef } from "./env-validation.js";
 import { validateProjected } from "./projected-validation.js";
+import { initiatorTooLong, isInitiatorTooLong, needs, type SourceChecks, storageSystems, validateOneSource } from "./storage-systems.js";
 
 const modeMessage = "must be a number between 0 and 0777 (octal), both inclusive";
 
@@ -38,7 +40,7 @@ export function validateVolumes(
     (volumes ?? []).filter((volume) => podName !== "" && volume.ephemeral !== undefined).map((volume) => `${podName}-${volume.name}`),
   );
   const errors = checkEach(volumes, path, (volume, at) => {
-    const own = [...validateSource(volume, at), ...checkRequiredRule(volume.name, at.child("name"), isDNS1123Label)];
+    const own = [...validateSource(volume, at, podName), ...checkRequiredRule(volume.name, at.child("name"), isDNS1123Label)];
     if (byName.has(volume.name)) own.push(duplicate(at.child("name"), volume.name));
     if (own.length === 0) byName.set(volume.name, volume);
     const claim = volume.persistentVolumeClaim?.claimName;
@@ -55,96 +57,69 @@ export function validateVolumes(
   return { errors, byName };
 }
 
-type Check<K extends keyof corev1.VolumeSource> = (source: NonNullable<corev1.VolumeSource[K]>, path: FieldPath) => FieldError[];
-
-const needs =
-  (...fields: string[]) =>
-  (source: object, path: FieldPath): FieldError[] =>
-    fields.flatMap((field) => checkRequired((source as Record<string, unknown>)[field], path.child(field)));
-
-// In the order in which upstream looks at them: of two sources the later one is the forbidden one.
-const checks: { readonly [K in keyof corev1.VolumeSource]?: Check<K> } = {
+const checks: SourceChecks<corev1.VolumeSource> = {
   emptyDir: ({ sizeLimit }, path) =>
     sizeLimit !== undefined && Quantity.parse(sizeLimit).sign() < 0
       ? [forbidden(path.child("sizeLimit"), "SizeLimit field must be a valid resource quantity")]
       : [],
-  hostPath: validateHostPath,
+  hostPath: storageSystems.hostPath,
   gitRepo: (source, path) => [
     ...needs("repository")(source, path),
     ...checkLocalDescendingPath(source.directory ?? "", path.child("directory")),
   ],
-  gcePersistentDisk: needs("pdName"),
-  awsElasticBlockStore: needs("volumeID"),
+  gcePersistentDisk: storageSystems.gcePersistentDisk,
+  awsElasticBlockStore: storageSystems.awsElasticBlockStore,
   secret: (source, path) => [
     ...needs("secretName")(source, path),
     ...validateMode(source.defaultMode, path.child("defaultMode")),
     ...checkEach(source.items, path.child("items"), validateKeyToPath),
   ],
-  nfs: validateNFS,
-  iscsi: needs("targetPortal", "iqn"),
-  glusterfs: needs("endpoints", "path"),
+  nfs: storageSystems.nfs,
+  iscsi: storageSystems.iscsi,
+  glusterfs: storageSystems.glusterfs,
+  flocker: storageSystems.flocker,
   persistentVolumeClaim: needs("claimName"),
-  rbd: (source, path) => [
-    ...((source.monitors ?? []).length === 0 ? [required(path.child("monitors"))] : []),
-    ...needs("image")(source, path),
-  ],
-  cinder: needs("volumeID"),
-  cephfs: (source, path) => ((source.monitors ?? []).length === 0 ? [required(path.child("monitors"))] : []),
-  flexVolume: needs("driver"),
+  rbd: storageSystems.rbd,
+  cinder: storageSystems.cinder,
+  cephfs: storageSystems.cephfs,
+  quobyte: storageSystems.quobyte,
   downwardAPI: (source, path) => [
     ...validateMode(source.defaultMode, path.child("defaultMode")),
     ...(source.items ?? []).flatMap((item) => validateDownwardFile(item, path)),
   ],
-  fc: (source, path) =>
-    (source.targetWWNs ?? []).length > 0 || (source.wwids ?? []).length > 0
-      ? []
-      : [required(path.child("targetWWNs"), "must specify either targetWWNs or wwids, but not both")],
-  azureFile: needs("secretName", "shareName"),
+  fc: storageSystems.fc,
+  flexVolume: storageSystems.flexVolume,
   configMap: (source, path) => [
     ...needs("name")(source, path),
     ...validateMode(source.defaultMode, path.child("defaultMode")),
     ...checkEach(source.items, path.child("items"), validateKeyToPath),
   ],
-  vsphereVolume: needs("volumePath"),
-  quobyte: needs("registry", "volume"),
-  azureDisk: needs("diskName", "diskURI"),
-  photonPersistentDisk: needs("pdID"),
+  azureFile: storageSystems.azureFile,
+  vsphereVolume: storageSystems.vsphereVolume,
+  photonPersistentDisk: storageSystems.photonPersistentDisk,
+  portworxVolume: storageSystems.portworxVolume,
+  azureDisk: storageSystems.azureDisk,
+  storageos: storageSystems.storageos,
   projected: validateProjected,
-  portworxVolume: needs("volumeID"),
-  scaleIO: needs("gateway", "system", "volumeName"),
-  storageos: needs("volumeName"),
-  csi: needs("driver"),
-  ephemeral: validateEphemeral,
-  image: (source, path) => [
-    ...needs("reference")(source, path),
-    ...checkOptionalOneOf(source.pullPolicy, path.child("pullPolicy"), ["Always", "IfNotPresent", "Never"]),
+  scaleIO: storageSystems.scaleIO,
+  csi: ({ driver, nodePublishSecretRef: secret }, path) => [
+    ...checkDriverName(driver, path.child("driver")),
+    ...needs("name")(secret, path.child("nodePublishSecretRef")),
+    ...checkOptionalRule(secret?.name, path.child("name"), isDNS1123Subdomain),
   ],
+  ephemeral: validateEphemeral,
+  image: ({ pullPolicy }, path) => checkOptionalOneOf(pullPolicy, path.child("pullPolicy"), ["Always", "IfNotPresent", "Never"]),
 };
 
-function validateSource(volume: corev1.Volume, path: FieldPath): FieldError[] {
-  const errors: FieldError[] = [];
-  let found = false;
-  for (const kind of Object.keys(checks) as (keyof corev1.VolumeSource)[]) {
-    const source = volume[kind];
-    if (source === undefined || source === null) continue;
-    if (found && kind !== "emptyDir") errors.push(forbidden(path.child(kind), "may not specify more than 1 volume type"));
-    else errors.push(...(checks[kind] as (source: object, path: FieldPath) => FieldError[])(source, path.child(kind)));
-    found = true;
-  }
-  if (!found) errors.push(required(path, "must specify a volume type"));
-  return errors;
-}
-
-const hostPathTypes = ["", "BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File", "FileOrCreate", "Socket"];
-
-export function validateHostPath(source: corev1.HostPathVolumeSource, path: FieldPath): FieldError[] {
-  if (!source.path) return [required(path.child("path"))];
-  return [...checkNoBacksteps(source.path, path.child("path")), ...checkOptionalOneOf(source.type, path.child("type"), hostPathTypes)];
-}
-
-function validateNFS(source: corev1.NFSVolumeSource, path: FieldPath): FieldError[] {
-  const errors = needs("server", "path")(source, path);
-  if (!(source.path ?? "").startsWith("/")) errors.push(invalid(path.child("path"), source.path ?? "", "must be an absolute path"));
+function validateSource(volume: corev1.Volume, path: FieldPath, podName: string): FieldError[] {
+  const errors = validateOneSource<corev1.VolumeSource>(volume, checks, path);
+  if (isInitiatorTooLong(volume.name, volume.iscsi)) errors.push(invalid(path.child("name"), volume.name, initiatorTooLong));
+  if (podName === "") return errors;
+  // A template may leave the reference to whoever creates pods from it.
+  if (!errors.some(({ field }) => field === `${path}.image`)) errors.push(...needs("reference")(volume.image, path.child("image")));
+  const claimName = `${podName}-${volume.name}`;
+  for (const message of volume.ephemeral !== undefined && volume.name ? isDNS1123Subdomain(claimName) : [])
+    errors.push(invalid(path.child("name"), volume.name, `PVC name ${JSON.stringify(claimName)}: ${message}`));
   return errors;
 }
 
@@ -181,9 +156,5 @@ function validateEphemeral(source: corev1.EphemeralVolumeSource, path: FieldPath
   const template = source.volumeClaimTemplate;
   const at = path.child("volumeClaimTemplate");
   if (template === undefined) return [required(at)];
-  return [
-    ...validateAnnotations(template.metadata?.annotations, at.child("metadata", "annotations")),
-    ...validateLabels(template.metadata?.labels, at.child("metadata", "labels")),
-    ...validateClaimSpec(template.spec ?? {}, at.child("spec")),
-  ];
+  return [...checkTemplateMetadata(template.metadata, at.child("metadata")), ...validateClaimSpec(template.spec ?? {}, at.child("spec"))];
 }

@@ -10,7 +10,10 @@ const pod = (spec: Partial<corev1.PodSpec>, annotations = {}) => ({
 it.each<[Partial<corev1.PodSpec>, string[]]>([
   [{ schedulingGroup: { podGroupName: "g" } }, ["spec.schedulingGroup: pods are not scheduled as a group; the field has no effect"]],
   [{ workloadRef: { name: "w", podGroup: "g" } }, ["spec.workloadRef: pods are not scheduled as a group; the field has no effect"]],
-  [{ volumes: [{ name: "v", gitRepo: { repository: "r" } }] }, ["spec.volumes[0].gitRepo: deprecated in v1.11"]],
+  [
+    { volumes: [{ name: "v", gitRepo: { repository: "r" } }] },
+    ["spec.volumes[0].gitRepo: deprecated in v1.11, and disabled by default in v1.33+"],
+  ],
   [
     { securityContext: { seLinuxChangePolicy: "MountOption", windowsOptions: { runAsUserName: "u" } } },
     [

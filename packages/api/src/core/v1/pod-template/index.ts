@@ -1,6 +1,7 @@
 import { column, coreUnknownFieldLabel, defineResource, defineTable, FieldPath, formatLabels, name } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { containerImages, containerNames } from "../../../table/cells.js";
+import { specWarnings } from "../../../validation/warnings.js";
 import { setPodTemplateDefaults } from "../pod-spec/defaults.js";
 import { validatePodTemplate } from "../pod-spec/validation.js";
 import { podTemplateWarnings } from "../pod-spec/warnings.js";
@@ -18,7 +19,7 @@ export const podTemplate = defineResource<corev1.PodTemplate>({
   strategy: {
     validateCreate: validate,
     validateUpdate: validate,
-    warningsOnCreate: ({ template }) => podTemplateWarnings(template, templatePath),
+    ...specWarnings(({ template }: corev1.PodTemplate) => podTemplateWarnings(template, templatePath)),
   },
   unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,

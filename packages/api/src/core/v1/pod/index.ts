@@ -9,9 +9,10 @@ import {
 import type { corev1 } from "@lenj/proto/k8s";
 import { podWarnings } from "../pod-spec/warnings.js";
 import { setPodDefaults } from "./defaults.js";
+import { podStatusWarnings, validatePodStatusUpdate } from "./status-validation.js";
 import { ephemeralContainersStrategy, podGracePeriodSeconds, prepareNewPod, preparePodStatus, resizeStrategy } from "./strategy.js";
 import { podTable } from "./table.js";
-import { validatePod, validatePodStatusUpdate, validatePodUpdate } from "./validation.js";
+import { validatePod, validatePodUpdate } from "./validation.js";
 
 const gvk = { group: "", version: "v1", kind: "Pod" } as const;
 const options = (kind: string) => ({ group: "", version: "v1", kind });
@@ -45,6 +46,7 @@ export const pod = defineResource<corev1.Pod>({
       keepMetadata: ["ownerReferences"],
       prepareForUpdate: preparePodStatus,
       validateUpdate: validatePodStatusUpdate,
+      warningsOnUpdate: podStatusWarnings,
     }),
   ],
   selectableFields: [

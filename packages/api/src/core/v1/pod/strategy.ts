@@ -1,19 +1,21 @@
 // What endpoints of pods may change, and how pods end. Source: kubernetes pkg/registry/core/pod/strategy.go.
-import { cloneJSON, type UpdateStrategy } from "@lenj/apimachinery";
+import { cloneJSON, formatTime, ownValue, type RequestContext, type UpdateStrategy } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { adoptAppArmorAnnotations } from "../pod-spec/apparmor-annotations.js";
 import { podQOSClass } from "./qos.js";
 import { validateEphemeralContainersUpdate, validateResize } from "./update-validation.js";
 
-export function prepareNewPod(pod: corev1.Pod): void {
+export function prepareNewPod(pod: corev1.Pod, { clock }: RequestContext): void {
   const spec = pod.spec ?? ({ containers: [] } as corev1.PodSpec);
   adoptAppArmorAnnotations(pod);
+  mergeLabelKeys(spec, pod.metadata?.labels);
   pod.status = { phase: "Pending", qosClass: podQOSClass(spec) };
   if ((spec.schedulingGates ?? []).length > 0) {
     pod.status.conditions = [
       {
         type: "PodScheduled",
         status: "False",
+        lastTransitionTime: formatTime(clock.wallMs()),
         reason: "SchedulingGated",
         message: "Scheduling is blocked due to non-empty scheduling gates",
       },
@@ -21,16 +23,35 @@ export function prepareNewPod(pod: corev1.Pod): void {
   }
 }
 
+/** matchLabelKeys and mismatchLabelKeys become requirements of their selector, with the values that the new pod's labels have. */
+function mergeLabelKeys(
+  { affinity, topologySpreadConstraints = [] }: corev1.PodSpec,
+  labels: Readonly<Record<string, string>> | undefined,
+): void {
+  const terms = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap((kind) => [
+    ...(kind?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...(kind?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm }) => podAffinityTerm),
+  ]);
+  for (const term of [...terms, ...topologySpreadConstraints] as (corev1.PodAffinityTerm | undefined)[]) {
+    if (term?.labelSelector === undefined) continue;
+    for (const [operator, keys = []] of [
+      ["In", term.matchLabelKeys],
+      ["NotIn", term.mismatchLabelKeys],
+    ] as const) {
+      for (const key of keys) {
+        const value = ownValue(labels, key);
+        if (value !== undefined) (term.labelSelector.matchExpressions ??= []).push({ key, operator, values: [value] });
+      }
+    }
+  }
+}
+
 export function preparePodStatus(pod: corev1.Pod, old: corev1.Pod): void {
   // Only deletion itself may mark a pod as being deleted.
   if (pod.metadata !== undefined) delete pod.metadata.deletionTimestamp;
   const status = (pod.status ??= {});
-  if (old.status?.qosClass !== undefined) status.qosClass = old.status.qosClass;
+  if (old.status?.qosClass !== undefined) status.qosClass ||= old.status.qosClass;
   keepObservedGenerations(status, old.status);
-  // Single and plural fields say the same; old clients write only the single one, so that one decides.
-  if (status.podIP && status.podIPs?.[0]?.ip !== status.podIP) status.podIPs = [{ ip: status.podIP }];
-  else if (!status.podIP && status.podIPs?.[0]?.ip) status.podIP = status.podIPs[0].ip;
-  if (status.hostIP && (status.hostIPs ?? []).length === 0) status.hostIPs = [{ ip: status.hostIP }];
 }
 
 /** Clients that do not know the field must not clear it. */

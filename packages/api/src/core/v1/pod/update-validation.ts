@@ -1,11 +1,13 @@
 // What may change in a pod. Source: kubernetes pkg/apis/core/validation (ValidatePodUpdate, ValidatePodEphemeralContainersUpdate, ValidatePodResize).
-import { cloneJSON, type FieldError, FieldPath, forbidden, invalid, required, semanticEqual } from "@lenj/apimachinery";
+
+import { cloneJSON, type FieldError, FieldPath, forbidden, invalid, required, semanticEqual, sparingStored } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { describeDifference } from "../../../validation/difference.js";
+import { mirrorAnnotation, validatePodAnnotationUpdates } from "../pod-spec/annotation-validation.js";
 import { validateTolerations } from "../pod-spec/scheduling-validation.js";
 import { setPodLevelDefaults } from "./defaults.js";
 import { podQOSClass } from "./qos.js";
-import { mirrorAnnotation, validatePodAsStored } from "./validation.js";
+import { validatePodAsStored } from "./validation.js";
 
 const specPath = FieldPath.of("spec");
 const emptySpec: corev1.PodSpec = { containers: [] };
@@ -21,7 +23,7 @@ const updatableFields = [
 export function validatePodUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   const spec = pod.spec ?? emptySpec;
   const oldSpec = asDefaultedNow(old.spec ?? emptySpec);
-  const errors = validatePodAsStored(pod);
+  const errors = [...validatePodAsStored(pod), ...validatePodAnnotationUpdates(pod, old, FieldPath.of("metadata", "annotations"))];
   for (const field of ["containers", "initContainers"] as const) {
     const at = specPath.child(field);
     if ((spec[field] ?? []).length !== (oldSpec[field] ?? []).length)
@@ -33,6 +35,7 @@ export function validatePodUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[
   if (deadline.length > 0) return [...errors, ...deadline];
   errors.push(...validateAddedTolerations(spec, oldSpec), ...validateRemovedGates(spec, oldSpec));
   if (semanticEqual(spec, oldSpec)) return errors;
+  if ((oldSpec.schedulingGates ?? []).length > 0) errors.push(...validateNarrowing(spec, oldSpec));
   const rest = withoutMutable(spec, oldSpec);
   if (!semanticEqual(rest, oldSpec))
     errors.push(
@@ -73,8 +76,8 @@ function validateAddedTolerations(spec: corev1.PodSpec, old: corev1.PodSpec): Fi
 
 function validateRemovedGates(spec: corev1.PodSpec, old: corev1.PodSpec): FieldError[] {
   const known = new Set((old.schedulingGates ?? []).map((gate) => gate.name));
-  return (spec.schedulingGates ?? []).flatMap((gate, position) =>
-    known.has(gate.name)
+  return (spec.schedulingGates ?? []).flatMap((gate, position, gates) =>
+    known.has(gate.name) || gates.findLastIndex(({ name }) => name === gate.name) !== position
       ? []
       : [
           forbidden(
@@ -98,7 +101,7 @@ function withoutMutable(spec: corev1.PodSpec, old: corev1.PodSpec): corev1.PodSp
     rest.terminationGracePeriodSeconds = old.terminationGracePeriodSeconds;
   // A pod that is held back has not been placed yet, so where it may go can still be narrowed.
   if ((old.schedulingGates ?? []).length > 0) {
-    rest.nodeSelector = narrowedSelector(spec, old) ? old.nodeSelector : rest.nodeSelector;
+    rest.nodeSelector = old.nodeSelector;
     const nodeAffinity = old.affinity?.nodeAffinity;
     if (rest.affinity !== undefined || nodeAffinity !== undefined) rest.affinity = { ...rest.affinity, nodeAffinity };
     if (old.affinity === undefined && semanticEqual(rest.affinity, {})) rest.affinity = undefined;
@@ -106,12 +109,38 @@ function withoutMutable(spec: corev1.PodSpec, old: corev1.PodSpec): corev1.PodSp
   return rest;
 }
 
-function narrowedSelector(spec: corev1.PodSpec, old: corev1.PodSpec): boolean {
-  return Object.entries(old.nodeSelector ?? {}).every(([key, value]) => spec.nodeSelector?.[key] === value);
+/** A gated pod's node selector and required node affinity may gain requirements, and lose none. */
+function validateNarrowing(spec: corev1.PodSpec, old: corev1.PodSpec): FieldError[] {
+  const errors = Object.entries(old.nodeSelector ?? {}).every(([key, value]) => spec.nodeSelector?.[key] === value)
+    ? []
+    : [
+        invalid(
+          specPath.child("nodeSelector"),
+          spec.nodeSelector,
+          "only additions to spec.nodeSelector are allowed (no mutations or deletions)",
+        ),
+      ];
+  const [terms = [], oldTerms = []] = [spec, old].map(
+    ({ affinity }) => affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms,
+  );
+  const at = specPath.child("affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms");
+  if (oldTerms.length > 0 && terms.length !== oldTerms.length)
+    return [...errors, invalid(at, terms, "no additions/deletions to non-empty NodeSelectorTerms list are allowed")];
+  for (const [position, before] of oldTerms.entries()) {
+    const term = terms[position] ?? {};
+    // An empty term matches no node, so adding to it would widen the selector.
+    const isNarrower = semanticEqual(before, {})
+      ? semanticEqual(term, {})
+      : (["matchExpressions", "matchFields"] as const).every((field) =>
+          semanticEqual(term[field]?.slice(0, before[field]?.length ?? 0), before[field]),
+        );
+    if (!isNarrower) errors.push(invalid(at.index(position), term, "only additions are allowed (no mutations or deletions)"));
+  }
+  return errors;
 }
 
 export function validateEphemeralContainersUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
-  const errors = validatePodAsStored(pod);
+  const errors = sparingStored(validatePodAsStored(pod));
   if (old.metadata?.annotations?.[mirrorAnnotation] !== undefined)
     return [forbidden("", "static pods do not support ephemeral containers")];
   const at = specPath.child("ephemeralContainers");
@@ -127,7 +156,7 @@ export function validateEphemeralContainersUpdate(pod: corev1.Pod, old: corev1.P
 }
 
 export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
-  const errors = validatePodAsStored(pod);
+  const errors = sparingStored(validatePodAsStored(pod));
   if (old.metadata?.annotations?.[mirrorAnnotation] !== undefined) return [forbidden("", "static pods cannot be resized")];
   const spec = pod.spec ?? emptySpec;
   const oldSpec = old.spec ?? emptySpec;

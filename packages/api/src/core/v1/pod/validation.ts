@@ -1,15 +1,15 @@
-// Source: kubernetes pkg/apis/core/validation (ValidatePodCreate, ValidatePodStatusUpdate).
-import { type FieldError, FieldPath, forbidden, invalid, isDNS1123Subdomain, isQualifiedName } from "@lenj/apimachinery";
+// Source: kubernetes pkg/apis/core/validation (ValidatePodCreate).
+
+import { type FieldError, FieldPath, forbidden } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { checkEach, checkIP, checkOptionalRule, checkRule } from "../../../validation/checks.js";
-import { validateAppArmorAnnotations } from "../pod-spec/apparmor-annotations.js";
+import { checkEach } from "../../../validation/checks.js";
+import { validatePodAnnotations } from "../pod-spec/annotation-validation.js";
 import { validateImageText } from "../pod-spec/container-validation.js";
 import { validatePodSpec } from "../pod-spec/validation.js";
 
 export { validatePodUpdate } from "./update-validation.js";
 
 const specPath = FieldPath.of("spec");
-export const mirrorAnnotation = "kubernetes.io/config.mirror";
 
 export function validatePod(pod: corev1.Pod): FieldError[] {
   const errors = validatePodAsStored(pod);
@@ -28,68 +28,17 @@ export function validatePodAsStored(pod: corev1.Pod): FieldError[] {
     ...validatePodSpec(spec, specPath, { podName: pod.metadata?.name ?? "", isPod: true }),
     ...checkEach(spec.containers, specPath.child("containers"), validateImageText),
     ...checkEach(spec.initContainers, specPath.child("initContainers"), validateImageText),
-    ...validateAppArmorAnnotations(pod, FieldPath.of("metadata", "annotations"), specPath),
-    ...validateMirror(pod, spec),
+    ...validatePodAnnotations(pod, FieldPath.of("metadata", "annotations"), specPath),
+    ...(spec.serviceAccountName ? [] : validateNoTokens(spec)),
   ];
 }
 
-function validateMirror(pod: corev1.Pod, spec: corev1.PodSpec): FieldError[] {
-  if (pod.metadata?.annotations?.[mirrorAnnotation] === undefined || spec.nodeName) return [];
-  return [
-    invalid(
-      FieldPath.of("metadata", "annotations").key(mirrorAnnotation),
-      spec.nodeName ?? "",
-      "must set spec.nodeName if mirror pod annotation is set",
-    ),
-  ];
-}
-
-export function validatePodStatusUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
-  const path = FieldPath.of("status");
-  const status = pod.status ?? {};
-  const errors: FieldError[] = [];
-  if ((pod.spec?.nodeName ?? "") !== (old.spec?.nodeName ?? "") && old.spec?.nodeName)
-    errors.push(forbidden("status.nodeName", "may not be changed directly"));
-  errors.push(...checkOptionalRule(status.nominatedNodeName, path.child("nominatedNodeName"), isDNS1123Subdomain));
-  errors.push(
-    ...checkEach(status.conditions, path.child("conditions"), (condition, at) =>
-      condition.type.includes("/") ? checkRule(condition.type, at.child("Type"), isQualifiedName) : [],
+function validateNoTokens({ volumes }: corev1.PodSpec): FieldError[] {
+  return checkEach(volumes, specPath.child("volumes"), ({ projected }, at) =>
+    checkEach(projected?.sources, at.child("projected", "sources"), ({ serviceAccountToken }, where) =>
+      serviceAccountToken === undefined
+        ? []
+        : [forbidden(where.child("serviceAccountToken"), "must not be specified when serviceAccountName is not set")],
     ),
   );
-  errors.push(...validateTransitions(pod, old, "containerStatuses", path), ...validateTransitions(pod, old, "initContainerStatuses", path));
-  const hostIPs = status.hostIPs ?? [];
-  if (hostIPs[0] !== undefined && hostIPs[0].ip !== status.hostIP)
-    errors.push(invalid(path.child("hostIPs").index(0).child("ip"), hostIPs[0].ip, "must be equal to `hostIP`"));
-  const addresses = status.podIPs ?? [];
-  errors.push(...checkEach(addresses, path.child("podIPs"), ({ ip }, at) => checkIP(ip ?? "", at)));
-  if (addresses.length > 2) errors.push(invalid(path.child("podIPs"), addresses, "may specify no more than one IP for each IP family"));
-  return errors;
-}
-
-const mayRestartAll = ({ spec }: corev1.Pod): boolean =>
-  [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(({ restartPolicyRules = [] }) =>
-    restartPolicyRules.some(({ action }) => action === "RestartAllContainers"),
-  );
-
-/** What ended for good does not run again. */
-function validateTransitions(
-  pod: corev1.Pod,
-  old: corev1.Pod,
-  field: "containerStatuses" | "initContainerStatuses",
-  path: FieldPath,
-): FieldError[] {
-  const policy = pod.spec?.restartPolicy;
-  if (policy !== "Never" && policy !== "OnFailure") return [];
-  if (mayRestartAll(pod)) return [];
-  const containers = (field === "containerStatuses" ? pod.spec?.containers : pod.spec?.initContainers) ?? [];
-  return checkEach(old.status?.[field], path.child(field), (status, at) => {
-    const ended = status.state?.terminated;
-    if (ended === undefined || (policy === "OnFailure" && ended.exitCode !== 0)) return [];
-    const container = containers.find((candidate) => candidate.name === status.name);
-    // A container with a policy of its own may restart in a pod that does not.
-    if (container?.restartPolicy !== undefined || (container?.restartPolicyRules ?? []).length > 0) return [];
-    const now = pod.status?.[field]?.find((candidate) => candidate.name === status.name);
-    if (now === undefined || now.state?.terminated !== undefined) return [];
-    return [forbidden(at.child("state"), "may not be transitioned to non-terminated state")];
-  });
 }

@@ -7,6 +7,7 @@ import {
   defineTable,
   type FieldError,
   FieldPath,
+  forbidden,
   formatLabels,
   invalid,
   name,
@@ -18,7 +19,9 @@ import {
   withStatus,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { validateReplicaStatus } from "../../../apps/v1/workload-validation.js";
 import { templateCells } from "../../../table/cells.js";
+import { specWarnings } from "../../../validation/warnings.js";
 import { setPodTemplateDefaults } from "../pod-spec/defaults.js";
 import { validatePodTemplate } from "../pod-spec/validation.js";
 import { podTemplateWarnings } from "../pod-spec/warnings.js";
@@ -39,7 +42,7 @@ export const replicationController = defineResource<corev1.ReplicationController
   strategy: withStatus({
     validateCreate: validate,
     validateUpdate: validate,
-    warningsOnCreate: ({ spec }) => podTemplateWarnings(spec?.template, specPath.child("template")),
+    ...specWarnings(({ spec }: corev1.ReplicationController) => podTemplateWarnings(spec?.template), { hasName: true }),
   }),
   subresources: [
     scaleSubresource({
@@ -48,7 +51,7 @@ export const replicationController = defineResource<corev1.ReplicationController
       statusReplicas: ({ status }) => status?.replicas ?? 0,
       selector: ({ spec }) => compileLabelMap(spec?.selector).toString(),
     }),
-    statusSubresource(gvk),
+    statusSubresource(gvk, { validateUpdate: validateReplicaStatus }),
   ],
   selectableFields: [{ label: "status.replicas", value: ({ status }) => String(status?.replicas ?? 0) }],
   unknownFieldLabel: coreUnknownFieldLabel,
@@ -91,5 +94,7 @@ function validate({ spec = {} }: corev1.ReplicationController): FieldError[] {
   errors.push(...validatePodTemplate(template, at));
   const policy = template.spec?.restartPolicy;
   if (policy !== "Always") errors.push(notSupported(at.child("spec", "restartPolicy"), policy ?? "", ["Always"]));
+  if (template.spec?.activeDeadlineSeconds !== undefined)
+    errors.push(forbidden(at.child("spec", "activeDeadlineSeconds"), "activeDeadlineSeconds in ReplicationController is not Supported"));
   return errors;
 }

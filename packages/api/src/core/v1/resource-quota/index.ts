@@ -1,22 +1,7 @@
-import {
-  age,
-  column,
-  coreUnknownFieldLabel,
-  defineResource,
-  defineTable,
-  type FieldError,
-  FieldPath,
-  immutableMessage,
-  invalid,
-  name,
-  Quantity,
-  semanticEqual,
-  statusSubresource,
-  withStatus,
-} from "@lenj/apimachinery";
+import { age, column, coreUnknownFieldLabel, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { roundResourceList } from "../pod-spec/defaults.js";
-import { isIntegerResource, validateResourceName } from "../resources/resource-names.js";
+import { quotaWarnings, validateQuota, validateQuotaStatus, validateQuotaUpdate } from "./validation.js";
 
 const gvk = { group: "", version: "v1", kind: "ResourceQuota" } as const;
 
@@ -26,15 +11,11 @@ export const resourceQuota = defineResource<corev1.ResourceQuota>({
   shortNames: ["quota"],
   scope: "Namespaced",
   storageVersionHash: "8uhSgffRX6w=",
-  defaults: ({ spec }) => roundResourceList(spec?.hard),
-  strategy: withStatus({
-    validateCreate: validate,
-    validateUpdate(object, old) {
-      const changed = !semanticEqual(object.spec?.scopes, old.spec?.scopes);
-      return changed ? [...validate(object), invalid("spec.scopes", object.spec?.scopes, immutableMessage)] : validate(object);
-    },
-  }),
-  subresources: [statusSubresource(gvk)],
+  defaults({ spec, status }) {
+    for (const amounts of [spec?.hard, status?.hard, status?.used]) roundResourceList(amounts);
+  },
+  strategy: withStatus({ validateCreate: validateQuota, validateUpdate: validateQuotaUpdate, warningsOnCreate: quotaWarnings }),
+  subresources: [statusSubresource(gvk, { validateUpdate: validateQuotaStatus })],
   unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.ResourceQuota>([
@@ -57,35 +38,4 @@ function formatUse({ status }: corev1.ResourceQuota, wanted: (resource: string) 
     .sort()
     .map((resource) => `${resource}: ${status?.used?.[resource] ?? "0"}/${status?.hard?.[resource] ?? ""}`)
     .join(", ");
-}
-
-const scopes = [
-  "Terminating",
-  "NotTerminating",
-  "BestEffort",
-  "NotBestEffort",
-  "PriorityClass",
-  "CrossNamespacePodAffinity",
-  "VolumeAttributesClass",
-];
-
-function validate({ spec = {} }: corev1.ResourceQuota): FieldError[] {
-  const errors: FieldError[] = [];
-  for (const [resource, text] of Object.entries(spec.hard ?? {})) {
-    const at = FieldPath.of("spec", "hard").key(resource);
-    errors.push(...validateResourceName(resource, at));
-    const quantity = Quantity.parse(text);
-    if (quantity.sign() < 0) errors.push(invalid(at, text, "must be greater than or equal to 0"));
-    else if (isIntegerResource(resource) && quantity.milliValue() % 1000 !== 0) errors.push(invalid(at, text, "must be an integer"));
-  }
-  const path = FieldPath.of("spec", "scopes");
-  const named = spec.scopes ?? [];
-  for (const scope of named) if (!scopes.includes(scope)) errors.push(invalid(path, named, "unsupported scope"));
-  if (
-    (named.includes("BestEffort") && named.includes("NotBestEffort")) ||
-    (named.includes("Terminating") && named.includes("NotTerminating"))
-  ) {
-    errors.push(invalid(path, named, "conflicting scopes"));
-  }
-  return errors;
 }

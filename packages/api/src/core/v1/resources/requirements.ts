@@ -19,8 +19,16 @@ export function validateResourceRequirements(
   resources: corev1.ResourceRequirements | undefined,
   path: FieldPath,
   podClaimNames: ReadonlySet<string>,
+  validateName: (resource: string, path: FieldPath) => FieldError[] = validateContainerResourceName,
 ): FieldError[] {
   if (resources === undefined) return [];
+  const validateAmount = (resource: string, text: string, at: FieldPath): FieldError[] => [
+    ...validateName(resource, at),
+    ...validateResourceAmount(resource, text, at),
+    ...(isHugePages(resource) && !isMultipleOfPage(resource, Quantity.parse(text))
+      ? [invalid(at, text, `${text} is not positive integer multiple of ${resource}`)]
+      : []),
+  ];
   const errors: FieldError[] = [];
   const limits = resources.limits ?? {};
   const requests = resources.requests ?? {};
@@ -47,13 +55,12 @@ function compareWithLimit(resource: string, amounts: { request: string; limit: s
     : [];
 }
 
-function validateAmount(resource: string, text: string, path: FieldPath): FieldError[] {
-  const errors = validateContainerResourceName(resource, path);
+/** Not negative, and whole where the resource is counted. */
+export function validateResourceAmount(resource: string, text: string, path: FieldPath): FieldError[] {
+  const errors: FieldError[] = [];
   const quantity = Quantity.parse(text);
   if (quantity.sign() < 0) errors.push(invalid(path, text, "must be greater than or equal to 0"));
   if (isIntegerResource(resource) && quantity.milliValue() % 1000 !== 0) errors.push(invalid(path, text, "must be an integer"));
-  if (isHugePages(resource) && !isMultipleOfPage(resource, quantity))
-    errors.push(invalid(path, text, `${text} is not positive integer multiple of ${resource}`));
   return errors;
 }
 

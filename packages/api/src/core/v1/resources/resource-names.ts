@@ -84,3 +84,8 @@ export function validateContainerResourceName(resource: string, path: FieldPath)
   }
   return errors;
 }
+
+/** A name without a domain that a quota may limit. */
+export function isStandardQuotaResource(resource: string): boolean {
+  return (standardResources.has(resource) && resource !== "storage") || /^(requests\.)?hugepages-/.test(resource);
+}

@@ -1,7 +1,8 @@
 import { age, column, coreUnknownFieldLabel, defineResource, defineTable, name } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { alwaysWarnings } from "../../../validation/warnings.js";
 import { setSecretDefaults } from "./defaults.js";
-import { validateSecret, validateSecretUpdate } from "./validation.js";
+import { secretWarnings, validateSecret, validateSecretUpdate } from "./validation.js";
 
 export const secret = defineResource<corev1.Secret>({
   gvk: { group: "", version: "v1", kind: "Secret" },
@@ -14,6 +15,7 @@ export const secret = defineResource<corev1.Secret>({
     prepareForUpdate: (object, old) => void (object.type ||= old.type),
     validateCreate: validateSecret,
     validateUpdate: validateSecretUpdate,
+    ...alwaysWarnings(secretWarnings),
   },
   selectableFields: [{ label: "type", value: ({ type }) => type ?? "" }],
   unknownFieldLabel: coreUnknownFieldLabel,

@@ -1,5 +1,16 @@
 // Source: kubernetes pkg/apis/core/validation (Secret).
-import { type FieldError, FieldPath, invalid, isConfigMapKey, required, tooLong, validateImmutable } from "@lenj/apimachinery";
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import {
+  type FieldError,
+  FieldPath,
+  invalid,
+  isConfigMapKey,
+  isJSONObject,
+  parseJSON,
+  required,
+  tooLong,
+  validateImmutable,
+} from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { decodedLength, payloadBytesMax, validateImmutableData } from "../config-map/validation.js";
 
@@ -42,11 +53,32 @@ function validateByType(secret: corev1.Secret, data: Readonly<Record<string, str
 function requireJSON(data: Readonly<Record<string, string>>, key: string): FieldError[] {
   const value = data[key];
   if (value === undefined) return [required(dataPath.key(key))];
+  const problem = jsonObjectProblem(Buffer.from(value, "base64").toString("utf8"));
+  return problem === undefined ? [] : [invalid(dataPath.key(key), "<secret contents redacted>", problem)];
+}
+
+/** The message quotes at most one character of `text`, as upstream's does. */
+function jsonObjectProblem(text: string): string | undefined {
   try {
-    JSON.parse(atob(value));
-    return [];
+    const value = parseJSON(text);
+    return value === null || isJSONObject(value) ? undefined : "json: cannot unmarshal into Go value of type map[string]interface {}";
   } catch (error) {
-    return [invalid(dataPath.key(key), "<secret contents redacted>", error instanceof Error ? error.message : "invalid JSON")];
+    return (error as Error).message;
+  }
+}
+
+/** A TLS secret whose certificate and key cannot be used together is stored with a warning. */
+export function secretWarnings({ type, data = {} }: corev1.Secret): string[] {
+  if (type !== "kubernetes.io/tls") return [];
+  const [certificate = "", key = ""] = [data["tls.crt"], data["tls.key"]].map((value) =>
+    Buffer.from(value ?? "", "base64").toString("latin1"),
+  );
+  if (!certificate.includes("-----BEGIN ")) return ["tls: failed to find any PEM data in certificate input"];
+  if (!key.includes("-----BEGIN ")) return ["tls: failed to find any PEM data in key input"];
+  try {
+    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key)) ? [] : ["tls: private key does not match public key"];
+  } catch {
+    return ["tls: failed to parse the certificate or the private key"];
   }
 }
 

@@ -1,8 +1,10 @@
 import type { corev1 } from "@lenj/proto/k8s";
+import { setIPModes } from "./load-balancer-status.js";
 
 const affinitySeconds = 10_800;
 
-export function setServiceDefaults({ spec }: corev1.Service): void {
+export function setServiceDefaults(service: corev1.Service): void {
+  const { spec } = service;
   if (spec === undefined) return;
   spec.sessionAffinity ||= "None";
   if (spec.sessionAffinity === "None") delete spec.sessionAffinityConfig;
@@ -18,6 +20,7 @@ export function setServiceDefaults({ spec }: corev1.Service): void {
   if (isExternallyAccessible(spec)) spec.externalTrafficPolicy ||= "Cluster";
   if (spec.type !== "ExternalName") spec.internalTrafficPolicy ??= "Cluster";
   if (spec.type === "LoadBalancer") spec.allocateLoadBalancerNodePorts ??= true;
+  setIPModes(service);
 }
 
 export function isExternallyAccessible(spec: corev1.ServiceSpec): boolean {

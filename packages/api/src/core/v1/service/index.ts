@@ -7,10 +7,13 @@ import {
   withStatus,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { alwaysWarnings } from "../../../validation/warnings.js";
 import { setServiceDefaults } from "./defaults.js";
+import { balancerWarnings, setIPModes, validateServiceStatus } from "./load-balancer-status.js";
 import { keepAllocations } from "./strategy.js";
 import { serviceTable } from "./table.js";
 import { validateService, validateServiceUpdate } from "./validation.js";
+import { serviceWarnings } from "./warnings.js";
 
 const gvk = { group: "", version: "v1", kind: "Service" } as const;
 
@@ -31,13 +34,24 @@ export const service = defineResource<corev1.Service>({
       // Old clients know the single field only.
       if (spec?.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP];
     },
-    prepareForUpdate: keepAllocations,
+    canonicalize({ spec }) {
+      if (spec?.type === "ExternalName") delete spec.internalTrafficPolicy;
+    },
+    prepareForUpdate(object, old) {
+      keepAllocations(object, old);
+      if (object.spec?.type !== "LoadBalancer") object.status = { ...object.status, loadBalancer: {} };
+    },
     validateCreate: validateService,
     validateUpdate: validateServiceUpdate,
+    ...alwaysWarnings(serviceWarnings),
   }),
   subresources: [
     actionSubresource("proxy", { group: "", version: "v1", kind: "ServiceProxyOptions" }, ["create", "delete", "get", "patch", "update"]),
-    statusSubresource(gvk),
+    statusSubresource<corev1.Service>(gvk, {
+      prepareForUpdate: setIPModes,
+      validateUpdate: validateServiceStatus,
+      warningsOnUpdate: balancerWarnings,
+    }),
   ],
   selectableFields: [
     { label: "spec.clusterIP", value: ({ spec }) => spec?.clusterIP ?? "" },

@@ -1,4 +1,5 @@
 // What an update that says less keeps. Source: kubernetes pkg/registry/core/service (patchAllocatedValues, dropTypeDependentFields).
+import { semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isExternallyAccessible, needsHealthCheck } from "./defaults.js";
 
@@ -9,9 +10,9 @@ export function keepAllocations(service: corev1.Service, old: corev1.Service): v
   if (spec === undefined || before === undefined) return;
   if (usesClusterIP(spec) && usesClusterIP(before)) {
     linkClusterIPs(spec, before);
-    if (spec.ipFamilies === undefined && before.ipFamilies !== undefined) spec.ipFamilies = before.ipFamilies;
     if (spec.ipFamilyPolicy === undefined && before.ipFamilyPolicy !== undefined) spec.ipFamilyPolicy = before.ipFamilyPolicy;
   }
+  if (!usesClusterIP(before) && spec.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP];
   if (usesNodePorts(spec) && usesNodePorts(before)) keepNodePorts(spec, before);
   if (needsHealthCheck(spec) && needsHealthCheck(before) && !spec.healthCheckNodePort && before.healthCheckNodePort !== undefined)
     spec.healthCheckNodePort = before.healthCheckNodePort;
@@ -34,15 +35,10 @@ function linkClusterIPs(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): v
 }
 
 function keepNodePorts(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): void {
+  const taken = new Set(spec.ports?.map(({ nodePort }) => nodePort));
   for (const port of spec.ports ?? []) {
-    if (port.nodePort) continue;
-    const known = before.ports?.find(
-      (candidate) => candidate.port === port.port && (candidate.protocol ?? "TCP") === (port.protocol ?? "TCP"),
-    );
-    const taken = (spec.ports ?? []).some(
-      (other) => other !== port && other.nodePort === known?.nodePort && other.protocol === port.protocol,
-    );
-    if (known?.nodePort && !taken) port.nodePort = known.nodePort;
+    const known = before.ports?.find(({ name }) => name === port.name)?.nodePort;
+    if (!port.nodePort && known && !taken.has(known)) port.nodePort = known;
   }
 }
 
@@ -51,10 +47,10 @@ function dropUnused(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): void 
   if (usesClusterIP(before) && !usesClusterIP(spec) && (spec.clusterIP ?? "") === (before.clusterIP ?? "")) {
     delete spec.clusterIP;
     delete spec.clusterIPs;
-    delete spec.ipFamilies;
-    delete spec.ipFamilyPolicy;
+    if (semanticEqual(spec.ipFamilies, before.ipFamilies)) delete spec.ipFamilies;
+    if (spec.ipFamilyPolicy === before.ipFamilyPolicy) delete spec.ipFamilyPolicy;
   }
-  if (usesNodePorts(before) && !usesNodePorts(spec)) {
+  if (mayHaveNodePorts(before) && !mayHaveNodePorts(spec)) {
     for (const port of spec.ports ?? []) if (before.ports?.some((candidate) => candidate.nodePort === port.nodePort)) delete port.nodePort;
   }
   if (needsHealthCheck(before) && !needsHealthCheck(spec) && spec.healthCheckNodePort === before.healthCheckNodePort)
@@ -67,6 +63,7 @@ function dropUnused(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): void 
     delete spec.externalTrafficPolicy;
 }
 
+const mayHaveNodePorts = ({ type }: corev1.ServiceSpec): boolean => type === "NodePort" || type === "LoadBalancer";
 const usesClusterIP = ({ type }: corev1.ServiceSpec): boolean => type !== "ExternalName";
 const usesNodePorts = ({ type, allocateLoadBalancerNodePorts }: corev1.ServiceSpec): boolean =>
   type === "NodePort" || (type === "LoadBalancer" && allocateLoadBalancerNodePorts !== false);

@@ -14,15 +14,15 @@ import {
   validateLabels,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { checkCIDR, checkDualStack, checkEndpointIP, checkIP, isIPv4 } from "../../../validation/addresses.js";
 import {
-  checkCIDR,
   checkEach,
-  checkIP,
   checkOneOf,
   checkOptionalOneOf,
   checkPort,
   checkRequiredRule,
   checkRule,
+  checkUnique,
 } from "../../../validation/checks.js";
 import { isExternallyAccessible, needsHealthCheck } from "./defaults.js";
 
@@ -41,7 +41,7 @@ export function validateService({ metadata, spec = {} }: corev1.Service): FieldE
     ...validateLabels(spec.selector, specPath.child("selector")),
     ...validateAffinity(spec),
     ...validateClusterIPs(spec),
-    ...checkEach(spec.externalIPs, specPath.child("externalIPs"), checkIP),
+    ...checkEach(spec.externalIPs, specPath.child("externalIPs"), checkEndpointIP),
     ...checkOneOf(spec.type, specPath.child("type"), ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"]),
     ...validateLoadBalancer(spec),
     ...validateTrafficPolicies(spec),
@@ -118,7 +118,8 @@ function validateAffinity(spec: corev1.ServiceSpec): FieldError[] {
     : [...errors, invalid(at.child("clientIP", "timeoutSeconds"), seconds, `must be greater than 0 and less than ${affinitySecondsMax}`)];
 }
 
-function validateClusterIPs(spec: corev1.ServiceSpec): FieldError[] {
+/** The api-server also runs this before it allocates addresses. */
+export function validateClusterIPs(spec: corev1.ServiceSpec): FieldError[] {
   if (spec.type === "ExternalName") return [];
   const at = specPath.child("clusterIPs");
   const addresses = spec.clusterIPs ?? [];
@@ -129,15 +130,26 @@ function validateClusterIPs(spec: corev1.ServiceSpec): FieldError[] {
   } else if (addresses.length > 0) errors.push(invalid(at, addresses, "must be empty when `clusterIP` is not specified"));
   errors.push(
     ...checkEach(spec.ipFamilies, specPath.child("ipFamilies"), (family, where) => checkOptionalOneOf(family, where, ["IPv4", "IPv6"])),
+    ...checkUnique(spec.ipFamilies, specPath.child("ipFamilies")),
   );
   errors.push(
     ...checkOptionalOneOf(spec.ipFamilyPolicy, specPath.child("ipFamilyPolicy"), ["PreferDualStack", "RequireDualStack", "SingleStack"]),
   );
   if (addresses[0] === "None")
     return addresses.length > 1 ? [...errors, invalid(at, addresses, "'None' must be the first and only value")] : errors;
-  errors.push(...checkEach(addresses, at, checkIP));
   if (addresses.length > 2) errors.push(invalid(at, addresses, "may only hold up to 2 values"));
-  return errors;
+  const malformed = checkEach(addresses, at, checkIP);
+  if (malformed.length > 0) return [...errors, ...malformed];
+  return [
+    ...errors,
+    ...checkDualStack(addresses, at, "IP"),
+    ...checkEach(addresses, at, (address, where, position) => {
+      const other = isIPv4(address) ? "IPv6" : "IPv4";
+      return spec.ipFamilies?.[position] === other
+        ? [invalid(where, address, `expected an ${other} value as indicated by \`ipFamilies[${position}]\``)]
+        : [];
+    }),
+  ];
 }
 
 function validateLoadBalancer(spec: corev1.ServiceSpec): FieldError[] {
@@ -165,13 +177,13 @@ function validateTrafficPolicies(spec: corev1.ServiceSpec): FieldError[] {
   else if (spec.externalTrafficPolicy)
     errors.push(invalid(external, spec.externalTrafficPolicy, "may only be set for externally-accessible services"));
   if (needsHealthCheck(spec)) {
-    if (!spec.healthCheckNodePort) errors.push(required(health));
+    const port = spec.healthCheckNodePort;
+    errors.push(...(port ? isPortNumber(port).map((message) => invalid(health, port, message)) : [required(health)]));
   } else if (spec.healthCheckNodePort)
     errors.push(
       invalid(health, spec.healthCheckNodePort, "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'"),
     );
-  if (spec.type !== "ExternalName")
-    errors.push(...checkOneOf(spec.internalTrafficPolicy, specPath.child("internalTrafficPolicy"), ["Cluster", "Local"]));
+  errors.push(...checkOptionalOneOf(spec.internalTrafficPolicy, specPath.child("internalTrafficPolicy"), ["Cluster", "Local"]));
   return [
     ...errors,
     ...checkOptionalOneOf(spec.trafficDistribution, specPath.child("trafficDistribution"), [

@@ -1,5 +1,7 @@
-import { age, column, defineResource, defineTable, name, semanticEqual, specChanges } from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, FieldPath, name, semanticEqual, specChanges } from "@lenj/apimachinery";
 import type { discoveryv1 } from "@lenj/proto/k8s";
+import { addressWarnings } from "../../../validation/addresses.js";
+import { warnEach } from "../../../validation/warnings.js";
 import { validateSlice } from "./validation.js";
 
 const gvk = { group: "discovery.k8s.io", version: "v1", kind: "EndpointSlice" } as const;
@@ -17,7 +19,17 @@ export const endpointSlice = defineResource<discoveryv1.EndpointSlice>({
       port.protocol ??= "TCP";
     }
   },
-  strategy: { validateCreate: (slice) => validateSlice(slice), validateUpdate: validateSlice },
+  strategy: {
+    prepareForCreate: dropTopology,
+    prepareForUpdate: dropTopology,
+    validateCreate: (slice) => validateSlice(slice),
+    validateUpdate: validateSlice,
+    warningsOnCreate: (slice) => [
+      ...(slice.addressType === "FQDN" ? ["spec.addressType: FQDN endpoints are deprecated"] : []),
+      ...warningsOf(slice),
+    ],
+    warningsOnUpdate: warningsOf,
+  },
   table: defineTable<discoveryv1.EndpointSlice>([
     name,
     [column("AddressType"), ({ addressType }) => addressType ?? ""],
@@ -35,4 +47,13 @@ const shownMax = 3;
 function shorten(items: readonly string[]): string {
   if (items.length === 0) return "<unset>";
   return items.slice(0, shownMax).join(",") + (items.length > shownMax ? ` + ${items.length - shownMax} more...` : "");
+}
+
+/** Only v1beta1 could write the field. */
+function dropTopology({ endpoints }: discoveryv1.EndpointSlice): void {
+  for (const endpoint of endpoints ?? []) delete endpoint.deprecatedTopology;
+}
+
+function warningsOf({ endpoints }: discoveryv1.EndpointSlice): string[] {
+  return warnEach(endpoints, FieldPath.of("endpoints"), ({ addresses }, at) => warnEach(addresses, at.child("addresses"), addressWarnings));
 }

@@ -23,7 +23,7 @@ it.each<[discoveryv1.AddressType, string, string[]]>([
   ["IPv6", "::", ["may not be unspecified (::)"]],
   ["IPv6", "0:0::1", ["may not be in the loopback range (127.0.0.0/8, ::1/128)"]],
   ["IPv6", "FEBF::1", ["may not be in the link-local range (169.254.0.0/16, fe80::/10)"]],
-  ["IPv6", "::ffff:127.0.0.1", ["may not be in the loopback range (127.0.0.0/8, ::1/128)"]],
+  ["IPv6", "::ffff:127.0.0.1", ["must not be an IPv4-mapped IPv6 address"]],
   ["FQDN", "db", ["should be a domain with at least two segments separated by dots"]],
 ])("an endpoint of type %s at %s", (type, address, messages) => {
   expect(validateSlice(slice({ addresses: [address] }, type)).map((error) => formatFieldError(error).replace(/^.*?".*?": /, ""))).toEqual(

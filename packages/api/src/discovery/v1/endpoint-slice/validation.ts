@@ -14,7 +14,8 @@ import {
   validateImmutable,
 } from "@lenj/apimachinery";
 import type { discoveryv1 } from "@lenj/proto/k8s";
-import { checkEach, checkEndpointIP, checkIP, checkOneOf, checkOptionalRule, checkRule, isIPv4 } from "../../../validation/checks.js";
+import { checkEndpointIP, checkIP, isIPv4 } from "../../../validation/addresses.js";
+import { checkEach, checkOneOf, checkOptionalOneOf, checkOptionalRule, checkRule } from "../../../validation/checks.js";
 
 type Slice = discoveryv1.EndpointSlice;
 
@@ -92,7 +93,7 @@ function validatePorts(ports: readonly discoveryv1.EndpointPort[], path: FieldPa
     return [
       ...checkOptionalRule(name, at.child("name"), isDNS1123Label),
       ...(isTaken ? [duplicate(at.child("name"), name)] : []),
-      ...checkOneOf(protocol, at.child("protocol"), ["SCTP", "TCP", "UDP"]),
+      ...checkOptionalOneOf(protocol, at.child("protocol"), ["SCTP", "TCP", "UDP"]),
       ...(appProtocol === undefined ? [] : checkRule(appProtocol, at.child("appProtocol"), isQualifiedName)),
     ];
   });

@@ -1,7 +1,7 @@
 import { defineResource, type TableCell } from "@lenj/apimachinery";
 import type { corev1, eventsv1 } from "@lenj/proto/k8s";
 import { event as coreEvent } from "../../../core/v1/event/index.js";
-import { validateNewEvent } from "../../../core/v1/event/validation.js";
+import { validateEventUpdate, validateNewEvent } from "../../../core/v1/event/validation.js";
 import { eventConversion } from "./conversion.js";
 
 const regarding = ["kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath"] as const;
@@ -14,7 +14,11 @@ export const event = defineResource<eventsv1.Event>({
   storage: { gvk: coreEvent.gvk, ttlSeconds: 3600, conversion: eventConversion },
   storageVersionHash: "r2yiGXH7wu8=",
   allowCreateOnUpdate: true,
-  strategy: { validateCreate: (object) => validateNewEvent(eventConversion.toStorage(object) as corev1.Event) },
+  strategy: {
+    validateCreate: (object) => validateNewEvent(eventConversion.toStorage(object) as corev1.Event),
+    validateUpdate: (object, old) =>
+      validateEventUpdate(eventConversion.toStorage(object) as corev1.Event, eventConversion.toStorage(old) as corev1.Event),
+  },
   defaultDeletionPolicy: "Unsupported",
   selectableFields: [
     ...regarding.map((field) => ({ label: `regarding.${field}`, value: (object: eventsv1.Event) => object.regarding?.[field] ?? "" })),

@@ -1,6 +1,6 @@
 import { age, column, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
-import { validateFlowSchema } from "../validation.js";
+import { validateConditionTypes, validateFlowSchema } from "../validation.js";
 
 const gvk = { group: "flowcontrol.apiserver.k8s.io", version: "v1", kind: "FlowSchema" } as const;
 
@@ -15,7 +15,7 @@ export const flowSchema = defineResource<flowcontrolv1.FlowSchema>({
     validateCreate: (object) => validateFlowSchema(object),
     validateUpdate: (object) => validateFlowSchema(object),
   }),
-  subresources: [statusSubresource(gvk, { keepMetadata: "all" })],
+  subresources: [statusSubresource<flowcontrolv1.FlowSchema>(gvk, { keepMetadata: "all", validateUpdate: validateConditionTypes })],
   table: defineTable<flowcontrolv1.FlowSchema>([
     name,
     [column("PriorityLevel"), ({ spec }) => spec?.priorityLevelConfiguration?.name ?? ""],

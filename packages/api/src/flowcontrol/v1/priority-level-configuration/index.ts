@@ -1,6 +1,6 @@
 import { age, column, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
-import { validatePriorityLevel } from "../validation.js";
+import { validateConditionTypes, validatePriorityLevel } from "../validation.js";
 
 const gvk = { group: "flowcontrol.apiserver.k8s.io", version: "v1", kind: "PriorityLevelConfiguration" } as const;
 
@@ -29,7 +29,9 @@ export const priorityLevelConfiguration = defineResource<flowcontrolv1.PriorityL
     validateCreate: (object) => validatePriorityLevel(object),
     validateUpdate: (object) => validatePriorityLevel(object),
   }),
-  subresources: [statusSubresource(gvk, { keepMetadata: "all" })],
+  subresources: [
+    statusSubresource<flowcontrolv1.PriorityLevelConfiguration>(gvk, { keepMetadata: "all", validateUpdate: validateConditionTypes }),
+  ],
   table: defineTable<flowcontrolv1.PriorityLevelConfiguration>([
     name,
     [column("Type"), ({ spec }) => spec?.type ?? ""],

@@ -12,7 +12,8 @@ import {
   required,
 } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
-import { checkEach, checkOneOf, checkOptionalRule, checkRequiredRule, checkRule, isIPv4, isIPv6 } from "../../../validation/checks.js";
+import { isIPv4, isIPv6 } from "../../../validation/addresses.js";
+import { checkEach, checkOptionalOneOf, checkOptionalRule, checkRequiredRule, checkRule } from "../../../validation/checks.js";
 
 /** What servers take for another path than the one that is written. */
 const ambiguousParts = ["//", "/./", "/../", "%2f", "%2F"];
@@ -63,9 +64,9 @@ function validateRule({ host, http }: networkingv1.IngressRule, path: FieldPath)
 }
 
 function validatePath({ path = "", pathType, backend }: networkingv1.HTTPIngressPath, at: FieldPath): FieldError[] {
-  if (!pathType) return [required(at.child("pathType"), "pathType must be specified")];
+  if (pathType === undefined) return [required(at.child("pathType"), "pathType must be specified")];
   const place = at.child("path");
-  const errors = checkOneOf(pathType, at.child("pathType"), ["Exact", "ImplementationSpecific", "Prefix"]);
+  const errors = checkOptionalOneOf(pathType, at.child("pathType"), ["Exact", "ImplementationSpecific", "Prefix"]);
   const isExplained = pathType === "Exact" || pathType === "Prefix";
   if (!path.startsWith("/") && (isExplained || (path !== "" && pathType === "ImplementationSpecific")))
     errors.push(invalid(place, path, "must be an absolute path"));

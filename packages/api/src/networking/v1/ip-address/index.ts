@@ -5,13 +5,15 @@ import {
   defineTable,
   type FieldError,
   FieldPath,
+  isDNS1123Subdomain,
   isPathSegmentName,
   name,
   required,
   validateImmutable,
 } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
-import { checkRule, nameIsIP } from "../../../validation/checks.js";
+import { nameIsIP } from "../../../validation/addresses.js";
+import { checkOptionalRule, checkRule } from "../../../validation/checks.js";
 
 const gvk = { group: "networking.k8s.io", version: "v1", kind: "IPAddress" } as const;
 
@@ -24,7 +26,10 @@ export const ipAddress = defineResource<networkingv1.IPAddress>({
   validateName: nameIsIP,
   strategy: {
     validateCreate: ({ spec }) => validateParent(spec?.parentRef),
-    validateUpdate: ({ spec }, old) => validateImmutable(spec?.parentRef, old.spec?.parentRef, FieldPath.of("spec", "parentRef")),
+    validateUpdate: ({ spec }, old) => [
+      ...validateParent(spec?.parentRef),
+      ...validateImmutable(spec?.parentRef, old.spec?.parentRef, FieldPath.of("spec", "parentRef")),
+    ],
   },
   table: defineTable<networkingv1.IPAddress>([
     name,
@@ -51,6 +56,7 @@ function validateParent(parent: networkingv1.ParentReference | undefined): Field
   if (parent === undefined) return [required(path)];
   const { resource = "", name: parentName = "", namespace = "" } = parent;
   return [
+    ...checkOptionalRule(parent.group, path.child("group"), isDNS1123Subdomain),
     ...(resource === "" ? [required(path.child("resource"))] : checkRule(resource, path.child("resource"), isPathSegmentName)),
     ...(parentName === "" ? [required(path.child("name"))] : checkRule(parentName, path.child("name"), isPathSegmentName)),
     ...(namespace === "" ? [] : checkRule(namespace, path.child("namespace"), isPathSegmentName)),

@@ -1,4 +1,5 @@
 // Source: kubernetes pkg/apis/networking/validation (NetworkPolicy).
+
 import {
   type FieldError,
   FieldPath,
@@ -10,8 +11,9 @@ import {
   validateLabelSelector,
 } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
-import { isStrictSubset } from "../../../validation/address-range.js";
-import { checkCIDR, checkEach, checkOneOf, checkOptionalOneOf, checkPort } from "../../../validation/checks.js";
+import { addressWarnings, checkCIDR, isStrictSubset } from "../../../validation/addresses.js";
+import { checkEach, checkOptionalOneOf, checkPort } from "../../../validation/checks.js";
+import { warnEach } from "../../../validation/warnings.js";
 
 const policyTypes = ["Ingress", "Egress"];
 const protocols = ["TCP", "UDP", "SCTP"];
@@ -31,7 +33,7 @@ export function validateNetworkPolicy({ spec = {} }: networkingv1.NetworkPolicy)
     ]),
     ...(types.length > policyTypes.length
       ? [invalid(path.child("policyTypes"), types, "may not specify more than two policyTypes")]
-      : checkEach(types, path.child("policyTypes"), (type, at) => checkOneOf(type, at, policyTypes))),
+      : checkEach(types, path.child("policyTypes"), (type, at) => checkOptionalOneOf(type, at, policyTypes))),
   ];
 }
 
@@ -62,8 +64,20 @@ function validateIPBlock({ cidr = "", except }: networkingv1.IPBlock, path: Fiel
   if (cidr === "") return [required(path.child("cidr"))];
   return [
     ...checkCIDR(cidr, path.child("cidr")),
-    ...checkEach(except, path.child("except"), (range, at) =>
-      isStrictSubset(range, cidr) === false ? [invalid(at, range, "must be a strict subset of `cidr`")] : checkCIDR(range, at),
-    ),
+    ...checkEach(except, path.child("except"), (range, at) => [
+      ...checkCIDR(range, at),
+      ...(isStrictSubset(range, cidr) === false ? [invalid(at, range, "must be a strict subset of `cidr`")] : []),
+    ]),
+  ];
+}
+
+export function policyWarnings({ spec }: networkingv1.NetworkPolicy): string[] {
+  const ofPeer = ({ ipBlock }: networkingv1.NetworkPolicyPeer, path: FieldPath): string[] => [
+    ...addressWarnings(ipBlock?.cidr, path.child("ipBlock", "cidr")),
+    ...warnEach(ipBlock?.except, path.child("ipBlock", "except"), addressWarnings),
+  ];
+  return [
+    ...warnEach(spec?.ingress, FieldPath.of("spec", "ingress"), ({ from }, at) => warnEach(from, at.child("from"), ofPeer)),
+    ...warnEach(spec?.egress, FieldPath.of("spec", "egress"), ({ to }, at) => warnEach(to, at.child("to"), ofPeer)),
   ];
 }

@@ -13,6 +13,6 @@ export const serviceCIDR = defineResource<networkingv1.ServiceCIDR>({
     validateCreate: (object) => validateServiceCIDR(object),
     validateUpdate: validateServiceCIDR,
   }),
-  subresources: [statusSubresource(gvk)],
+  subresources: [statusSubresource(gvk, { keepMetadata: "all" })],
   table: defineTable<networkingv1.ServiceCIDR>([name, [column("CIDRs"), ({ spec }) => (spec?.cidrs ?? []).join(",")], age]),
 });

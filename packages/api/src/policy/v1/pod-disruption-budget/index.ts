@@ -10,11 +10,14 @@ import {
   nameIsPathSegment,
   statusSubresource,
   validateLabelSelector,
+  validateNonNegative,
   validateNotOver100Percent,
   validatePositiveIntOrPercent,
   withStatus,
 } from "@lenj/apimachinery";
 import type { policyv1 } from "@lenj/proto/k8s";
+import { checkOptionalOneOf } from "../../../validation/checks.js";
+import { checkConditions } from "../../../validation/conditions.js";
 
 const gvk = { group: "policy", version: "v1", kind: "PodDisruptionBudget" } as const;
 
@@ -28,7 +31,7 @@ export const podDisruptionBudget = defineResource<policyv1.PodDisruptionBudget>(
   hasGeneration: true,
   allowUnconditionalUpdate: false,
   strategy: withStatus({ validateCreate: validate, validateUpdate: validate }),
-  subresources: [statusSubresource(gvk)],
+  subresources: [statusSubresource(gvk, { validateUpdate: validateStatus })],
   table: defineTable<policyv1.PodDisruptionBudget>([
     name,
     [column("Min Available"), ({ spec }) => String(spec?.minAvailable ?? "N/A")],
@@ -48,5 +51,18 @@ function validate({ spec = {} }: policyv1.PodDisruptionBudget): FieldError[] {
     if (value !== undefined)
       errors.push(...validatePositiveIntOrPercent(value, path.child(field)), ...validateNotOver100Percent(value, path.child(field)));
   }
-  return [...errors, ...validateLabelSelector(spec.selector, path.child("selector"))];
+  return [
+    ...errors,
+    ...validateLabelSelector(spec.selector, path.child("selector")),
+    ...checkOptionalOneOf(spec.unhealthyPodEvictionPolicy, path.child("unhealthyPodEvictionPolicy"), ["AlwaysAllow", "IfHealthyBudget"]),
+  ];
+}
+
+function validateStatus({ status }: policyv1.PodDisruptionBudget): FieldError[] {
+  const path = FieldPath.of("status");
+  const counters = ["disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"] as const;
+  return [
+    ...checkConditions(status?.conditions, path.child("conditions")),
+    ...counters.flatMap((field) => validateNonNegative(status?.[field], path.child(field))),
+  ];
 }

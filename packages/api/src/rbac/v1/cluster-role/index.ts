@@ -1,5 +1,14 @@
-import { defineResource, nameIsPathSegment } from "@lenj/apimachinery";
+import {
+  defineResource,
+  type FieldError,
+  FieldPath,
+  invalid,
+  nameIsPathSegment,
+  required,
+  validateLabelSelector,
+} from "@lenj/apimachinery";
 import type { rbacv1 } from "@lenj/proto/k8s";
+import { checkEach } from "../../../validation/checks.js";
 import { validateRules } from "../bindings.js";
 
 const gvk = { group: "rbac.authorization.k8s.io", version: "v1", kind: "ClusterRole" } as const;
@@ -11,8 +20,18 @@ export const clusterRole = defineResource<rbacv1.ClusterRole>({
   storageVersionHash: "bYE5ZWDrJ44=",
   allowCreateOnUpdate: true,
   validateName: nameIsPathSegment,
-  strategy: {
-    validateCreate: ({ rules }) => validateRules(rules, { namespaced: false }),
-    validateUpdate: ({ rules }) => validateRules(rules, { namespaced: false }),
-  },
+  strategy: { validateCreate: validate, validateUpdate: validate },
 });
+
+function validate({ rules, aggregationRule }: rbacv1.ClusterRole): FieldError[] {
+  const errors = validateRules(rules, { namespaced: false });
+  if (aggregationRule === undefined) return errors;
+  const { clusterRoleSelectors: selectors = [] } = aggregationRule;
+  const path = FieldPath.of("aggregationRule", "clusterRoleSelectors");
+  if (selectors.length === 0) return [...errors, required(path, "at least one clusterRoleSelector required if aggregationRule is non-nil")];
+  const malformed = checkEach(selectors, path, (selector, at) => {
+    const own = validateLabelSelector(selector, at);
+    return own.length === 0 ? [] : [...own, invalid(at, null, "invalid label selector.")];
+  });
+  return [...errors, ...malformed];
+}

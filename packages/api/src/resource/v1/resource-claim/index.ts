@@ -10,7 +10,8 @@ import {
   withStatus,
 } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
-import { defaultRequests, dropStatusOfReturnedDevices, validateClaimStatus, validateDeviceClaim } from "../validation.js";
+import { defaultRequests, validateDeviceClaim } from "../validation.js";
+import { dropStatusOfReturnedDevices, validateClaimStatus } from "./status.js";
 
 const gvk = { group: "resource.k8s.io", version: "v1", kind: "ResourceClaim" } as const;
 

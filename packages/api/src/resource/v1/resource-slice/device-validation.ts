@@ -1,6 +1,5 @@
 // One device that a node offers: what it is, how much it has, who may share it. Source: pkg/apis/resource/validation.
 import {
-  duplicate,
   type FieldError,
   type FieldPath,
   forbidden,
@@ -17,8 +16,7 @@ import {
 } from "@lenj/apimachinery";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { validateNodeSelector } from "../../../core/v1/pod-spec/scheduling-validation.js";
-import { checkEach, checkOneOf, checkRule } from "../../../validation/checks.js";
-import { validateDriver } from "../validation.js";
+import { checkDriverName, checkEach, checkOneOf, checkRule, checkUnique } from "../../../validation/checks.js";
 import { validateCapacity } from "./capacity-validation.js";
 
 const most = { facts: 32, values: 48, text: 64, name: 32, taints: 16, uses: 2, counters: 32, conditions: 4 };
@@ -35,17 +33,20 @@ export function validateDevice(device: resourcev1.Device, path: FieldPath, isPla
   const values = Object.values(attributes).reduce((sum, attribute) => sum + valuesOf(attribute), 0);
   if (values > most.values) errors.push(invalid(path, values, `the total number of attribute values must not exceed ${most.values}`));
   for (const [name, attribute] of Object.entries(attributes))
-    errors.push(...validateName(name, path.child("attributes")), ...validateAttribute(attribute, path.child("attributes").key(name)));
+    errors.push(
+      ...validateAttributeName(name, path.child("attributes")),
+      ...validateAttribute(attribute, path.child("attributes").key(name)),
+    );
   for (const [name, amount] of Object.entries(capacity))
     errors.push(
-      ...validateName(name, path.child("capacity")),
+      ...validateAttributeName(name, path.child("capacity")),
       ...validateCapacity(amount, path.child("capacity").key(name), device.allowMultipleAllocations === true),
     );
   return [
     ...errors,
     ...checkFew(taints, path.child("taints"), most.taints, validateTaint),
     ...checkFew(consumesCounters, path.child("consumesCounters"), most.uses, validateUse),
-    ...twice(
+    ...checkUnique(
       consumesCounters.map(({ counterSet }) => counterSet),
       path.child("consumesCounters"),
     ),
@@ -68,8 +69,12 @@ export function checkFew<T>(
   return items.length > limit ? [tooMany(path, items.length, limit)] : checkEach(items, path, check);
 }
 
-export function twice(names: readonly (string | undefined)[], path: FieldPath): FieldError[] {
-  return checkEach(names, path, (name, at, position) => (names.indexOf(name) < position ? [duplicate(at, name)] : []));
+export function validatePoolName(name: string | undefined, path: FieldPath): FieldError[] {
+  if (!name) return [required(path)];
+  return [
+    ...(name.length > 253 ? [tooLong(path, 253)] : []),
+    ...name.split("/").flatMap((part) => checkRule(part, path, isDNS1123Subdomain)),
+  ];
 }
 
 const checkCounterName = (name: string | undefined, path: FieldPath): FieldError[] =>
@@ -87,12 +92,12 @@ function validateUse({ counterSet, counters = {} }: resourcev1.DeviceCounterCons
 }
 
 /** `memory` or `example.com/memory`. */
-function validateName(name: string, path: FieldPath): FieldError[] {
+export function validateAttributeName(name: string, path: FieldPath): FieldError[] {
   const [first = "", second, ...rest] = name.split("/");
   if (second === undefined) return validateIdentifier(first, path);
   if (rest.length > 0) return [];
   return [
-    ...(first === "" ? [invalid(path, "", "the domain must not be empty")] : validateDriver(first, path)),
+    ...(first === "" ? [invalid(path, "", "the domain must not be empty")] : checkDriverName(first, path)),
     ...(second === "" ? [invalid(path, "", "the name must not be empty")] : validateIdentifier(second, path)),
   ];
 }
@@ -156,13 +161,16 @@ function validatePlace({ nodeName, nodeSelector, allNodes }: resourcev1.Device, 
   return errors;
 }
 
-function validateBinding({ bindingConditions = [], bindingFailureConditions = [] }: resourcev1.Device, path: FieldPath): FieldError[] {
+export function validateBinding(
+  { bindingConditions = [], bindingFailureConditions = [] }: Pick<resourcev1.Device, "bindingConditions" | "bindingFailureConditions">,
+  path: FieldPath,
+): FieldError[] {
   const [awaited, failing] = [path.child("bindingConditions"), path.child("bindingFailureConditions")];
   const errors = [
     ...checkFew(bindingConditions, awaited, most.conditions, validateLabelName),
     ...checkFew(bindingFailureConditions, failing, most.conditions, validateLabelName),
-    ...twice(bindingConditions, awaited),
-    ...twice(bindingFailureConditions, failing),
+    ...checkUnique(bindingConditions, awaited),
+    ...checkUnique(bindingFailureConditions, failing),
     ...checkEach(bindingFailureConditions, failing, (condition, at) =>
       bindingConditions.includes(condition)
         ? [invalid(at, condition, "bindingFailureConditions must not overlap with bindingConditions")]

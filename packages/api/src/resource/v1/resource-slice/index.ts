@@ -1,4 +1,4 @@
-import { age, column, defineResource, defineTable, name } from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, formatTime, name, type RequestContext } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import { validateResourceSlice } from "./validation.js";
 
@@ -11,7 +11,12 @@ export const resourceSlice = defineResource<resourcev1.ResourceSlice>({
   storageVersionHash: "KsC072WgaEY=",
   hasGeneration: true,
   returnsDeletedObject: true,
-  strategy: { validateCreate: (slice) => validateResourceSlice(slice), validateUpdate: validateResourceSlice },
+  strategy: {
+    prepareForCreate: (slice, context) => dateTaints(slice, undefined, context),
+    prepareForUpdate: dateTaints,
+    validateCreate: (slice) => validateResourceSlice(slice),
+    validateUpdate: validateResourceSlice,
+  },
   selectableFields: [
     { label: "spec.nodeName", value: ({ spec }) => spec?.nodeName ?? "" },
     { label: "spec.driver", value: ({ spec }) => spec?.driver ?? "" },
@@ -24,3 +29,13 @@ export const resourceSlice = defineResource<resourcev1.ResourceSlice>({
     age,
   ]),
 });
+
+/** A taint without a time gets that of the same taint in the stored slice, or the present. */
+function dateTaints({ spec }: resourcev1.ResourceSlice, old: resourcev1.ResourceSlice | undefined, { clock }: RequestContext): void {
+  for (const { name, taints = [] } of spec?.devices ?? [])
+    for (const taint of taints) {
+      const before = old?.spec?.devices?.find((device) => device.name === name)?.taints;
+      taint.timeAdded ??=
+        before?.find(({ key, effect }) => key === taint.key && effect === taint.effect)?.timeAdded ?? formatTime(clock.wallMs());
+    }
+}

@@ -2,9 +2,8 @@
 import { type FieldError, FieldPath, invalid, isDNS1123Subdomain, required, validateImmutable } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import { validateNodeSelector } from "../../../core/v1/pod-spec/scheduling-validation.js";
-import { checkRule } from "../../../validation/checks.js";
-import { validateDriver } from "../validation.js";
-import { checkFew, twice, validateCounterSet, validateDevice } from "./device-validation.js";
+import { checkDriverName, checkRule, checkUnique } from "../../../validation/checks.js";
+import { checkFew, validateCounterSet, validateDevice, validatePoolName } from "./device-validation.js";
 
 /** Devices that say more take more room. */
 const most = { devices: 128, richDevices: 64, counterSets: 8 };
@@ -13,10 +12,9 @@ export function validateResourceSlice({ spec }: resourcev1.ResourceSlice, old?: 
   const path = FieldPath.of("spec");
   const { driver, pool, nodeName, nodeSelector, allNodes, perDeviceNodeSelection, devices, sharedCounters } =
     spec ?? ({} as Partial<resourcev1.ResourceSliceSpec>);
-  const errors = validateDriver(driver, path.child("driver"));
+  const errors = checkDriverName(driver, path.child("driver"));
   const poolPath = path.child("pool");
-  if (!pool?.name) errors.push(required(poolPath.child("name")));
-  else errors.push(...pool.name.split("/").flatMap((part) => checkRule(part, poolPath.child("name"), isDNS1123Subdomain)));
+  errors.push(...validatePoolName(pool?.name, poolPath.child("name")));
   if ((pool?.resourceSliceCount ?? 0) <= 0)
     errors.push(invalid(poolPath.child("resourceSliceCount"), pool?.resourceSliceCount ?? 0, "must be greater than zero"));
   if (Number(pool?.generation ?? 0) < 0)
@@ -54,9 +52,9 @@ export function validateResourceSlice({ spec }: resourcev1.ResourceSlice, old?: 
   return [
     ...errors,
     ...checkFew(devices ?? [], path.child("devices"), limit, (device, at) => validateDevice(device, at, perDeviceNodeSelection === true)),
-    ...twice(names(devices), path.child("devices")),
+    ...checkUnique(names(devices), path.child("devices")),
     ...checkFew(sharedCounters ?? [], path.child("sharedCounters"), most.counterSets, validateCounterSet),
-    ...twice(names(sharedCounters), path.child("sharedCounters")),
+    ...checkUnique(names(sharedCounters), path.child("sharedCounters")),
   ];
 }
 

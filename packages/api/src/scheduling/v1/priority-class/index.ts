@@ -1,5 +1,16 @@
-import { age, column, defineResource, defineTable, FieldPath, forbidden, name, validateImmutable } from "@lenj/apimachinery";
+import {
+  age,
+  column,
+  defineResource,
+  defineTable,
+  type FieldError,
+  FieldPath,
+  forbidden,
+  name,
+  validateImmutable,
+} from "@lenj/apimachinery";
 import type { schedulingv1 } from "@lenj/proto/k8s";
+import { validatePreemptionPolicy } from "../../../core/v1/pod-spec/validation.js";
 
 const gvk = { group: "scheduling.k8s.io", version: "v1", kind: "PriorityClass" } as const;
 
@@ -16,25 +27,12 @@ export const priorityClass = defineResource<schedulingv1.PriorityClass>({
   storageVersionHash: "1QwjyaZjj3Y=",
   shortNames: ["pc"],
   hasGeneration: true,
+  generationChanges: () => false,
   defaults: (object) => void (object.preemptionPolicy ??= "PreemptLowerPriority"),
   strategy: {
-    validateCreate(object) {
-      const value = object.value ?? 0;
-      const system = (object.metadata?.name ?? "").startsWith("system-");
-      const known = systemPriorities[object.metadata?.name ?? ""] === value;
-      if (system && !known)
-        return [
-          forbidden(
-            "metadata.name",
-            "priority class names with 'system-' prefix are reserved for system use only. error: " +
-              `${object.metadata?.name ?? ""} is not a known system priority class`,
-          ),
-        ];
-      return !system && value > userPriorityMax
-        ? [forbidden("value", `maximum allowed value of a user defined priority is ${userPriorityMax}`)]
-        : [];
-    },
+    validateCreate: validate,
     validateUpdate: (object, old) => [
+      ...validate({ ...object, preemptionPolicy: old.preemptionPolicy }),
       ...((object.value ?? 0) === (old.value ?? 0) ? [] : [forbidden("value", "may not be changed in an update.")]),
       ...validateImmutable(object.preemptionPolicy, old.preemptionPolicy, FieldPath.of("preemptionPolicy")),
     ],
@@ -47,3 +45,15 @@ export const priorityClass = defineResource<schedulingv1.PriorityClass>({
     [column("PreemptionPolicy"), ({ preemptionPolicy }) => preemptionPolicy ?? ""],
   ]),
 });
+
+function validate({ metadata, value = 0, preemptionPolicy }: schedulingv1.PriorityClass): FieldError[] {
+  const errors = validatePreemptionPolicy(preemptionPolicy, FieldPath.of("preemptionPolicy"));
+  const className = metadata?.name ?? "";
+  const reserved = "priority class names with 'system-' prefix are reserved for system use only";
+  if (className.startsWith("system-")) {
+    if (systemPriorities[className] !== value)
+      errors.push(forbidden("metadata.name", `${reserved}. error: ${className} is not a known system priority class`));
+  } else if (value > userPriorityMax)
+    errors.push(forbidden("value", `maximum allowed value of a user defined priority is ${userPriorityMax}`));
+  return errors;
+}

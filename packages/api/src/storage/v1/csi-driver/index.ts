@@ -1,4 +1,4 @@
-import { age, column, defineResource, defineTable, name } from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, name, semanticEqual } from "@lenj/apimachinery";
 import type { storagev1 } from "@lenj/proto/k8s";
 import { validateDriver } from "../validation.js";
 
@@ -21,7 +21,16 @@ export const csiDriver = defineResource<storagev1.CSIDriver>({
     spec.requiresRepublish ??= false;
     spec.seLinuxMount ??= false;
   },
-  strategy: { validateCreate: (object) => validateDriver(object), validateUpdate: validateDriver, warningsOnCreate: idleFieldWarnings },
+  strategy: {
+    // Upstream counts the changes of a driver's spec from 0.
+    prepareForUpdate({ metadata = {}, spec }, old) {
+      if (!semanticEqual(spec, old.spec)) metadata.generation = (old.metadata?.generation ?? 0) + 1;
+    },
+    validateCreate: (object) => validateDriver(object),
+    validateUpdate: validateDriver,
+    warningsOnCreate: (object) => [...tokenWarnings(object), ...idleFieldWarnings(object)],
+    warningsOnUpdate: (object, old) => (semanticEqual(object.spec?.tokenRequests, old.spec?.tokenRequests) ? [] : tokenWarnings(object)),
+  },
   table: defineTable<storagev1.CSIDriver>([
     name,
     [column("AttachRequired", { type: "boolean" }), ({ spec }) => spec?.attachRequired ?? true],
@@ -39,4 +48,11 @@ function idleFieldWarnings({ spec }: storagev1.CSIDriver): string[] {
   const { seLinuxMount, preventPodSchedulingIfMissing, nodeAllocatableUpdatePeriodSeconds } = spec ?? {};
   const fields = { seLinuxMount, preventPodSchedulingIfMissing, nodeAllocatableUpdatePeriodSeconds };
   return Object.entries(fields).flatMap(([field, value]) => (value ? `spec.${field}: nobody acts on it` : []));
+}
+
+function tokenWarnings({ spec }: storagev1.CSIDriver): string[] {
+  if (spec?.tokenRequests === undefined || spec.serviceAccountTokenInSecrets !== undefined) return [];
+  return [
+    "spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes",
+  ];
 }

@@ -1,5 +1,7 @@
-import { column, defineResource, defineTable, name } from "@lenj/apimachinery";
+import { column, defineResource, defineTable, FieldPath, name } from "@lenj/apimachinery";
 import type { storagev1 } from "@lenj/proto/k8s";
+import { expressionWarnings, labelWarnings } from "../../../core/v1/node/deprecated-labels.js";
+import { alwaysWarnings } from "../../../validation/warnings.js";
 import { validateStorageCapacity } from "../validation.js";
 
 const gvk = { group: "storage.k8s.io", version: "v1", kind: "CSIStorageCapacity" } as const;
@@ -10,10 +12,22 @@ export const csiStorageCapacity = defineResource<storagev1.CSIStorageCapacity>({
   scope: "Namespaced",
   storageVersionHash: "xeVl+2Ly1kE=",
   allowUnconditionalUpdate: false,
-  strategy: { validateCreate: (object) => validateStorageCapacity(object), validateUpdate: validateStorageCapacity },
+  strategy: {
+    validateCreate: (object) => validateStorageCapacity(object),
+    validateUpdate: validateStorageCapacity,
+    ...alwaysWarnings(warningsOf),
+  },
   table: defineTable<storagev1.CSIStorageCapacity>([
     name,
     [column("StorageClassName"), ({ storageClassName }) => storageClassName ?? ""],
     [column("Capacity"), ({ capacity }) => capacity ?? "<unset>"],
   ]),
 });
+
+function warningsOf({ nodeTopology = {} }: storagev1.CSIStorageCapacity): string[] {
+  const path = FieldPath.of("nodeTopology");
+  return [
+    ...expressionWarnings(nodeTopology, path),
+    ...Object.keys(nodeTopology.matchLabels ?? {}).flatMap((label) => labelWarnings(label, path.child("matchLabels", label))),
+  ];
+}

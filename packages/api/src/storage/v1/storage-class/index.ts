@@ -1,17 +1,8 @@
-import {
-  age,
-  column,
-  defineResource,
-  defineTable,
-  FieldPath,
-  forbidden,
-  isQualifiedName,
-  nameColumn,
-  semanticEqual,
-  validateImmutable,
-} from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, FieldPath, nameColumn } from "@lenj/apimachinery";
 import type { storagev1 } from "@lenj/proto/k8s";
-import { checkRequiredRule } from "../../../validation/checks.js";
+import { labelWarnings } from "../../../core/v1/node/deprecated-labels.js";
+import { alwaysWarnings, warnEach } from "../../../validation/warnings.js";
+import { validateStorageClass } from "../validation.js";
 
 const gvk = { group: "storage.k8s.io", version: "v1", kind: "StorageClass" } as const;
 
@@ -27,15 +18,9 @@ export const storageClass = defineResource<storagev1.StorageClass>({
     object.volumeBindingMode ??= "Immediate";
   },
   strategy: {
-    validateCreate: ({ provisioner }) => checkRequiredRule(provisioner?.toLowerCase(), FieldPath.of("provisioner"), isQualifiedName),
-    validateUpdate: (object, old) => [
-      ...(semanticEqual(object.parameters ?? {}, old.parameters ?? {})
-        ? []
-        : [forbidden("parameters", "updates to parameters are forbidden.")]),
-      ...(object.provisioner === old.provisioner ? [] : [forbidden("provisioner", "updates to provisioner are forbidden.")]),
-      ...validateImmutable(object.reclaimPolicy, old.reclaimPolicy, FieldPath.of("reclaimPolicy")),
-      ...validateImmutable(object.volumeBindingMode, old.volumeBindingMode, FieldPath.of("volumeBindingMode")),
-    ],
+    validateCreate: (object) => validateStorageClass(object),
+    validateUpdate: validateStorageClass,
+    ...alwaysWarnings(warningsOf),
   },
   table: defineTable<storagev1.StorageClass>([
     [
@@ -50,3 +35,9 @@ export const storageClass = defineResource<storagev1.StorageClass>({
     age,
   ]),
 });
+
+function warningsOf({ allowedTopologies }: storagev1.StorageClass): string[] {
+  return warnEach(allowedTopologies, FieldPath.of("allowedTopologies"), (term, at) =>
+    warnEach(term.matchLabelExpressions, at.child("matchLabelExpressions"), ({ key }, where) => labelWarnings(key, where.child("key"))),
+  );
+}

@@ -1,6 +1,7 @@
 import { age, column, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { storagev1 } from "@lenj/proto/k8s";
-import { validateAttachment } from "../validation.js";
+import { setVolumeSourceDefaults } from "../../../core/v1/persistent-volume/defaults.js";
+import { validateAttachment, validateAttachmentStatus } from "../validation.js";
 
 const gvk = { group: "storage.k8s.io", version: "v1", kind: "VolumeAttachment" } as const;
 
@@ -11,11 +12,12 @@ export const volumeAttachment = defineResource<storagev1.VolumeAttachment>({
   storageVersionHash: "tJx/ezt6UDU=",
   allowUnconditionalUpdate: false,
   returnsDeletedObject: true,
+  defaults: ({ spec }) => setVolumeSourceDefaults(spec?.source?.inlineVolumeSpec),
   strategy: withStatus<storagev1.VolumeAttachment>({
     validateCreate: (object) => validateAttachment(object),
     validateUpdate: validateAttachment,
   }),
-  subresources: [statusSubresource(gvk, { keepMetadata: "all" })],
+  subresources: [statusSubresource(gvk, { keepMetadata: "all", validateUpdate: validateAttachmentStatus })],
   table: defineTable<storagev1.VolumeAttachment>([
     name,
     [column("Attacher"), ({ spec }) => spec?.attacher ?? ""],

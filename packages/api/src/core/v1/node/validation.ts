@@ -1,0 +1,96 @@
+// Source: kubernetes pkg/apis/core/validation (Node).
+import {
+  duplicate,
+  type FieldError,
+  FieldPath,
+  forbidden,
+  invalid,
+  isLabelValue,
+  semanticEqual,
+  validateLabelName,
+} from "@lenj/apimachinery";
+import type { corev1 } from "@lenj/proto/k8s";
+import { addressWarnings, checkCIDR, checkDualStack } from "../../../validation/addresses.js";
+import { checkEach, checkOptionalRule, checkPositive, checkUnique } from "../../../validation/checks.js";
+import { warnEach } from "../../../validation/warnings.js";
+import { validateTaintEffect } from "../pod-spec/scheduling-validation.js";
+import { validateResourceAmount } from "../resources/requirements.js";
+
+const specPath = FieldPath.of("spec");
+const statusPath = FieldPath.of("status");
+const rangesPath = specPath.child("podCIDRs");
+const featureName = /^[A-Z][a-zA-Z0-9]*(\/[a-zA-Z][a-zA-Z0-9]*)*$/;
+
+export function validateNode({ spec = {}, status = {} }: corev1.Node): FieldError[] {
+  const swap = status.nodeInfo?.swap?.capacity;
+  return [
+    ...validateTaints(spec.taints),
+    ...validateCapabilities(status),
+    ...(swap === undefined ? [] : checkPositive(swap, FieldPath.of("metadata", "nodeSwapStatus", "capacity"))),
+    ...checkEach(spec.podCIDRs, rangesPath, checkCIDR),
+    ...checkDualStack(spec.podCIDRs ?? [], rangesPath, "CIDR"),
+  ];
+}
+
+export function validateNodeUpdate(node: corev1.Node, { spec: old = {} }: corev1.Node): FieldError[] {
+  const { spec = {} } = node;
+  const errors = validateNode(node);
+  if (old.podCIDRs !== undefined && !semanticEqual(old.podCIDRs, spec.podCIDRs))
+    errors.push(forbidden(rangesPath, 'node updates may not change podCIDR except from "" to valid'));
+  if (old.providerID && old.providerID !== spec.providerID)
+    errors.push(forbidden(specPath.child("providerID"), 'node updates may not change providerID except from "" to valid'));
+  if (old.externalID !== spec.externalID) errors.push(forbidden(specPath.child("externalID"), "may not be updated"));
+  return errors;
+}
+
+export function validateNodeStatus({ status = {} }: corev1.Node): FieldError[] {
+  const addresses = status.addresses?.map(({ type, address }) => `${type} ${address}`);
+  return [...validateCapabilities(status), ...checkUnique(addresses, statusPath.child("addresses"))];
+}
+
+export function nodeWarnings({ spec = {} }: corev1.Node): string[] {
+  return [
+    ...(spec.externalID ? ["spec.externalID: this field is deprecated, and is unused by Kubernetes"] : []),
+    ...warnEach(spec.podCIDRs, rangesPath, addressWarnings),
+  ];
+}
+
+function validateTaints(taints: readonly corev1.Taint[] | undefined): FieldError[] {
+  const seen = new Set<string>();
+  // Upstream reports taints under metadata.
+  return checkEach(taints, FieldPath.of("metadata", "taints"), (taint, at) => {
+    const errors = [
+      ...validateLabelName(taint.key ?? "", at.child("key")),
+      ...checkOptionalRule(taint.value, at.child("value"), isLabelValue),
+      ...validateTaintEffect(taint.effect, at.child("effect")),
+    ];
+    const key = `${taint.key}:${taint.effect}`;
+    if (seen.has(key))
+      errors.push({
+        ...duplicate(at, taint),
+        body: `Duplicate value: ${JSON.stringify(taint)}: taints must be unique by key and effect pair`,
+      });
+    seen.add(key);
+    return errors;
+  });
+}
+
+function validateCapabilities(status: corev1.NodeStatus): FieldError[] {
+  const { declaredFeatures: features = [] } = status;
+  return [
+    ...(["capacity", "allocatable"] as const).flatMap((field) =>
+      Object.entries(status[field] ?? {}).flatMap(([resource, text]) =>
+        validateResourceAmount(resource, text, statusPath.child(field, resource)),
+      ),
+    ),
+    ...checkEach(features, statusPath.child("declaredFeatures"), (feature, at, position) => {
+      const previous = features[position - 1] ?? "";
+      const why = "must be UpperCamelCase, with optional parts after slashes, and no more than 253 characters";
+      return [
+        ...(feature.length <= 253 && featureName.test(feature) ? [] : [invalid(at, feature, `invalid feature name "${feature}": ${why}`)]),
+        ...(position > 0 && previous === feature ? [duplicate(at, feature)] : []),
+        ...(previous > feature ? [invalid(at, feature, "list must be sorted alphabetically")] : []),
+      ];
+    }),
+  ];
+}

@@ -1,0 +1,159 @@
+// IP addresses and CIDRs. Source: k8s.io/apimachinery pkg/util/validation/ip.go.
+import { type FieldError, type FieldPath, invalid } from "@lenj/apimachinery";
+
+const octet = "(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
+const ipv4Pattern = new RegExp(`^${octet}(?:\\.${octet}){3}$`);
+
+export function isIPv4(value: string): boolean {
+  return ipv4Pattern.test(value);
+}
+
+export function isIPv6(value: string): boolean {
+  if (!value.includes(":") || !/^[0-9a-fA-F:.]+$/.test(value)) return false;
+  const [head = "", tail, ...more] = value.split("::");
+  if (more.length > 0) return false;
+  const groups = (part: string): number => {
+    if (part === "") return 0;
+    let count = 0;
+    const pieces = part.split(":");
+    for (const [position, piece] of pieces.entries()) {
+      if (position === pieces.length - 1 && piece.includes(".")) {
+        if (!isIPv4(piece)) return Number.NaN;
+        count += 2;
+      } else if (/^[0-9a-fA-F]{1,4}$/.test(piece)) count += 1;
+      else return Number.NaN;
+    }
+    return count;
+  };
+  const total = groups(head) + (tail === undefined ? 0 : groups(tail));
+  return tail === undefined ? total === 8 : total <= 7;
+}
+
+/** As RFC 5952 has it: lower case, no leading zeros, the longest run of zeros left out. `value` is a valid address. */
+export function canonicalIP(value: string): string {
+  return isIPv4(value) ? value : new URL(`http://[${value}]`).hostname.slice(1, -1);
+}
+
+/** Names that are addresses: one text for each address. Source: k8s.io/apimachinery pkg/util/validation IsValidIP. */
+export function nameIsIP(name: string): string[] {
+  if (!isIPv4(name) && !isIPv6(name)) return ["must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"];
+  const canonical = canonicalIP(name);
+  if (canonical.startsWith("::ffff:") && canonical.split(":").length === 5) return ["must not be an IPv4-mapped IPv6 address"];
+  return canonical === name ? [] : [`must be in canonical form (${JSON.stringify(canonical)})`];
+}
+
+/** Whether older parsers read it as an address: they took leading zeros too. */
+export const isLenientIP = (value: string): boolean => isIPv4(withoutLeadingZeros(value)) || isIPv6(value);
+
+const withoutLeadingZeros = (value: string): string => value.replace(/(^|[./])0+(?=\d)/g, "$1");
+const isMapped = (value: string): boolean => isIPv6(value) && isIPv4(unmapped(canonicalIP(value)));
+
+export function checkIP(value: string, path: FieldPath): FieldError[] {
+  if (isIPv4(value)) return [];
+  if (isIPv6(value)) return isMapped(value) ? [invalid(path, value, "must not be an IPv4-mapped IPv6 address")] : [];
+  const why = isLenientIP(value) ? "must not have leading 0s" : "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
+  return [invalid(path, value, why)];
+}
+
+/** A list of addresses or CIDRs has at most one of each family. */
+export function checkDualStack(values: readonly string[], path: FieldPath, what: "IP" | "CIDR"): FieldError[] {
+  const families = new Set(values.map((value) => value.includes(":")));
+  return families.size === values.length ? [] : [invalid(path, values, `may specify no more than one ${what} for each IP family`)];
+}
+
+/** For a valid address or CIDR that is not in canonical form. */
+export function addressWarnings(value: string | undefined, path: FieldPath): string[] {
+  const [address = "", bits] = (value ?? "").split("/");
+  const quoted = JSON.stringify(value);
+  if (bits === undefined && isLenientIP(address) && checkIP(address, path).length > 0) {
+    const standard = isIPv6(address) ? unmapped(canonicalIP(address)) : withoutLeadingZeros(address);
+    return [`${path}: non-standard IP address ${quoted} is invalid: use "${standard}"`];
+  }
+  if (!isIPv6(address) || canonicalIP(address) === address) return [];
+  const [what, suffix] = bits === undefined ? ["address", ""] : ["CIDR value", `/${bits}`];
+  return [`${path}: IPv6 ${what} ${quoted} should be in RFC 5952 canonical format ("${canonicalIP(address)}${suffix}")`];
+}
+
+/** Where a service's traffic may go: no address that means the machine or its own network. Source: pkg/apis/core/validation ValidateEndpointIP. */
+export function checkEndpointIP(value: string, path: FieldPath): FieldError[] {
+  const errors = checkIP(value, path);
+  if (errors.length > 0) return errors;
+  const address = isIPv4(value) ? value : unmapped(canonicalIP(value));
+  const range = reservedRanges.find(([pattern]) => pattern.test(address));
+  return range === undefined ? [] : [invalid(path, value, range[1].replace("%", value))];
+}
+
+const reservedRanges: readonly (readonly [RegExp, string])[] = [
+  [/^(0\.0\.0\.0|::)$/, "may not be unspecified (%)"],
+  [/^(127\.|::1$)/, "may not be in the loopback range (127.0.0.0/8, ::1/128)"],
+  [/^(169\.254\.|fe[89ab][0-9a-f]:)/, "may not be in the link-local range (169.254.0.0/16, fe80::/10)"],
+  [/^(224\.0\.0\.|ff[0-9a-f]2:)/, "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)"],
+];
+
+/** IPv4 in the form of IPv6 is IPv4. */
+function unmapped(canonical: string): string {
+  const [, high, low] = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(canonical) ?? [];
+  if (high === undefined || low === undefined) return canonical;
+  return [high, low].flatMap((half) => [Number.parseInt(half, 16) >> 8, Number.parseInt(half, 16) & 0xff]).join(".");
+}
+
+export function isCIDR(value: string): boolean {
+  const [address = "", bits, ...more] = value.split("/");
+  if (bits === undefined || more.length > 0 || !/^(0|[1-9][0-9]{0,2})$/.test(bits)) return false;
+  return (isIPv4(address) && Number(bits) <= 32) || (isIPv6(address) && Number(bits) <= 128);
+}
+
+export function checkCIDR(value: string, path: FieldPath): FieldError[] {
+  const refuse = (why: string): FieldError[] => [invalid(path, value, why)];
+  if (!isCIDR(value)) {
+    const hasZeros = isCIDR(withoutLeadingZeros(value));
+    return refuse(
+      hasZeros ? "must not have leading 0s in IP or prefix length" : "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)",
+    );
+  }
+  if (isMapped(value.replace(/\/.*/, ""))) return refuse("must not have an IPv4-mapped IPv6 address");
+  const { first, bits, fixedBits } = parseRange(value);
+  return first % (1n << BigInt(bits - fixedBits)) === 0n ? [] : refuse("must not have bits set beyond the prefix length");
+}
+
+/** An address with its prefix length, as an interface has it. */
+export function checkInterfaceAddress(value: string, path: FieldPath): FieldError[] {
+  const lenient = isCIDR(value) ? value : withoutLeadingZeros(value);
+  if (!isCIDR(lenient)) return [invalid(path, value, "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)")];
+  const canonical = lenient.replace(/^[^/]*/, canonicalIP);
+  return canonical === value ? [] : [invalid(path, value, `must be in canonical form (${JSON.stringify(canonical)})`)];
+}
+
+interface AddressRange {
+  readonly first: bigint;
+  /** Bits of the address, and how many of them the range fixes. */
+  readonly bits: number;
+  readonly fixedBits: number;
+}
+
+/** Whether `inner` is a part of `outer` and not all of it; undefined where one of them is no range. */
+export function isStrictSubset(inner: string, outer: string): boolean | undefined {
+  if (!isCIDR(inner) || !isCIDR(outer)) return undefined;
+  const [small, large] = [parseRange(inner), parseRange(outer)];
+  if (small.bits !== large.bits || small.fixedBits <= large.fixedBits) return false;
+  const shift = BigInt(large.bits - large.fixedBits);
+  return small.first >> shift === large.first >> shift;
+}
+
+function parseRange(cidr: string): AddressRange {
+  const [address = "", fixedBits] = cidr.split("/");
+  const parts = isIPv4(address) ? address.split(".").map(BigInt) : groupsOf(canonicalIP(address));
+  const width = isIPv4(address) ? 8n : 16n;
+  return {
+    first: parts.reduce((sum, part) => (sum << width) | part, 0n),
+    bits: parts.length * Number(width),
+    fixedBits: Number(fixedBits),
+  };
+}
+
+/** The eight groups of an address that is written with at most one "::". */
+function groupsOf(address: string): bigint[] {
+  const [head = "", tail] = address.split("::").map((part) => (part === "" ? [] : part.split(":").map((group) => BigInt(`0x${group}`))));
+  const [left, right] = [head || [], tail ?? []];
+  return [...left, ...Array.from({ length: 8 - left.length - right.length }, () => 0n), ...right];
+}
