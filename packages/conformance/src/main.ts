@@ -1,22 +1,33 @@
 #!/usr/bin/env node
-// `npm run differential`: random requests to our store and to Debian's etcd, answers compared.
-import { intFlag, parseFlags } from "@lenj/component-base";
+// `npm run differential`: the same requests to Lenj and to etcd, or with --kube-apiserver to kube-apiserver; responses compared.
+import { writeFileSync } from "node:fs";
+import { boolFlag, formatUsage, intFlag, listFlag, parseFlags, stringFlag } from "@lenj/component-base";
 import { runDifferential } from "./differential/run.js";
 import { plain } from "./differential/watch-feed.js";
 
 // grpc-js takes a stack trace for every call, a tenth of this process's time.
 Error.stackTraceLimit = 0;
-const { values, problems } = parseFlags(
-  {
-    requests: intFlag("How many requests", 10_000),
-    seed: intFlag("Seed of the requests", 1),
-    lanes: intFlag("Pairs of servers side by side, each with a seed of its own", 1),
-    "differences-max": intFlag("Differences after which to end", 20),
-  },
-  process.argv.slice(2),
-);
+const flags = {
+  requests: intFlag("How many requests", 10_000),
+  seed: intFlag("Seed of the requests", 1),
+  lanes: intFlag("Pairs of servers side by side, each with a seed of its own", 1),
+  "differences-max": intFlag("Differences after which to end", 20),
+  "kube-apiserver": stringFlag("Path of a kube-apiserver binary: compare the Kubernetes API with it, instead of the store with etcd"),
+  kinds: listFlag("With --kube-apiserver: only these kinds, such as Pod,Job"),
+  "all-verbs": boolFlag("With --kube-apiserver: try each case with update, patch and apply, instead of letting the seed pick"),
+  record: stringFlag("With --kube-apiserver: file to which a selection of its responses is written, for the tests"),
+  "cache-dir": stringFlag("With --kube-apiserver: directory in which its responses are kept for the next run"),
+};
+const { values, problems, help } = parseFlags(flags, process.argv.slice(2));
+if (help) {
+  process.stdout.write(
+    formatUsage("npm run differential --", "Sends the same requests to Lenj and to upstream, and compares the responses.", flags),
+  );
+  process.exit(0);
+}
 for (const problem of problems) process.stderr.write(`${problem}\n`);
 if (problems.length > 0) process.exit(2);
+if (values.kubeApiserver !== "") await compareAPI();
 const report = await runDifferential({
   requests: values.requests,
   seed: values.seed,
@@ -32,3 +43,23 @@ process.stdout.write(
   `seed ${values.seed}: ${report.requests} requests, ${report.errors} errors agreed on, ${report.events} events, ${report.differences.length} differences\n`,
 );
 process.exit(report.differences.length === 0 ? 0 : 1);
+
+async function compareAPI(): Promise<never> {
+  const { runAPIDifferential } = await import("./api-differential/run.js");
+  const recording = new (await import("./api-differential/recording.js")).Recording();
+  const result = await runAPIDifferential({
+    binary: values.kubeApiserver,
+    cacheDirectory: values.cacheDir,
+    seed: values.seed,
+    kinds: values.kinds,
+    recording,
+    allVerbs: values.allVerbs,
+    onProgress: (kind) => process.stderr.write(`${kind}\n`),
+  }).catch((error: Error) => {
+    process.stderr.write(`${error.message}\n`);
+    process.exit(2);
+  });
+  if (values.record !== "") writeFileSync(values.record, recording.format());
+  await new Promise((resolve) => process.stdout.write(result.format(), resolve));
+  process.exit(result.differing === 0 ? 0 : 1);
+}

@@ -63,7 +63,8 @@ export class APIProcess {
   }
 }
 
-async function makeCertificates(folder: string): Promise<Access> {
+/** Writes ca.crt, server.crt and server.key, and returns an administrator's credentials. */
+export async function makeCertificates(folder: string): Promise<Access> {
   const validity = { validDays: 1, nowMs: Date.now() };
   const authority = await createAuthority({ commonName: "lenj-test-ca", ...validity });
   const server = await issueCertificate(authority, {

@@ -1,0 +1,71 @@
+// Differences from kube-apiserver that are intended. A fault of Lenj never belongs here.
+import type { Finding } from "./compare.js";
+
+interface Explanation {
+  readonly reason: string;
+  /** Each pair is matched against the request's id and the finding's signature. */
+  readonly cases: readonly (readonly [request: RegExp, signature: RegExp])[];
+}
+
+/** Warnings that only Lenj sends. */
+export const idleFieldWarning = /has no effect|nobody acts on it|it is as with Recursive|no controller acts on/;
+
+const explanations: readonly Explanation[] = [
+  {
+    reason: "Lenj warns about fields and objects that it stores and does not act on",
+    cases: [[/./, new RegExp(`^warning only Lenj: .*(${idleFieldWarning.source})`)]],
+  },
+  {
+    reason: "Both refuse the request: upstream as an internal error, Lenj with the reason",
+    cases: [[/./, /^verdict: upstream 500 , Lenj 4\d\d /]],
+  },
+  {
+    reason: "Both refuse a patch with another uid: Lenj as a failed precondition, which its controllers rely on",
+    cases: [[/ (patch|apply) metadata\.uid /, /^verdict: upstream 422 Invalid, Lenj 409/]],
+  },
+  {
+    reason: "Lenj reads an empty optional list or map as absent. Upstream does so for protobuf, and tells them apart in JSON",
+    cases: [
+      [/\.(ports|resizePolicy|restartPolicyRules|claims|policies|sharedCounters) =\[\]$/, /^cause only upstream/],
+      [/[. ](binaryData|dependencies)( =\{\}|\.sample omit)$/, /^cause only upstream/],
+      [/ spec\.overhead( =\{\}| add|\.memory omit)$/, /^verdict: upstream 403/],
+      [/(caBundle =""|matchLabels\.sample omit|conversionReviewVersions =\[\])$/, /^object: metadata\.(managedFields|generation)/],
+      [/ (update|patch|apply)(\/status)? \S+ =(\[\]|\{\})$/, /^object: metadata\.(managedFields|generation)/],
+    ],
+  },
+  {
+    reason: "A dry run does not check or allocate node ports upstream. Lenj answers as for the real write",
+    cases: [[/^Service\S+ \S+ create spec\.(healthCheckNodePort|ports duplicate)/, /^cause only .*(healthCheckNodePort|nodePort) /]],
+  },
+  {
+    reason: "Both refuse the request. Lenj checks the right to admin access in admission, so only once the claim is valid",
+    cases: [[/^ResourceClaim\S+ .*adminAccess add$/, /^cause only upstream: .*adminAccess FieldValueForbidden/]],
+  },
+  {
+    reason: "Upstream raises the generation for a field that it then drops",
+    cases: [[/^EndpointSlice\S+ .*deprecatedTopology/, /^object: metadata\.generation$/]],
+  },
+  {
+    reason: "A kube-apiserver built from OpenShift's sources lets everybody read /.well-known, and Kubernetes does not",
+    cases: [[/^SelfSubjectRulesReview/, /^object: status\.nonResourceRules\..*"\/\.well-known","\/\.well-known\/\*"/]],
+  },
+  {
+    reason: "Lenj has no feature gates, and accepts a value that upstream has behind one",
+    cases: [[/seLinuxChangePolicy ="MountOption"$/, /^cause only upstream/]],
+  },
+  {
+    reason: "Lenj does not repeat the identity that the client wrote into the status of a failed TokenReview",
+    cases: [[/^TokenReview\S+ \S+ create status/, /^object: status\.(user|audiences)/]],
+  },
+  {
+    reason: "Upstream makes a pod with `resources: {}` BestEffort whatever its containers request. Lenj goes by the containers",
+    cases: [[/^Pod\S+ resources create spec\.resources add$/, /^object: status\.qosClass$/]],
+  },
+];
+
+/** Why a difference is intended; undefined when it is not. */
+export function explain(requestID: string, finding: Finding): string | undefined {
+  return explanations.find(({ cases }) =>
+    cases.some(([request, signature]) => request.test(requestID) && signature.test(finding.signature)),
+  )?.reason;
+}
