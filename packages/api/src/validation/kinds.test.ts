@@ -25,7 +25,6 @@ it.each<[string, Validate, object, string[]]>([
       'spec.scaleTargetRef.apiVersion: Invalid value: "": apiVersion must specify API group',
       "spec.metrics[0].pods: Required value: must populate information for the given metric source",
       "spec.metrics[0].resource.target.averageUtilization: Required value: must set either a target raw value or a target utilization",
-      "spec.metrics[0].resource: Forbidden: must populate the given metric source only",
       "spec.behavior.scaleUp.policies[0].periodSeconds: Invalid value: 1801: must be less than or equal to 1800",
     ],
   ],

@@ -6,8 +6,8 @@ import { isZero, setKey, zeroOf } from "./values.js";
 
 type JSONRecord = Readonly<Record<string, unknown>>;
 
-/** `value` itself where nothing is amiss, else a copy of the path to what was. */
-export function settle(schema: StructSchema, value: JSONRecord): JSONRecord {
+/** `value` itself where nothing is amiss, else a copy of the path to what was. `asStored`: empty lists become null, as a later read shows them. */
+export function settle(schema: StructSchema, value: JSONRecord, asStored = false): JSONRecord {
   let out: Record<string, unknown> | undefined;
   const change = (name: string, settled: unknown): void => {
     out ??= { ...value };
@@ -18,10 +18,10 @@ export function settle(schema: StructSchema, value: JSONRecord): JSONRecord {
     const field = schema.byName.get(name);
     if (field === undefined) continue;
     const given = value[name];
-    const settled = settledField(field, given);
+    const settled = settledField(field, given, asStored);
     if (settled !== given || given === undefined) change(name, settled);
   }
-  for (const field of alwaysShown(schema)) if (!(field.name in value)) change(field.name, settledField(field, undefined));
+  for (const field of alwaysShown(schema)) if (!(field.name in value)) change(field.name, settledField(field, undefined, asStored));
   return out ?? value;
 }
 
@@ -36,25 +36,24 @@ function alwaysShown(schema: StructSchema): readonly FieldSchema[] {
   return fields;
 }
 
-function settledField({ schema, presence }: FieldSchema, given: unknown): unknown {
+function settledField({ schema, presence }: FieldSchema, given: unknown, asStored: boolean): unknown {
   if (given === undefined || given === null) {
     if (presence === "always") return zeroOf(schema);
     return presence === "or-null" ? null : undefined;
   }
-  const settled = settledValue(schema, given);
-  // The stored form cannot tell an empty list from none, so a later read would show null.
-  if (presence === "always" && Array.isArray(settled) && settled.length === 0) return null;
+  const settled = settledValue(schema, given, asStored);
+  if (asStored && presence === "always" && Array.isArray(settled) && settled.length === 0) return null;
   return presence === "non-zero" && isZero(schema, settled) ? undefined : settled;
 }
 
-function settledValue(schema: Schema, value: unknown): unknown {
+function settledValue(schema: Schema, value: unknown, asStored: boolean): unknown {
   switch (schema.type) {
     case "struct":
-      return settle(schema, value as JSONRecord);
+      return settle(schema, value as JSONRecord, asStored);
     case "list":
-      return isPlain(schema.items) ? value : settledList(schema.items, value as readonly unknown[]);
+      return isPlain(schema.items) ? value : settledList(schema.items, value as readonly unknown[], asStored);
     case "map":
-      return isPlain(schema.values) ? value : settledMap(schema.values, value as JSONRecord);
+      return isPlain(schema.values) ? value : settledMap(schema.values, value as JSONRecord, asStored);
     default:
       return value;
   }
@@ -62,10 +61,10 @@ function settledValue(schema: Schema, value: unknown): unknown {
 
 const isPlain = ({ type }: Schema): boolean => type !== "struct" && type !== "list" && type !== "map";
 
-function settledList(schema: Schema, list: readonly unknown[]): readonly unknown[] {
+function settledList(schema: Schema, list: readonly unknown[], asStored: boolean): readonly unknown[] {
   let out: unknown[] | undefined;
   for (let i = 0; i < list.length; i++) {
-    const settled = settledValue(schema, list[i]);
+    const settled = settledValue(schema, list[i], asStored);
     if (settled === list[i]) continue;
     out ??= [...list];
     out[i] = settled;
@@ -73,10 +72,10 @@ function settledList(schema: Schema, list: readonly unknown[]): readonly unknown
   return out ?? list;
 }
 
-function settledMap(schema: Schema, map: JSONRecord): JSONRecord {
+function settledMap(schema: Schema, map: JSONRecord, asStored: boolean): JSONRecord {
   let out: Record<string, unknown> | undefined;
   for (const key of Object.keys(map)) {
-    const settled = settledValue(schema, map[key]);
+    const settled = settledValue(schema, map[key], asStored);
     if (settled === map[key]) continue;
     out ??= { ...map };
     setKey(out, key, settled);

@@ -19,7 +19,7 @@ export interface ObjectCodec {
   /** The same for data that was parsed already, such as the result of a patch. */
   normalize(data: KubernetesObject, kind: GroupVersionKind): DecodedObject;
   /** An object of the server's own making, shown as it will be when it was read back. Not a copy where that changes nothing. */
-  settle(object: KubernetesObject, kind: GroupVersionKind): KubernetesObject;
+  settle(object: KubernetesObject, kind: GroupVersionKind, asStored?: boolean): KubernetesObject;
   /** What strategic merge patch needs to know of the kind; undefined where that patch does not exist (custom resources). */
   patchSchema(kind: GroupVersionKind): PatchSchema | undefined;
   /** What server-side apply needs to know of the kind: its type, and an object in which nobody gave anything. */

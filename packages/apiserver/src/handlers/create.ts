@@ -91,7 +91,7 @@ async function createOnce(
     const stored = asReadBack(call, object);
     if (context.dryRun) {
       if ((await store.get(key, call.signal)) !== undefined) throw newAlreadyExists(groupResourceOf(call), object.metadata?.name ?? "");
-      return new CachedObject(key, 0, resource.codec.settle(stored, declaration.gvk));
+      return new CachedObject(key, 0, resource.codec.settle(stored, declaration.gvk, true));
     }
     // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
     if (object.metadata?.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");

@@ -84,7 +84,7 @@ export async function updateObject(machine: Machine, call: Call, request: Update
       call.signal,
     );
     if (request.options.dryRun) {
-      const object = call.endpoint.resource.codec.settle(planned as KubernetesObject, call.endpoint.declaration.gvk);
+      const object = call.endpoint.resource.codec.settle(planned as KubernetesObject, call.endpoint.declaration.gvk, true);
       return { state: new CachedObject(key, state.revision, object), isNew: false };
     }
     isCommitted = true;

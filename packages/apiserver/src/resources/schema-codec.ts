@@ -71,8 +71,8 @@ export class SchemaCodec implements ObjectCodec {
     return this.#finished(object, kind, strictErrors);
   }
 
-  settle(object: KubernetesObject, kind: GroupVersionKind): KubernetesObject {
-    return settle(this.#schemaOf(kind), object as unknown as Record<string, unknown>) as unknown as KubernetesObject;
+  settle(object: KubernetesObject, kind: GroupVersionKind, asStored = false): KubernetesObject {
+    return settle(this.#schemaOf(kind), object as unknown as Record<string, unknown>, asStored) as unknown as KubernetesObject;
   }
 
   patchSchema(kind: GroupVersionKind): PatchSchema | undefined {

@@ -90,7 +90,7 @@ export function builtinVersions(codec: ObjectCodec, versions: readonly ResourceD
             read: others.length === 0 ? decode : read,
             toServed: (objects) => objects,
             write: (object) => {
-              const settled = codec.settle(object, main.gvk);
+              const settled = codec.settle(object, main.gvk, true);
               return { value: codec.encodeStored(settled, gvk), object: settled };
             },
           }

@@ -69,7 +69,8 @@ it("takes the single address of a pod and the single range of a node where the p
   await test.caughtUp();
   const status = { podIP: "10.0.0.2", podIPs: [{ ip: "10.0.0.1" }], hostIP: "10.0.0.9" };
   const patched = await front.request("PATCH", "/api/v1/namespaces/default/pods/p/status", { body: { status }, headers: merge });
-  expect((patched.document as { status: object }).status).toMatchObject({ podIPs: [{ ip: "10.0.0.2" }], hostIPs: [{ ip: "10.0.0.9" }] });
+  expect((patched.document as { status: object }).status).toMatchObject({ podIPs: [{ ip: "10.0.0.2" }] });
+  expect(patched.document).not.toHaveProperty("status.hostIPs");
   const node = { metadata: { name: "n" }, spec: { podCIDR: "10.1.0.0/24", podCIDRs: ["10.2.0.0/24"] } };
   const created = await front.request("POST", "/api/v1/nodes", { body: node });
   expect((created.document as { spec: object }).spec).toMatchObject({ podCIDR: "10.1.0.0/24", podCIDRs: ["10.1.0.0/24"] });

@@ -21,7 +21,7 @@ it("still generates every recorded request", () => {
   expect([...recorded.keys()].filter((id) => !ids.has(id))).toEqual([]);
 });
 
-it.each([...new Set(scenarios.map(({ kind }) => kind))])(
+it.each([...new Set([...recorded.keys()].map((id) => id.slice(0, id.indexOf(" "))))])(
   "answers as kube-apiserver: %s",
   async (kind) => {
     const differences: object[] = [];

@@ -158,7 +158,7 @@ function validateExtendedClaim(
   at: FieldPath,
 ): FieldError[] {
   if (claim === undefined) return [];
-  const containers = [...(spec.initContainers ?? []), ...spec.containers];
+  const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? [])];
   const seen = new Set<string>();
   const mappings = checkEach(claim.requestMappings, at.child("requestMappings"), (mapping, where) => {
     const { containerName, resourceName, requestName } = mapping;

@@ -93,6 +93,7 @@ function validatePorts(ports: readonly discoveryv1.EndpointPort[], path: FieldPa
     return [
       ...checkOptionalRule(name, at.child("name"), isDNS1123Label),
       ...(isTaken ? [duplicate(at.child("name"), name)] : []),
+      ...(protocol === undefined ? [required(at.child("protocol"))] : []),
       ...checkOptionalOneOf(protocol, at.child("protocol"), ["SCTP", "TCP", "UDP"]),
       ...(appProtocol === undefined ? [] : checkRule(appProtocol, at.child("appProtocol"), isQualifiedName)),
     ];

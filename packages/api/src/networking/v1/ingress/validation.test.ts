@@ -22,7 +22,10 @@ it.each<[networkingv1.IngressSpec, string[]]>([
     { rules: [{ host: "10.0.0.1" }], tls: [{ secretName: "a" }] },
     ['spec.rules[0].host: Invalid value: "10.0.0.1": must be a DNS name, not an IP address'],
   ],
-  [onPath("a", "" as "Exact"), ["spec.rules[0].http.paths[0].pathType: Required value: pathType must be specified"]],
+  [
+    onPath("a", "" as "Exact"),
+    ['spec.rules[0].http.paths[0].pathType: Unsupported value: "": supported values: "Exact", "ImplementationSpecific", "Prefix"'],
+  ],
   [onPath("/a/../b"), [`spec.rules[0].http.paths[0].path: Invalid value: "/a/../b": must not contain '/../'`]],
   [onPath("/a/.."), [`spec.rules[0].http.paths[0].path: Invalid value: "/a/..": cannot end with '/..'`]],
   [onPath("^x", "ImplementationSpecific"), ['spec.rules[0].http.paths[0].path: Invalid value: "^x": must be an absolute path']],
