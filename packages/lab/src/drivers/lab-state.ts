@@ -47,7 +47,8 @@ export function findLab(state: string): Lab | undefined {
 function parseLabConfig(text: string): LabConfig | undefined {
   try {
     const config = JSON.parse(text) as LabConfig;
-    return /^([0-9a-f]{10}|deploy)$/.test(config.id) ? config : undefined;
+    const isOwn = /^[0-9a-f]{10}$/.test(config.id) || (typeof config.id === "string" && Array.isArray(config.ports.stores));
+    return isOwn ? config : undefined;
   } catch {
     return undefined;
   }
