@@ -28,6 +28,7 @@ const explanations: readonly Explanation[] = [
     cases: [
       [/\.(ports|resizePolicy|restartPolicyRules|claims|policies|sharedCounters) =\[\]$/, /^cause only upstream/],
       [/[. ](binaryData|dependencies)( =\{\}|\.sample omit)$/, /^cause only upstream/],
+      [/^PersistentVolumeClaim\S+ \S+ (update|patch|apply) spec\.resources\.requests =\{\}$/, /^cause only Lenj: spec FieldValueForbidden/],
       [/ spec\.overhead( =\{\}| add|\.memory omit)$/, /^verdict: upstream 403/],
       [/(caBundle =""|matchLabels\.sample omit|conversionReviewVersions =\[\])$/, /^object: metadata\.(managedFields|generation)/],
       [/ (update|patch|apply)(\/status)? \S+ =(\[\]|\{\})$/, /^object: metadata\.(managedFields|generation)/],
@@ -40,6 +41,15 @@ const explanations: readonly Explanation[] = [
   {
     reason: "Both refuse the request. Lenj checks the right to admin access in admission, so only once the claim is valid",
     cases: [[/^ResourceClaim\S+ .*adminAccess add$/, /^cause only upstream: .*adminAccess FieldValueForbidden/]],
+  },
+  {
+    reason: "Both refuse to change an immutable spec. Lenj compiles device selectors in admission, so it does not also report their syntax",
+    cases: [
+      [
+        /^ResourceClaimTemplate\S+ \S+ (update|patch|apply) .*cel\.expression /,
+        /^cause only upstream: .*cel\.expression FieldValueInvalid/,
+      ],
+    ],
   },
   {
     reason: "Upstream raises the generation for a field that it then drops",
