@@ -8,6 +8,12 @@ export type Send = (request: Pick<Request, "method" | "url" | "contentType" | "b
 const inFlightMax = 4;
 const attemptsMax = 5;
 const pollsMax = 600;
+const conditionPollsMax = 100;
+const ownConditions = [
+  ["customresourcedefinitions", /"type":"Established","status":"True"|"status":"True"[^{}]*"type":"Established"/],
+  ["apiservices", /"type":"Available"/],
+  ["flowschemas", /"type":"Dangling"/],
+] as const;
 
 export const requestsOf = ({ absent, before, probes, after }: Scenario): Request[] => [...absent, ...before, ...probes, ...after];
 
@@ -48,6 +54,13 @@ export async function play(
   for (let polls = 0; isDefined && polls < pollsMax && (await send(list)).code === 404; polls++) await sleep(100);
   await sendAll(scenario.absent.filter(isWanted), inFlightMax);
   await sendAll(scenario.before, 1);
+  // The server writes the first condition of these kinds itself. That write would race with the probes, and changes how a CRD is validated.
+  const condition = ownConditions.find(([plural]) => scenario.url.includes(`/${plural}/`))?.[1];
+  for (let polls = 0; condition !== undefined && polls < conditionPollsMax; polls++) {
+    const { code, body } = await send({ ...list, url: scenario.url });
+    if (code !== 200 || condition.test(body)) break;
+    await sleep(100);
+  }
   await sendAll(scenario.probes.filter(isWanted), inFlightMax);
   await sendAll(scenario.after, 1);
   return responses;
