@@ -78,9 +78,10 @@ it("refuses a directory that nodes cannot see", () => {
 
 it("purges an earlier release's lab and keeps the files beside it", () => {
   execFileSync("tar", ["-xzf", earlierLab, "-C", directory]);
-  write(project);
+  const files = { ...project, "snapshots/plant.growing": "5", "snapshots/tree.growing/day-1.png": "6" };
+  write({ ...files, "snapshots/interrupted.growing/store.db": "" });
   expect(lenj(directory, "down", "--purge").stdout).toContain("bin, logs, notes.txt, snapshots, src\n");
-  expect(read()).toEqual(project);
+  expect(read()).toEqual(files);
 });
 
 it("removes no snapshot by a path", () => {

@@ -22,9 +22,12 @@ export const isSnapshot = (path: string): boolean => ["snapshot.json", "store.db
 /** Where a snapshot is written until it is complete. No snapshot can have this name. */
 export const unfinishedSnapshot = ".lenj-unfinished";
 
-/** Earlier releases wrote to NAME.growing. */
-export const isUnfinishedSnapshot = (name: string, path: string): boolean =>
-  name.startsWith(unfinishedSnapshot) || (name.endsWith(".growing") && !isSnapshot(path));
+/** Earlier releases wrote to NAME.growing, starting with the store's file. The name alone proves nothing. */
+export function isUnfinishedSnapshot(name: string, path: string): boolean {
+  if (name.startsWith(unfinishedSnapshot)) return true;
+  const entries = name.endsWith(".growing") ? namesIn(path) : [];
+  return entries.length > 0 && entries.every((entry) => /^(store\.db(\.part)?|hosts)$/.test(entry));
+}
 
 function ownPaths(state: string): string[] {
   return [

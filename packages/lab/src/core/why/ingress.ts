@@ -6,7 +6,7 @@ import { type Cause, warningCauses } from "./cause.js";
 import { whyService } from "./service.js";
 import type { ClusterView } from "./view.js";
 
-/** An Ingress gets a warning for each annotation that is not implemented. */
+/** The most Warning events shown. An Ingress gets one for each unsupported annotation. */
 const warningsMax = 10;
 
 /** `view` has the Secrets of the Ingress's namespace. */
