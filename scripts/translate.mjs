@@ -15,6 +15,10 @@ export async function translate(folder) {
   const { build } = await import("esbuild");
   await build({
     entryPoints: sourcesOf(folder),
-    ...{ outdir: `${root}${folder}/dist`, outbase: `${root}${folder}/src`, format: "esm", target: "node20", logLevel: "error" },
+    outdir: `${root}${folder}/dist`,
+    outbase: `${root}${folder}/src`,
+    format: "esm",
+    target: "node20",
+    logLevel: "error",
   });
 }

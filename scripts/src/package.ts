@@ -100,7 +100,12 @@ function isNeeded(path: string): boolean {
 function manifestOf({ name, description, bin, exports: doors = {}, hasRequire }: Recipe, outside: readonly string[]): object {
   const { version, license, engines } = readManifest(root);
   return {
-    ...{ name, version, description, license, type: "module", engines },
+    name,
+    version,
+    description,
+    license,
+    type: "module",
+    engines,
     ...(bin !== undefined && { bin }),
     exports: Object.fromEntries(
       Object.entries(doors).map(([door, file]) => [

@@ -227,7 +227,10 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     newAuditID: () => generateUID(random),
   });
   const aggregator = new Aggregator({
-    ...{ reader, writer, clock, logger },
+    reader,
+    writer,
+    clock,
+    logger,
     client: settings.proxyClient ?? { cert: undefined, key: undefined },
     connectTimeoutMs: extensionConnectTimeoutMs,
   });

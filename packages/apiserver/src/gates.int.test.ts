@@ -117,7 +117,9 @@ whereKubectlIs("the gates of an api-server", () => {
     expect(heard).toEqual(events.map((line) => JSON.parse(line) as object));
     expect(heard).toEqual([
       expect.objectContaining({
-        ...{ stage: "ResponseComplete", verb: "create", level: "Request" },
+        stage: "ResponseComplete",
+        verb: "create",
+        level: "Request",
         objectRef: { resource: "secrets", namespace: "default", name: "s", apiVersion: "v1" },
         user: expect.objectContaining({ username: "admin", groups: ["system:masters", "system:authenticated"] }),
       }),
@@ -135,7 +137,8 @@ whereKubectlIs("the gates of an api-server", () => {
           name: "test.example.com",
           clientConfig: { url, caBundle },
           rules: [{ apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["CREATE"] }],
-          ...{ sideEffects: "None", admissionReviewVersions: ["v1"] },
+          sideEffects: "None",
+          admissionReviewVersions: ["v1"],
         },
       ],
     };

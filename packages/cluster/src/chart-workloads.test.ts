@@ -6,11 +6,15 @@ const init = { name: "init", image: "tool:1" };
 const sidecar = { name: "sidecar", image: "proxy:1", restartPolicy: "Always" };
 const behaviour = (value: object): Record<string, string> => ({ "lenj.dev/behaviour": JSON.stringify(value) });
 const pod = (name: string, spec: object, annotations: Record<string, string> = {}) => ({
-  ...{ apiVersion: "v1", kind: "Pod", metadata: { name, annotations } },
+  apiVersion: "v1",
+  kind: "Pod",
+  metadata: { name, annotations },
   spec: { containers: [main], ...spec },
 });
 const job = (name: string, spec: object, annotations: Record<string, string> = {}) => ({
-  ...{ apiVersion: "batch/v1", kind: "Job", metadata: { name } },
+  apiVersion: "batch/v1",
+  kind: "Job",
+  metadata: { name },
   spec: { backoffLimit: 0, template: { metadata: { annotations }, spec: { restartPolicy: "Never", containers: [main], ...spec } } },
 });
 
@@ -33,7 +37,9 @@ it("runs a database's StatefulSet with a PVC, an init container, a sidecar and r
   const spec = { securityContext: { runAsNonRoot: true }, initContainers: [sidecar, init], containers: [main] };
   const data = { metadata: { name: "data" }, spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } } };
   const statefulSet = {
-    ...{ apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" } },
+    apiVersion: "apps/v1",
+    kind: "StatefulSet",
+    metadata: { name: "db" },
     spec: { serviceName: "db", selector: { matchLabels: labels }, template: { metadata: { labels }, spec }, volumeClaimTemplates: [data] },
   };
   await cluster.apply([statefulSet]);

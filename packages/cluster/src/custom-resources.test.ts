@@ -17,7 +17,8 @@ describe("custom resources in a cluster", () => {
   const configMap = async (name: string, owner: { uid?: string | undefined }): Promise<unknown> =>
     cluster.client.create(resources.configMaps, {
       metadata: {
-        ...{ name, namespace: "default" },
+        name,
+        namespace: "default",
         ownerReferences: [{ apiVersion: "stable.example.com/v1", kind: "CronTab", name: "nightly", uid: owner.uid ?? "" }],
       },
     });

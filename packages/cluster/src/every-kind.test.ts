@@ -34,8 +34,11 @@ describe("objects of every kind in a namespace", () => {
       };
       const apiVersion = formatAPIVersion(gvk.group, gvk.version);
       await cluster.client.create({ group: gvk.group, version: gvk.version, resource: plural }, {
-        ...{ kind: gvk.kind, apiVersion, metadata },
-        ...{ ...rest, ...about },
+        kind: gvk.kind,
+        apiVersion,
+        metadata,
+        ...rest,
+        ...about,
       } as object as { apiVersion: string });
     }
   };

@@ -4,16 +4,23 @@ import { type Cluster, type ClusterOptions, resources, startCluster } from "./in
 
 const isDefault = { "storageclass.kubernetes.io/is-default-class": "true" };
 const claim = (name: string, more: object = {}) => ({
-  ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name } },
+  apiVersion: "v1",
+  kind: "PersistentVolumeClaim",
+  metadata: { name },
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } }, ...more },
 });
 const volume = (name: string) => ({
-  ...{ apiVersion: "v1", kind: "PersistentVolume", metadata: { name } },
+  apiVersion: "v1",
+  kind: "PersistentVolume",
+  metadata: { name },
   spec: { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" }, hostPath: { path: `/${name}` } },
 });
 const storageClass = (name: string, annotations: Record<string, string> = {}): storagev1.StorageClass => ({
-  ...{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name, annotations } },
-  ...{ provisioner: "lenj.dev/folder", reclaimPolicy: "Retain" },
+  apiVersion: "storage.k8s.io/v1",
+  kind: "StorageClass",
+  metadata: { name, annotations },
+  provisioner: "lenj.dev/folder",
+  reclaimPolicy: "Retain",
 });
 
 let cluster: Cluster;

@@ -100,7 +100,9 @@ describeLab("pretend nodes", () => {
   it("hold 2,000 pods, and the dashboard shows each of them", async () => {
     const names = ["north", "east", "south", "west"];
     const deployments = names.map((name) => ({
-      ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { name } },
+      apiVersion: "apps/v1",
+      kind: "Deployment",
+      metadata: { name },
       spec: {
         replicas: 500,
         selector: { matchLabels: { app: name } },

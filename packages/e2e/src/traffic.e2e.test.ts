@@ -66,8 +66,12 @@ describeLab("traffic", () => {
     await lab.must(["-n", namespace, "wait", "--for=condition=Ready", "pod/server", "pod/client", "--timeout=90s"]);
     [server, client] = [await field("pod/server", ".status.podIP"), await field("pod/client", ".status.podIP")];
     targets = {
-      ...{ any: await field("service/any", ".spec.clusterIP"), anyAtOne: `${nodes.one}:30171`, anyAtTwo: `${nodes.two}:30171` },
-      ...{ near: await field("service/near", ".spec.clusterIP"), nearAtOne: `${nodes.one}:30172`, nearAtTwo: `${nodes.two}:30172` },
+      any: await field("service/any", ".spec.clusterIP"),
+      anyAtOne: `${nodes.one}:30171`,
+      anyAtTwo: `${nodes.two}:30171`,
+      near: await field("service/near", ".spec.clusterIP"),
+      nearAtOne: `${nodes.one}:30172`,
+      nearAtTwo: `${nodes.two}:30172`,
     };
   }, 180_000);
 

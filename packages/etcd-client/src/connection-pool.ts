@@ -39,7 +39,9 @@ export class ConnectionPool {
     if (options.endpoints.length === 0) throw new EtcdError("INVALID_ARGUMENT", "etcdclient: no available endpoints");
     this.#endpoints = options.endpoints.map((url) => ({ url, current: undefined }));
     this.#parts = {
-      ...{ clock, patience: { givenUp: 0 }, isOnly: options.endpoints.length === 1 },
+      clock,
+      patience: { givenUp: 0 },
+      isOnly: options.endpoints.length === 1,
       onLost: (endpoint) => this.#replace(endpoint),
     };
     const schemes = new Set(options.endpoints.map((url) => parseEndpoint(url).scheme));
@@ -122,7 +124,9 @@ export class ConnectionPool {
     const given = { ca: text(ca), cert: text(cert), key: text(key), serverName };
     const pem = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
     return new UnaryClient({
-      ...{ target, connectTimeoutMs, clock: this.#parts.clock },
+      target,
+      connectTimeoutMs,
+      clock: this.#parts.clock,
       keepAlive: { timeMs: this.#keepaliveMs, timeoutMs: keepaliveTimeoutMs },
       ...(this.#tls !== undefined && { tls: { ...(serverName === undefined && tlsPeerOf(target)), ...pem } }),
     });

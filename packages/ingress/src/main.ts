@@ -17,7 +17,10 @@ async function start(options: IngressOptions, { logger, clock, random, metrics, 
     registers: [metrics],
   });
   const proxy = new Proxy({
-    ...{ client, clock, random, logger },
+    client,
+    clock,
+    random,
+    logger,
     bindAddress: options.bindAddress,
     address: options.publishAddress,
     sourceAddresses: listOf(options.sourceAddresses),

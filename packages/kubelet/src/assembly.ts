@@ -165,14 +165,21 @@ export class Kubelet {
     this.podEvents = events;
     const warnNode = (reason: string, message: string): void => recorder.event(this.#nodeReporter.reference, "Warning", reason, message);
     const collector = new ImageCollector({
-      ...{ cri, clock, logger, warnNode, meter: ports.meter },
+      cri,
+      clock,
+      logger,
+      warnNode,
+      meter: ports.meter,
       policy: { ...defaultImageGCPolicy, ...config.imageGC },
       pods: () => this.workers.all().map((worker) => worker.pod),
       runtime: () => observer.all(),
     });
     this.#images = new ImageList({ cri, collector, records: ports.pullRecords, clock, logger, intervalMs: config.checks.imagesMs });
     this.#pressure = new NodePressure({
-      ...{ clock, logger, warnNode, meter: ports.meter },
+      clock,
+      logger,
+      warnNode,
+      meter: ports.meter,
       thresholds: config.eviction,
       soft: config.softEviction,
       onEvicted: ports.onEvicted,
@@ -185,7 +192,9 @@ export class Kubelet {
       warnPod: (pod, reason, message) => events.record(pod, "Warning", reason, message),
     });
     this.#shutdown = new NodeShutdown({
-      ...{ clock, logger, periods: config.shutdown },
+      clock,
+      logger,
+      periods: config.shutdown,
       pods: () => this.workers.all(),
       onChange: () => this.#nodeReporter.wake(),
     });

@@ -18,7 +18,9 @@ afterAll(async () => {
 async function create(name: string, script: string, more: Partial<corev1.Container>): Promise<void> {
   const containers = [{ name: "app", image, command: ["sh", "-c", `exec > /dev/termination-log 2>&1; ${script}`], ...more }];
   await node.create<corev1.Pod>("pods", {
-    ...{ apiVersion: "v1", kind: "Pod", metadata: { name, namespace: "default", uid: `uid-${name}` } },
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name, namespace: "default", uid: `uid-${name}` },
     spec: { nodeName: "n1", restartPolicy: "Never", terminationGracePeriodSeconds: 1, containers },
   });
 }

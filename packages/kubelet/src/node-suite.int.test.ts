@@ -84,27 +84,44 @@ const never = { restartPolicy: "Never" } as const;
 
 const cases: readonly Case[] = [
   {
-    ...{ says: "is ready, with an address, after its init container", init: exits(0), main: serves, events: ["Created", "Started"] },
+    says: "is ready, with an address, after its init container",
+    init: exits(0),
+    main: serves,
+    events: ["Created", "Started"],
     status: {
-      ...{ phase: "Running", podIP: expect.stringMatching(/^10\.244\.77\./), conditions: ready("True") },
+      phase: "Running",
+      podIP: expect.stringMatching(/^10\.244\.77\./),
+      conditions: ready("True"),
       initContainerStatuses: ended(0, "Completed"),
     },
   },
   {
-    ...{ says: "fails with its container's code and last words", main: exits(3), spec: never, events: [] },
+    says: "fails with its container's code and last words",
+    main: exits(3),
+    spec: never,
+    events: [],
     status: { phase: "Failed", containerStatuses: ended(3, "Error") },
   },
   {
-    ...{ says: "never starts after a failed init container", init: exits(1), main: serves, spec: never, events: [] },
+    says: "never starts after a failed init container",
+    init: exits(1),
+    main: serves,
+    spec: never,
+    events: [],
     status: { phase: "Failed", initContainerStatuses: ended(1, "Error"), containerStatuses: [{ state: { waiting: {} } }] },
   },
   {
-    ...{ says: "succeeds and ends its sidecar", init: { ...serves, restartPolicy: "Always" }, main: exits(0), spec: never },
+    says: "succeeds and ends its sidecar",
+    init: { ...serves, restartPolicy: "Always" },
+    main: exits(0),
+    spec: never,
     status: { phase: "Succeeded", initContainerStatuses: [{ state: { terminated: {} } }], containerStatuses: ended(0, "Completed") },
     events: ["Killing"],
   },
   {
-    ...{ says: "backs off when its container fails again", main: exits(2), events: ["BackOff"] },
+    says: "backs off when its container fails again",
+    main: exits(2),
+    events: ["BackOff"],
     status: {
       phase: "Running",
       containerStatuses: [{ state: { waiting: { reason: "CrashLoopBackOff" } }, lastState: { terminated: { exitCode: 2 } } }],
@@ -113,34 +130,48 @@ const cases: readonly Case[] = [
   {
     says: "is not ready while its probe fails",
     main: { ...serves, readinessProbe: failingProbe, behaviour: { stopsAfterMs: 0, fails: { afterMs: 0 } } },
-    ...{ status: { phase: "Running", conditions: ready("False"), containerStatuses: [{ restartCount: 0 }] }, events: ["Unhealthy"] },
+    status: { phase: "Running", conditions: ready("False"), containerStatuses: [{ restartCount: 0 }] },
+    events: ["Unhealthy"],
   },
   {
     says: "has a container that does not live started again",
     main: { ...serves, livenessProbe: failingProbe, behaviour: { stopsAfterMs: 0, fails: { afterMs: 0 } } },
-    ...{ status: { containerStatuses: [{ lastState: { terminated: {} } }] }, events: ["Unhealthy", "Killing"] },
+    status: { containerStatuses: [{ lastState: { terminated: {} } }] },
+    events: ["Unhealthy", "Killing"],
   },
   {
-    ...{ says: "is refused where there is no room", main: { ...serves, resources: { requests: { cpu: "4096" } } } },
-    ...{ status: { phase: "Failed", reason: "OutOfcpu" }, events: ["OutOfcpu"] },
+    says: "is refused where there is no room",
+    main: { ...serves, resources: { requests: { cpu: "4096" } } },
+    status: { phase: "Failed", reason: "OutOfcpu" },
+    events: ["OutOfcpu"],
   },
   {
-    ...{ says: "ends at its deadline", main: serves, spec: { activeDeadlineSeconds: 2 } },
-    ...{ status: { phase: "Failed", reason: "DeadlineExceeded" }, events: ["DeadlineExceeded"] },
+    says: "ends at its deadline",
+    main: serves,
+    spec: { activeDeadlineSeconds: 2 },
+    status: { phase: "Failed", reason: "DeadlineExceeded" },
+    events: ["DeadlineExceeded"],
   },
 ];
 
 function podOf({ main, init, spec }: Case, name: string, image: string): corev1.Pod {
   const container = (role: string, { script, behaviour: _, ...rest }: Part): corev1.Container => ({
-    ...{ name: role, image, command: ["sh", "-c", script], terminationMessagePath: "/dev/termination-log" },
+    name: role,
+    image,
+    command: ["sh", "-c", script],
+    terminationMessagePath: "/dev/termination-log",
     ...rest,
   });
   const behaviour = { startsAfterMs: 0, containers: { main: main.behaviour, init: init?.behaviour } };
   return {
-    ...{ apiVersion: "v1", kind: "Pod" },
+    apiVersion: "v1",
+    kind: "Pod",
     metadata: { name, namespace: "default", annotations: { [behaviourAnnotation]: JSON.stringify(behaviour) } },
     spec: {
-      ...{ nodeName: "n1", restartPolicy: "Always", terminationGracePeriodSeconds: 2, containers: [container("main", main)] },
+      nodeName: "n1",
+      restartPolicy: "Always",
+      terminationGracePeriodSeconds: 2,
+      containers: [container("main", main)],
       ...(init !== undefined && { initContainers: [container("init", init)] }),
       ...spec,
     },

@@ -43,7 +43,10 @@ describe("drivers beside the kubelet", () => {
     kind: "Pod",
     metadata: { name, namespace: "default", uid: `uid-${name}` },
     spec: {
-      ...{ nodeName: "n1", restartPolicy: "Never", terminationGracePeriodSeconds: 1, serviceAccountName: "app" },
+      nodeName: "n1",
+      restartPolicy: "Never",
+      terminationGracePeriodSeconds: 1,
+      serviceAccountName: "app",
       volumes: [{ name: "data", ...volume }],
       containers: [
         { name: "c", image: embeddedTestImage, command: ["sh", "-c", script], volumeMounts: [{ name: "data", mountPath: "/data" }] },
@@ -82,13 +85,17 @@ describe("drivers beside the kubelet", () => {
   }
 
   const secret = (name: string): corev1.Secret => ({
-    ...{ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "default" } },
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name, namespace: "default" },
     data: { key: Buffer.from(name).toString("base64") },
   });
   /** As an attacher does it. */
   const attach = (volumeHandle: string): Promise<unknown> =>
     node.create("volumeAttachments", {
-      ...{ apiVersion: "storage.k8s.io/v1", kind: "VolumeAttachment", metadata: { name: attachmentName(volumeHandle, driver, "n1") } },
+      apiVersion: "storage.k8s.io/v1",
+      kind: "VolumeAttachment",
+      metadata: { name: attachmentName(volumeHandle, driver, "n1") },
       spec: { attacher: driver, nodeName: "n1", source: { persistentVolumeName: volumeHandle } },
       status: { attached: true, attachmentMetadata: { lun: "3" } },
     } as storagev1.VolumeAttachment);
@@ -103,7 +110,9 @@ describe("drivers beside the kubelet", () => {
       device: "/dev/loop0",
     });
     await node.create("csiDrivers", {
-      ...{ apiVersion: "storage.k8s.io/v1", kind: "CSIDriver", metadata: { name: driver } },
+      apiVersion: "storage.k8s.io/v1",
+      kind: "CSIDriver",
+      metadata: { name: driver },
       spec: { podInfoOnMount: true, fsGroupPolicy: "File", volumeLifecycleModes: ["Persistent", "Ephemeral"] },
     } as storagev1.CSIDriver);
     const [registered] = await node.until(drivers, (found) => found.length === 1);
@@ -122,7 +131,10 @@ describe("drivers beside the kubelet", () => {
     await createVolume("pv1", {
       mountOptions: ["noatime"],
       csi: {
-        ...{ driver, volumeHandle: "v1", fsType: "ext4", volumeAttributes: { tier: "gold" } },
+        driver,
+        volumeHandle: "v1",
+        fsType: "ext4",
+        volumeAttributes: { tier: "gold" },
         nodeStageSecretRef: { name: "stage", namespace: "default" },
         nodePublishSecretRef: { name: "publish", namespace: "default" },
         nodeExpandSecretRef: { name: "expand", namespace: "default" },
@@ -147,11 +159,16 @@ describe("drivers beside the kubelet", () => {
     };
     expect(asked["nodeStageVolume"]).toMatchObject({ ...common, secrets: { key: "stage" }, volumeContext: { tier: "gold" } });
     expect(asked["nodePublishVolume"]).toMatchObject({
-      ...{ ...common, readonly: false, stagingTargetPath: asked["nodeStageVolume"]?.["stagingTargetPath"] },
+      ...common,
+      readonly: false,
+      stagingTargetPath: asked["nodeStageVolume"]?.["stagingTargetPath"],
       secrets: { key: "publish" },
       volumeContext: {
-        ...{ tier: "gold", "csi.storage.k8s.io/pod.name": "first", "csi.storage.k8s.io/pod.namespace": "default" },
-        ...{ "csi.storage.k8s.io/pod.uid": "uid-first", "csi.storage.k8s.io/serviceAccount.name": "app" },
+        tier: "gold",
+        "csi.storage.k8s.io/pod.name": "first",
+        "csi.storage.k8s.io/pod.namespace": "default",
+        "csi.storage.k8s.io/pod.uid": "uid-first",
+        "csi.storage.k8s.io/serviceAccount.name": "app",
         "csi.storage.k8s.io/ephemeral": "false",
       },
     });
@@ -199,7 +216,9 @@ describe("drivers beside the kubelet", () => {
     // The pod has ended, so its volume may be unpublished already.
     expect((await calls()).findLast(({ name }) => name === "nodePublishVolume")).toMatchObject({
       request: {
-        ...{ volumeId: expect.stringMatching(/^csi-[0-9a-f]{64}$/), stagingTargetPath: "", secrets: { key: "publish" } },
+        volumeId: expect.stringMatching(/^csi-[0-9a-f]{64}$/),
+        stagingTargetPath: "",
+        secrets: { key: "publish" },
         volumeContext: { size: "1", "csi.storage.k8s.io/ephemeral": "true" },
       },
     });
@@ -229,7 +248,9 @@ describe("drivers beside the kubelet", () => {
     const asked = async (): Promise<string[]> =>
       [...(await node.run("cat", `${place}/calls`)).text.matchAll(/"name":"(node\w+)"/g)].map((match) => match[1] ?? "");
     await node.create("resourceClaims", {
-      ...{ apiVersion: "resource.k8s.io/v1", kind: "ResourceClaim", metadata: { name: "cards", namespace: "default", uid: "uid-cards" } },
+      apiVersion: "resource.k8s.io/v1",
+      kind: "ResourceClaim",
+      metadata: { name: "cards", namespace: "default", uid: "uid-cards" },
       status: {
         allocation: { devices: { results: [{ request: "small", driver: cards, pool: "n1", device: "0" }] } },
         reservedFor: [{ resource: "pods", name: "player", uid: "uid-player" }],
@@ -237,12 +258,19 @@ describe("drivers beside the kubelet", () => {
     } as resourcev1.ResourceClaim);
     const script = "(ls /dev/card*; env | grep ^CARD) > /dev/termination-log 2>/dev/null; true";
     const container = (name: string, claims: corev1.ResourceClaim[]): corev1.Container => ({
-      ...{ name, image: embeddedTestImage, command: ["sh", "-c", script], resources: { claims } },
+      name,
+      image: embeddedTestImage,
+      command: ["sh", "-c", script],
+      resources: { claims },
     });
     await node.create("pods", {
-      ...{ apiVersion: "v1", kind: "Pod", metadata: { name: "player", namespace: "default", uid: "uid-player" } },
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "player", namespace: "default", uid: "uid-player" },
       spec: {
-        ...{ nodeName: "n1", restartPolicy: "Never", resourceClaims: [{ name: "game", resourceClaimName: "cards" }] },
+        nodeName: "n1",
+        restartPolicy: "Never",
+        resourceClaims: [{ name: "game", resourceClaimName: "cards" }],
         containers: [container("all", [{ name: "game" }]), container("one", [{ name: "game", request: "large" }]), container("none", [])],
       },
     } as corev1.Pod);

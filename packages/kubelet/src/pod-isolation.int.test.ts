@@ -12,7 +12,10 @@ describe.each([
   let node: NodeCapsule;
   const shell = async (script: string): Promise<string> => (await node.run("sh", "-c", script)).text.trim();
   const tells = (name: string, script: string, more: Partial<corev1.Container> = {}): corev1.Container => ({
-    ...{ name, image, command: ["sh", "-c", `(${script}) > /dev/termination-log 2>&1; true`], ...more },
+    name,
+    image,
+    command: ["sh", "-c", `(${script}) > /dev/termination-log 2>&1; true`],
+    ...more,
   });
   const create = (name: string, spec: corev1.PodSpec): Promise<unknown> =>
     node.create<corev1.Pod>("pods", {

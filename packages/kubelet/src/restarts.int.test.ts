@@ -79,7 +79,9 @@ describe("a node whose kubelet or runtime restarts", () => {
 
   it("keeps the volumes in memory that an earlier kubelet mounted one by one, and cleans them up with their pods", async () => {
     const secret = (word: string): corev1.Secret => ({
-      ...{ apiVersion: "v1", kind: "Secret", metadata: { name: "key", namespace: "default" } },
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "key", namespace: "default" },
       data: { word: Buffer.from(word).toString("base64") },
     });
     await node.create("secrets", secret("old"));

@@ -162,7 +162,11 @@ describe.each([
   it("attaches: input to the container, its output to the client, the end to both", async () => {
     const url = `${base}/attach/default/p/input?input=1&output=1&error=1`;
     const { stdout, status } = await node.call<{ stdout: string; status: string }>("command", {
-      ...{ transport: "ws", protocol: "v5.channel.k8s.io", tls, url, text: "one\ntwo\n" },
+      transport: "ws",
+      protocol: "v5.channel.k8s.io",
+      tls,
+      url,
+      text: "one\ntwo\n",
     });
     expect(stdout).toBe("heard one\nheard two\nover\n");
     expect(status).toContain("Success");

@@ -87,7 +87,9 @@ describe.each([
       spec: { local: { path }, mountOptions: ["noexec"] },
     });
     await node.create<corev1.PersistentVolumeClaim>("persistentVolumeClaims", {
-      ...{ metadata: { name: "stranger-disk", namespace: "default" }, spec: { volumeName: "disk" }, status: { phase: "Bound" } },
+      metadata: { name: "stranger-disk", namespace: "default" },
+      spec: { volumeName: "disk" },
+      status: { phase: "Bound" },
     });
     const volumeMounts = [{ name: "disk", mountPath: "/disk" }];
     const script = "id -G; busybox stat -c '%g %a' /disk/old; grep ' /disk ' /proc/mounts | grep -c noexec";

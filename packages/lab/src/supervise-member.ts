@@ -36,7 +36,8 @@ export async function superviseMember({ config, paths }: Lab, onListening: () =>
   };
   const stop = new AbortController();
   const closeControl = await serveControl(`${paths.sockets}/control.sock`, {
-    ...{ supervisor, status },
+    supervisor,
+    status,
     wishes: new ImageWishes(),
     progress: () => progress.follow(),
     stop: () => stop.abort(new Error("Asked to stop")),

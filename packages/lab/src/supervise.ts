@@ -88,7 +88,10 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     await supervisor.buildWorld();
     supervisor.addCloser(
       await serveRegistry({
-        ...{ address: fabric.address, port: fabric.registryPort, folder: `${paths.state}/registry`, advice: imageAdvice },
+        address: fabric.address,
+        port: fabric.registryPort,
+        folder: `${paths.state}/registry`,
+        advice: imageAdvice,
         fetch: (request) => wishes.want(request),
       }),
     );

@@ -29,7 +29,10 @@ await runComponent({
       ...(lab !== undefined && { list: lab.list }),
     };
     const autoscaler = new Autoscaler({
-      ...{ client: fleet.client, clock, random, logger },
+      client: fleet.client,
+      clock,
+      random,
+      logger,
       groups: groupsOf(options),
       unneededMs: options.scaleDownUnneededTime,
       provider,

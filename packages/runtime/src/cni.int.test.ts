@@ -96,7 +96,9 @@ describe("a network of CNI plugins", () => {
     expect(new Set(addresses).size).toBe(2);
     const [added] = calls();
     expect(added).toMatchObject({
-      ...{ command: "ADD", id: ids[0], hasNamespace: true },
+      command: "ADD",
+      id: ids[0],
+      hasNamespace: true,
       args: `IgnoreUnknown=1;K8S_POD_NAMESPACE=default;K8S_POD_NAME=pod-1;K8S_POD_INFRA_CONTAINER_ID=${ids[0]};K8S_POD_UID=uid-1`,
       input: {
         name: "lenj-test",

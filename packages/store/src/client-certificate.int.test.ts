@@ -16,7 +16,10 @@ describe("--client-cert-auth", () => {
 
   async function issue(authority: KeyedCertificate, name: string, commonName: string): Promise<void> {
     const issued = await issueCertificate(authority, {
-      ...{ commonName, validDays: 1, nowMs: Date.now(), ipAddresses: ["127.0.0.1"] },
+      commonName,
+      validDays: 1,
+      nowMs: Date.now(),
+      ipAddresses: ["127.0.0.1"],
       usages: ["server", "client"],
     });
     writeFileSync(pathOf(`${name}.crt`), issued.cert);

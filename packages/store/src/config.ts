@@ -158,7 +158,12 @@ function clientTLSOf(options: StoreOptions, dataDir: string): TLSFiles {
   const own = ownCertificateFiles(`${dataDir}/fixtures/client`);
   const { certFile, keyFile } = isSelfMade ? own : options;
   return {
-    ...{ certFile, keyFile, caFile: options.trustedCaFile, clientCertFile: certFile, clientKeyFile: keyFile, isSelfMade },
+    certFile,
+    keyFile,
+    caFile: options.trustedCaFile,
+    clientCertFile: certFile,
+    clientKeyFile: keyFile,
+    isSelfMade,
     requireClientCert: options.clientCertAuth || options.trustedCaFile !== "",
     admission: { crlFile: options.clientCrlFile, allowedCNs: [], allowedHostnames: options.clientCertAllowedHostname },
     ...versionsOf(options),
@@ -170,7 +175,10 @@ function peerTLSOf(options: StoreOptions, dataDir: string): TLSFiles {
   const own = ownCertificateFiles(`${dataDir}/fixtures/peer`);
   const { certFile, keyFile } = isSelfMade ? own : { certFile: options.peerCertFile, keyFile: options.peerKeyFile };
   return {
-    ...{ certFile, keyFile, caFile: options.peerTrustedCaFile, isSelfMade },
+    certFile,
+    keyFile,
+    caFile: options.peerTrustedCaFile,
+    isSelfMade,
     clientCertFile: options.peerClientCertFile || certFile,
     clientKeyFile: options.peerClientKeyFile || keyFile,
     requireClientCert: options.peerClientCertAuth || options.peerTrustedCaFile !== "",

@@ -88,8 +88,13 @@ export const storeFlags = {
 
 /** zap's levels, and what is logged from each on. */
 const logLevels: Readonly<Record<string, LogLevel>> = {
-  ...{ debug: "debug", info: "info", warn: "warn", error: "error" },
-  ...{ dpanic: "error", panic: "error", fatal: "error" },
+  debug: "debug",
+  info: "info",
+  warn: "warn",
+  error: "error",
+  dpanic: "error",
+  panic: "error",
+  fatal: "error",
 };
 
 /** How the process logs, of options that validation has passed. */

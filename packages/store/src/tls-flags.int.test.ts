@@ -29,7 +29,11 @@ describe("flags about TLS", () => {
 
   async function issue(name: string): Promise<void> {
     const issued = await issueCertificate(authority, {
-      ...{ commonName: name, validDays: 1, nowMs: Date.now(), ipAddresses: ["127.0.0.1"], dnsNames: [`${name}.test`] },
+      commonName: name,
+      validDays: 1,
+      nowMs: Date.now(),
+      ipAddresses: ["127.0.0.1"],
+      dnsNames: [`${name}.test`],
       usages: ["server", "client"],
     });
     writeFileSync(pathOf(`${name}.crt`), issued.cert);

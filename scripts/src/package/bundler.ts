@@ -39,7 +39,10 @@ export async function bundle(entries: readonly string[], folder: string): Promis
   return outsideOf(
     await build({
       ...small,
-      ...{ format: "esm", splitting: true, chunkNames: "packages/chunks/[name]-[hash]", banner: { js: esmBanner } },
+      format: "esm",
+      splitting: true,
+      chunkNames: "packages/chunks/[name]-[hash]",
+      banner: { js: esmBanner },
       ...optionsOf(entries, folder),
       plugins: [{ name: "places", setup: (building) => keepPlaces(building, vendored) }],
     }),
@@ -77,7 +80,8 @@ export async function bundlePrograms(mains: readonly string[], starters: readonl
   );
   await build({
     ...small,
-    ...{ format: "esm", banner: { js: inCheckout(esmBanner) } },
+    format: "esm",
+    banner: { js: inCheckout(esmBanner) },
     ...optionsOf(starters, programsFolder),
     plugins: [{ name: "places", setup: (building) => keepPlaces(building, place) }],
   });
@@ -136,7 +140,11 @@ function optionsOf(entries: readonly string[], folder: string) {
   return {
     entryPoints: entries.map((entry) => `${root}${entry}`),
     metafile: true,
-    ...{ bundle: true, platform: "node", target: "node20", outdir: folder, outbase: root },
+    bundle: true,
+    platform: "node",
+    target: "node20",
+    outdir: folder,
+    outbase: root,
   } as const satisfies BuildOptions;
 }
 

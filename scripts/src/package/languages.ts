@@ -24,7 +24,9 @@ function makeModule(target: string, version: string): string {
   return inStage((stage) => {
     const module = `${stage}/lenj-api-go`;
     const plugins = ["protoc-gen-go", "protoc-gen-go-grpc"].map((name) => ({
-      ...{ local: `${tools}/${name}`, out: module, opt: "module=lenj.dev/api" },
+      local: `${tools}/${name}`,
+      out: module,
+      opt: "module=lenj.dev/api",
     }));
     const inputs = [{ directory: "proto", paths: ["proto/lenj", "proto/k8s"], exclude_paths: ["proto/lenj/typed"] }];
     run(`${root}node_modules/.bin/buf`, ["generate", "--template", JSON.stringify({ version: "v2", plugins, inputs })]);

@@ -145,8 +145,13 @@ export const samples: Readonly<Record<string, Sample>> = {
   },
   "Event.events.k8s.io/v1": {
     object: {
-      ...{ eventTime: "2026-01-01T00:00:00.000000Z", reportingController: "a.example/b", reportingInstance: "c" },
-      ...{ action: "Act", reason: "Because", type: "Normal", regarding: { namespace: "default", kind: "Pod", name: "p" } },
+      eventTime: "2026-01-01T00:00:00.000000Z",
+      reportingController: "a.example/b",
+      reportingInstance: "c",
+      action: "Act",
+      reason: "Because",
+      type: "Normal",
+      regarding: { namespace: "default", kind: "Pod", name: "p" },
     },
   },
   "FlowSchema.flowcontrol.apiserver.k8s.io/v1": {

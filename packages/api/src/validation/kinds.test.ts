@@ -17,7 +17,8 @@ it.each<[string, Validate, object, string[]]>([
     "a bad autoscaler",
     validateAutoscaler,
     {
-      ...{ scaleTargetRef: { kind: "Deployment", name: "web" }, maxReplicas: 2 },
+      scaleTargetRef: { kind: "Deployment", name: "web" },
+      maxReplicas: 2,
       metrics: [{ type: "Pods", resource: { name: "cpu", target: { type: "Utilization" } } }],
       behavior: { scaleUp: { policies: [{ type: "Pods", value: 1, periodSeconds: 1801 }] } },
     },

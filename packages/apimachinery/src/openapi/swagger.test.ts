@@ -120,8 +120,12 @@ describe("OpenAPI v2", () => {
 describe("OpenAPI documents with custom resources", () => {
   let reads = 0;
   const custom = (kind: string): OpenAPIResource => ({
-    ...{ gvk: { group: "example.com", version: "v1", kind }, listKind: `${kind}List`, plural: `${kind.toLowerCase()}s` },
-    ...{ scope: "Namespaced", verbs: allVerbs, subresources: [] },
+    gvk: { group: "example.com", version: "v1", kind },
+    listKind: `${kind}List`,
+    plural: `${kind.toLowerCase()}s`,
+    scope: "Namespaced",
+    verbs: allVerbs,
+    subresources: [],
     definition: {
       get properties() {
         if (kind === "Kept") reads += 1;

@@ -439,8 +439,10 @@ describe("pods on their nodes", () => {
     const sized = (cpu: string): KubeObject => pod({ nodeName: "n", containers: [{ name: "c", resources: { requests: { cpu } } }] });
     const resize = (about: object, cpu: string): Promise<void> =>
       validate(podResizeValidator(withNode(about, { allocatable: { cpu: "2", memory: "1Gi" } })), {
-        ...{ operation: "UPDATE", of: "/pods/resize" },
-        ...{ old: sized("1"), object: sized(cpu) },
+        operation: "UPDATE",
+        of: "/pods/resize",
+        old: sized("1"),
+        object: sized(cpu),
       });
     await expect(resize({}, "2")).resolves.toBeUndefined();
     await expect(resize({}, "2500m")).rejects.toMatchObject({

@@ -11,7 +11,9 @@ const readPods: rbacv1.PolicyRule = { verbs: ["get", "list"], apiGroups: [""], r
 const all: rbacv1.PolicyRule = { verbs: ["*"], apiGroups: ["*"], resources: ["*"] };
 const allPaths: rbacv1.PolicyRule = { verbs: ["*"], nonResourceURLs: ["*"] };
 const may = (verb: string, resource: string, ...resourceNames: string[]): rbacv1.PolicyRule => ({
-  ...{ verbs: [verb], apiGroups: [group], resources: [resource] },
+  verbs: [verb],
+  apiGroups: [group],
+  resources: [resource],
   ...(resourceNames.length > 0 && { resourceNames }),
 });
 
@@ -44,7 +46,8 @@ const bindingTo = (name: string): WriteFacts => ({
 });
 const aggregated = role([], { aggregationRule: { clusterRoleSelectors: [{ matchLabels: { a: "b" } }] } });
 const change = (before: object, after: object): WriteFacts => ({
-  ...{ operation: "UPDATE", of: `${group}/clusterroles` },
+  operation: "UPDATE",
+  of: `${group}/clusterroles`,
   old: { metadata: { name: "r" }, rules: [all], ...before },
   object: { metadata: { name: "r" }, rules: [all], ...after },
 });

@@ -138,7 +138,9 @@ export class Aggregator {
         const url = `https://${target.host}:${target.port}${path}`;
         if (code < 200 || code > 299) throw new Error(`failing or missing response from ${url}: bad status from ${url}: ${code}`);
         version = {
-          ...{ ...version, resources: aggregatedFrom(JSON.parse(text), version), freshness: "Current" },
+          ...version,
+          resources: aggregatedFrom(JSON.parse(text), version),
+          freshness: "Current",
           openapiURL: await this.#openapiOf(service, name, deadline.signal),
         };
         finding = passed;

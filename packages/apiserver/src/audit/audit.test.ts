@@ -32,10 +32,15 @@ describe("the audit log", () => {
     expect(events.map(({ stage }) => stage)).toEqual(["RequestReceived", "ResponseComplete"]);
     expect(events[0]).not.toHaveProperty("requestObject");
     expect(events[1]).toMatchObject({
-      ...{ kind: "Event", apiVersion: "audit.k8s.io/v1", level: "RequestResponse", auditID: "audit", verb: "create" },
+      kind: "Event",
+      apiVersion: "audit.k8s.io/v1",
+      level: "RequestResponse",
+      auditID: "audit",
+      verb: "create",
       requestURI: `${path}?dryRun=All`,
       user: { username: "tester", groups: ["system:authenticated"] },
-      ...{ sourceIPs: ["127.0.0.1"], userAgent: "kubectl/1" },
+      sourceIPs: ["127.0.0.1"],
+      userAgent: "kubectl/1",
       objectRef: { resource: "configmaps", namespace: "ns", name: "a", apiVersion: "v1" },
       responseStatus: { metadata: {}, code: 201 },
       requestObject: { kind: "ConfigMap", apiVersion: "v1", data: { a: "b" } },

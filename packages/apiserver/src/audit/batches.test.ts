@@ -15,7 +15,13 @@ describe("AuditBatches", () => {
 
   const open = (options: Partial<BatchOptions> = {}): AuditBatches =>
     new AuditBatches({
-      ...{ eventsMax: 10, batchEventsMax: 3, waitMsMax: 30_000, perSecond: 1, burst: 2, retryAfterMs: 10_000, clock },
+      eventsMax: 10,
+      batchEventsMax: 3,
+      waitMsMax: 30_000,
+      perSecond: 1,
+      burst: 2,
+      retryAfterMs: 10_000,
+      clock,
       logger: { ...silentLogger, error: (_text, fields) => void (lost += fields?.["count"] as number) },
       send: async (list) => {
         if (problem !== undefined) throw problem;

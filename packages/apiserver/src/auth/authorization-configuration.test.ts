@@ -63,8 +63,17 @@ describe("parseAuthorizationConfiguration()", () => {
 
 describe("matches()", () => {
   const attributes: AuthorizerAttributes = {
-    ...{ user: { username: "ann", groups: ["dev"] }, verb: "list", isResourceRequest: true, apiGroup: "", apiVersion: "v1" },
-    ...{ resource: "pods", subresource: "", namespace: "kube-system", name: "", path: "", fieldSelector: "spec.nodeName=n" },
+    user: { username: "ann", groups: ["dev"] },
+    verb: "list",
+    isResourceRequest: true,
+    apiGroup: "",
+    apiVersion: "v1",
+    resource: "pods",
+    subresource: "",
+    namespace: "kube-system",
+    name: "",
+    path: "",
+    fieldSelector: "spec.nodeName=n",
   };
   it.each<[string, unknown]>([
     ["has(request.resourceAttributes) && request.resourceAttributes.namespace == 'kube-system'", true],

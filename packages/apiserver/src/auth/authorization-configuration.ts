@@ -59,13 +59,21 @@ const conditionsMax = 64;
 const timeoutMsMax = 30_000;
 
 const knownFields: Known = {
-  ...{ apiVersion: true, kind: true },
+  apiVersion: true,
+  kind: true,
   authorizers: [
     {
-      ...{ type: true, name: true },
+      type: true,
+      name: true,
       webhook: {
-        ...{ authorizedTTL: true, cacheAuthorizedRequests: true, unauthorizedTTL: true, cacheUnauthorizedRequests: true, timeout: true },
-        ...{ subjectAccessReviewVersion: true, matchConditionSubjectAccessReviewVersion: true, failurePolicy: true },
+        authorizedTTL: true,
+        cacheAuthorizedRequests: true,
+        unauthorizedTTL: true,
+        cacheUnauthorizedRequests: true,
+        timeout: true,
+        subjectAccessReviewVersion: true,
+        matchConditionSubjectAccessReviewVersion: true,
+        failurePolicy: true,
         connectionInfo: { type: true, kubeConfigFile: true },
         matchConditions: [{ expression: true }],
       },
@@ -123,7 +131,11 @@ function readWebhook(webhook: WireWebhook, at: FieldPath, errors: FieldError[]):
   const conditions = readConditions(webhook, at, errors);
   const isStrict = oneOf("failurePolicy", ["NoOpinion", "Deny"]) === "Deny";
   return {
-    ...{ kubeconfigFile: kubeconfigOf(webhook, at.child("connectionInfo"), errors), version, timeoutMs, isStrict, conditions },
+    kubeconfigFile: kubeconfigOf(webhook, at.child("connectionInfo"), errors),
+    version,
+    timeoutMs,
+    isStrict,
+    conditions,
     allowedMs: webhook.cacheAuthorizedRequests === false ? 0 : allowedMs,
     refusedMs: webhook.cacheUnauthorizedRequests === false ? 0 : refusedMs,
   };

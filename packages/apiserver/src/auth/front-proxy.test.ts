@@ -21,7 +21,10 @@ describe("frontProxyAuthenticator()", () => {
     const authenticator = frontProxyAuthenticator({
       authorities: front?.cert ?? "",
       names: ["proxy"],
-      ...{ usernameHeaders: ["X-Remote-User"], groupHeaders: ["X-Remote-Group"], uidHeaders: [], extraHeaderPrefixes: ["X-Remote-Extra-"] },
+      usernameHeaders: ["X-Remote-User"],
+      groupHeaders: ["X-Remote-Group"],
+      uidHeaders: [],
+      extraHeaderPrefixes: ["X-Remote-Extra-"],
       clock,
     });
     ask = async (by, commonName) => {

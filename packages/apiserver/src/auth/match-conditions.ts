@@ -80,7 +80,13 @@ function dataOf(attributes: AuthorizerAttributes): object {
     ...(isResourceRequest
       ? {
           resourceAttributes: {
-            ...{ namespace, verb, group, version, resource, subresource, name },
+            namespace,
+            verb,
+            group,
+            version,
+            resource,
+            subresource,
+            name,
             ...selector("fieldSelector", fieldRequirements(attributes.fieldSelector)),
             ...selector("labelSelector", labelRequirements(attributes.labelSelector)),
           },

@@ -26,9 +26,13 @@ export interface RequestSelectors {
 }
 
 const wordOf: Readonly<Partial<Record<RequirementOperator, string>>> = {
-  ...{ in: "In", "=": "In", "==": "In" },
-  ...{ notin: "NotIn", "!=": "NotIn" },
-  ...{ exists: "Exists", "!": "DoesNotExist" },
+  in: "In",
+  "=": "In",
+  "==": "In",
+  notin: "NotIn",
+  "!=": "NotIn",
+  exists: "Exists",
+  "!": "DoesNotExist",
 };
 const operatorOf: Readonly<Record<string, RequirementOperator>> = { In: "in", NotIn: "notin", Exists: "exists", DoesNotExist: "!" };
 

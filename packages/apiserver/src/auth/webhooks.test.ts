@@ -43,15 +43,16 @@ describe("tokenWebhook()", () => {
 
 describe("accessWebhook()", () => {
   const attributes: AuthorizerAttributes = {
-    ...{
-      user: { username: "ann", groups: ["dev"] },
-      verb: "get",
-      isResourceRequest: true,
-      apiGroup: "",
-      apiVersion: "v1",
-      resource: "pods",
-    },
-    ...{ subresource: "", namespace: "ns", name: "", path: "" },
+    user: { username: "ann", groups: ["dev"] },
+    verb: "get",
+    isResourceRequest: true,
+    apiGroup: "",
+    apiVersion: "v1",
+    resource: "pods",
+    subresource: "",
+    namespace: "ns",
+    name: "",
+    path: "",
   };
 
   it.each([

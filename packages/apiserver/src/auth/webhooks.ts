@@ -107,7 +107,9 @@ export function accessWebhook(webhook: ReviewWebhook, rules: AccessWebhookRules)
       return result;
     },
     rulesFor: () => ({
-      ...{ resourceRules: [], nonResourceRules: [], incomplete: true },
+      resourceRules: [],
+      nonResourceRules: [],
+      incomplete: true,
       evaluationError: "webhook authorizer does not support user rule resolution",
     }),
   };

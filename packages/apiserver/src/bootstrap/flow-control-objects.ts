@@ -38,7 +38,10 @@ const systemAccounts: flowcontrolv1.Subject[] = [{ kind: "ServiceAccount", servi
 const everybody = groups("system:unauthenticated", "system:authenticated");
 
 const resources = (verbs: string[], apiGroups: string[], names: string[], clusterScope: boolean): flowcontrolv1.ResourcePolicyRule => ({
-  ...{ verbs, apiGroups, resources: names, namespaces: ["*"] },
+  verbs,
+  apiGroups,
+  resources: names,
+  namespaces: ["*"],
   ...(clusterScope && { clusterScope }),
 });
 const everything = {

@@ -4,8 +4,12 @@ const [major = "", minor = ""] = kubernetesRelease.split(".");
 
 /** What /version answers. Clients derive the skew warning from major and minor. */
 const release = {
-  ...{ major, minor, emulationMajor: major, emulationMinor: minor },
-  ...{ minCompatibilityMajor: major, minCompatibilityMinor: String(Number(minor) - 1) },
+  major,
+  minor,
+  emulationMajor: major,
+  emulationMinor: minor,
+  minCompatibilityMajor: major,
+  minCompatibilityMinor: String(Number(minor) - 1),
   gitVersion: kubernetesVersion,
 };
 

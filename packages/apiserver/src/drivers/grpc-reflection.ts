@@ -45,7 +45,8 @@ function answerTo(
   { services, sent }: { readonly services: readonly string[]; readonly sent: Set<string> },
 ): Answer {
   const refuse = (errorMessage: string, errorCode = status.NOT_FOUND): Answer => ({
-    ...{ $case: "errorResponse", value: { errorCode, errorMessage } },
+    $case: "errorResponse",
+    value: { errorCode, errorMessage },
   });
   const fileNamed = (name: string | undefined, what: string): Answer => {
     const found = name === undefined ? undefined : files.read(name, sent);

@@ -43,7 +43,9 @@ export class GrpcServer {
 
   private constructor({ tls, services, logger }: GrpcServerOptions) {
     this.#driver = createLeanDriver({
-      ...{ receiveBytesMax: messageBytesMax, keepAlive, logger },
+      receiveBytesMax: messageBytesMax,
+      keepAlive,
+      logger,
       toStatus: (error) => (error instanceof CallFailure ? error : failureOf(statusOf(error))),
     });
     const names = services.map(({ name }) => name);
@@ -51,9 +53,12 @@ export class GrpcServer {
     this.#stopServing = addHealthService(this.#driver, names);
     addReflectionService(this.#driver, names);
     this.#server = createServer({
-      ...{ ...contextOf(tls), minVersion: "TLSv1.2", ALPNProtocols: ["h2"] },
+      ...contextOf(tls),
+      minVersion: "TLSv1.2",
+      ALPNProtocols: ["h2"],
       // Clients without a certificate are taken: they may carry a token.
-      ...{ requestCert: tls.clientCA !== undefined, rejectUnauthorized: false },
+      requestCert: tls.clientCA !== undefined,
+      rejectUnauthorized: false,
     });
     this.#server.on("connection", (socket: Socket) => {
       this.#sockets.add(socket);
@@ -106,7 +111,8 @@ export class GrpcServer {
 }
 
 const contextOf = ({ cert, key, clientCA }: GrpcTLS): { cert: string; key: string; ca?: string } => ({
-  ...{ cert, key },
+  cert,
+  key,
   ...(clientCA !== undefined && { ca: clientCA }),
 });
 

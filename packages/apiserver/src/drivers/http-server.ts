@@ -53,7 +53,10 @@ export class HTTPServer {
     this.#http1.on("upgrade", onUpgrade);
     this.#http1.setTimeout(0);
     this.#server = createTLSServer({
-      ...{ cert: tls.cert, key: tls.key, minVersion: "TLSv1.2", ALPNProtocols: ["h2", "http/1.1"] },
+      cert: tls.cert,
+      key: tls.key,
+      minVersion: "TLSv1.2",
+      ALPNProtocols: ["h2", "http/1.1"],
       ...(tls.clientCA !== undefined && { ca: tls.clientCA, requestCert: true, rejectUnauthorized: false }),
     });
     this.#server.on("connection", (socket: Socket) => {

@@ -107,7 +107,12 @@ export class WebhookClient implements WebhookCaller {
     return new Promise((resolve, reject) => {
       const request = httpsRequest(
         {
-          ...{ host, port, path, signal, agent: this.#agent, method: "POST" },
+          host,
+          port,
+          path,
+          signal,
+          agent: this.#agent,
+          method: "POST",
           // Names of hosts alone are sent along in the handshake; addresses are checked all the same.
           ...(/^[\d.]+$|:/.test(servername) ? {} : { servername }),
           // As for upstream, every certificate of a bundle is trusted as it is: envtest names a webhook's own, not who signed it.

@@ -129,7 +129,9 @@ export class GuardedKeys implements Cipher {
       const seed = Buffer.from(draw(seedBytes));
       const { ciphertext, keyId: keyID, annotations } = await service.encrypt(seed);
       const guarded = {
-        ...{ keyID, encryptedDEKSource: ciphertext, annotations },
+        keyID,
+        encryptedDEKSource: ciphertext,
+        annotations,
         encryptedDEKSourceType: EncryptedDEKSourceType.HKDF_SHA256_XNONCE_AES_GCM_SEED,
       };
       checkSizes(guarded, name);

@@ -128,8 +128,14 @@ function isExtension(resources: ServedResources, service: string): boolean {
 function servedOverREST(service: string): StatusError {
   const message = `APIService ${JSON.stringify(service)} is answered by an extension server, which is reached over REST only`;
   return new StatusError({
-    ...{ kind: "Status", apiVersion: "v1", metadata: {}, status: "Failure" },
-    ...{ message, reason: "NotAcceptable", details: { causes: [{ reason: "ServedOverREST", message }] }, code: 406 },
+    kind: "Status",
+    apiVersion: "v1",
+    metadata: {},
+    status: "Failure",
+    message,
+    reason: "NotAcceptable",
+    details: { causes: [{ reason: "ServedOverREST", message }] },
+    code: 406,
   });
 }
 

@@ -55,7 +55,10 @@ export function createPodService(machine: Machine, pipeline: Pipeline): PodHandl
             status = outcome;
           };
           await carryCommand({ stdin, stdout, stderr, resize, closed: ended, finish }, connection, {
-            ...{ stdin: start.stdin, stdout: true, stderr: !start.tty, tty: start.tty },
+            stdin: start.stdin,
+            stdout: true,
+            stderr: !start.tty,
+            tty: start.tty,
           });
           call.signal.throwIfAborted();
           await say({ message: { $case: "exit", value: exitOf(status) } });

@@ -13,7 +13,9 @@ import { createTypedServices } from "./typed-services.js";
 export function createServices(machine: Machine, pipeline: Pipeline, declarations: readonly ResourceDeclaration[]): GrpcService[] {
   const resources = createResourceService(machine, pipeline);
   const serviceOf = (name: string, definition: object, handlers: object): GrpcService => ({
-    ...{ name, definition: definition as RpcService, handlers: handlers as RpcHandlers },
+    name,
+    definition: definition as RpcService,
+    handlers: handlers as RpcHandlers,
   });
   return [
     serviceOf("lenj.api.v1.ResourceService", ResourceServiceService, resources),

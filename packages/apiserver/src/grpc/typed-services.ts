@@ -101,8 +101,12 @@ function translationOf(declaration: ResourceDeclaration, codec: ObjectCodec): Re
   const { gvk, plural } = declaration;
   // Group, version and resource are the service's own, whatever the client says.
   const refOf = (ref: Partial<ResourceRef> | undefined, subresource = ref?.subresource ?? ""): ResourceRef => ({
-    ...{ group: gvk.group, version: gvk.version, resource: plural, subresource },
-    ...{ namespace: ref?.namespace ?? "", name: ref?.name ?? "" },
+    group: gvk.group,
+    version: gvk.version,
+    resource: plural,
+    subresource,
+    namespace: ref?.namespace ?? "",
+    name: ref?.name ?? "",
   });
   const reads =
     <Request extends { ref?: ResourceRef | undefined }>(type: { decode(bytes: Uint8Array): Request }) =>

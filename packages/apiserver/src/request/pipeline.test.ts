@@ -151,7 +151,10 @@ describe.each(Object.entries(fronts))("a request over %s", (_, clientOf) => {
     await new Promise<void>((resolve) => setImmediate(resolve));
     expect(events).toEqual([
       expect.objectContaining({
-        ...{ stage: "ResponseComplete", verb: "create", auditID: "audit", responseStatus: { metadata: {}, code: 201 } },
+        stage: "ResponseComplete",
+        verb: "create",
+        auditID: "audit",
+        responseStatus: { metadata: {}, code: 201 },
         user: { username: "alice", groups: ["system:authenticated"] },
         objectRef: { resource: "configmaps", namespace: "default", name: "a", apiVersion: "v1" },
         requestObject: expect.objectContaining({ kind: "ConfigMap", metadata: { name: "a" } }),

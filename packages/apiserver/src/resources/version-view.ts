@@ -63,7 +63,8 @@ export class VersionView implements CacheFreshness {
   constructor(options: VersionViewOptions) {
     this.#options = options;
     this.cache = new WatchCache({
-      ...{ clock: options.clock, indexOf: options.indexOf },
+      clock: options.clock,
+      indexOf: options.indexOf,
       progress: () => (this.#isWorking ? 0 : options.feed.revision),
     });
   }

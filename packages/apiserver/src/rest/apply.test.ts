@@ -152,7 +152,9 @@ describe("apply", () => {
   it("gives who resizes a pod its resources and nothing else", async () => {
     const pods = "/api/v1/namespaces/default/pods";
     const pod = (cpu: string): object => ({
-      ...{ apiVersion: "v1", kind: "Pod", metadata: { name: "a" } },
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "a" },
       spec: { containers: [{ name: "c", image: "i", resources: { requests: { cpu } } }] },
     });
     await request("POST", `${pods}?fieldManager=alice`, pod("1"), { "content-type": "application/json" });

@@ -40,7 +40,10 @@ const nodeAffinity = (operator: string): object => ({
 const definition = (properties: object, more: object = {}): object => ({
   metadata: { name: "things.example.com" },
   spec: {
-    ...{ group: "example.com", scope: "Namespaced", names: { plural: "things", kind: "Thing" }, ...more },
+    group: "example.com",
+    scope: "Namespaced",
+    names: { plural: "things", kind: "Thing" },
+    ...more,
     versions: [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object", properties } } }],
   },
 });

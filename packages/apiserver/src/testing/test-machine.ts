@@ -75,7 +75,15 @@ export async function startTestMachine(options: TestMachineOptions = {}): Promis
   await caughtUp();
   schemas ??= createSchemaRegistry(loadSchemaTable());
   return {
-    ...{ machine, pipeline, rest, reader, writer, schemas, storage, clock, caughtUp },
+    machine,
+    pipeline,
+    rest,
+    reader,
+    writer,
+    schemas,
+    storage,
+    clock,
+    caughtUp,
     extend: (extensions) => live.extend(extensions),
     call: (resource, about = {}) => {
       const served = live.current.all.find(({ declaration }) => declaration.plural === resource) as ServedResource;

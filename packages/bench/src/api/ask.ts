@@ -20,7 +20,12 @@ export function ask(
   return new Promise((resolve, reject) => {
     const sent = request(
       {
-        ...{ host: "127.0.0.1", port, path, ca: authority, agent, method: body === undefined ? "GET" : "POST" },
+        host: "127.0.0.1",
+        port,
+        path,
+        ca: authority,
+        agent,
+        method: body === undefined ? "GET" : "POST",
         headers: { accept, authorization: `Bearer ${token}`, ...(body !== undefined && { "content-type": "application/json" }) },
       },
       (response) => {

@@ -56,7 +56,8 @@ export function runRow(side: Side, { path, accept = "application/json", body, sh
       const headers = [`authorization: Bearer ${side.options.credentials.token}`, `accept: ${accept}`];
       if (body !== undefined) writeFileSync(`${folder}/body`, body);
       const files = {
-        ...{ body: body === undefined ? undefined : `${folder}/body`, log: `${folder}/times` },
+        body: body === undefined ? undefined : `${folder}/body`,
+        log: `${folder}/times`,
         headers: body === undefined ? headers : [...headers, "content-type: application/json"],
       };
       return together([await runRequests([side.url + path], files, shape)]);

@@ -42,7 +42,10 @@ export class Watchers {
     const { authority, token } = side.options.credentials;
     const target = `127.0.0.1:${side.port}`;
     const connection = new ClientConnection({
-      ...{ target, tls: { ca: authority }, connectTimeoutMs: arrivalMsMax, clock: new SystemClock() },
+      target,
+      tls: { ca: authority },
+      connectTimeoutMs: arrivalMsMax,
+      clock: new SystemClock(),
       keepAlive: { timeMs: arrivalMsMax, timeoutMs: arrivalMsMax },
     });
     this.#connections.push(connection);

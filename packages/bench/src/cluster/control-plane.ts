@@ -137,11 +137,18 @@ export class ControlPlane {
     const authority = await createAuthority({ commonName: "bench", ...life });
     const serving = await issueCertificate(authority, { commonName: "server", ipAddresses: ["127.0.0.1"], usages: ["server"], ...life });
     const admin = await issueCertificate(authority, {
-      ...{ commonName: "admin", organizations: ["system:masters"], usages: ["client"], ...life },
+      commonName: "admin",
+      organizations: ["system:masters"],
+      usages: ["client"],
+      ...life,
     });
     const kubeconfig = formatKubeconfig({
-      ...{ cluster: "bench", user: "admin", server: `https://127.0.0.1:${port}`, grpcServer: `127.0.0.1:${grpcPort}` },
-      ...{ ca: authority.cert, ...admin },
+      cluster: "bench",
+      user: "admin",
+      server: `https://127.0.0.1:${port}`,
+      grpcServer: `127.0.0.1:${grpcPort}`,
+      ca: authority.cert,
+      ...admin,
     });
     const files = { "ca.crt": authority.cert, "apiserver.crt": serving.cert, "apiserver.key": serving.key, kubeconfig };
     for (const [name, text] of Object.entries({ ...files, "accounts.key": createServiceAccountKey().privateKey }))

@@ -48,9 +48,14 @@ export function proxySides({ kubeconfig, folder }: ControlPlane, { kubeProxy }: 
   if (kubeProxy === "") return sides;
   // As quick as it can be: by default it waits a second between two changes. It leaves the machine's connection tracking alone.
   const configuration = {
-    ...{ apiVersion: "kubeproxy.config.k8s.io/v1alpha1", kind: "KubeProxyConfiguration", mode: "nftables" },
-    ...{ clientConnection: { kubeconfig, qps: 100, burst: 200 }, hostnameOverride: "n1", clusterCIDR },
-    ...{ healthzBindAddress: "127.0.0.1:10256", metricsBindAddress: "127.0.0.1:10249" },
+    apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
+    kind: "KubeProxyConfiguration",
+    mode: "nftables",
+    clientConnection: { kubeconfig, qps: 100, burst: 200 },
+    hostnameOverride: "n1",
+    clusterCIDR,
+    healthzBindAddress: "127.0.0.1:10256",
+    metricsBindAddress: "127.0.0.1:10249",
     conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: "0s", tcpCloseWaitTimeout: "0s" },
     nftables: { minSyncPeriod: "1ms", syncPeriod: "30s" },
   };

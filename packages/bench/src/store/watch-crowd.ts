@@ -51,7 +51,10 @@ export class WatchCrowd {
     session.on("connect", () => session.setLocalWindowSize(windowBytes));
     session.on("error", (error: Error) => this.#fail(error));
     const stream = session.request({
-      ...{ ":method": "POST", ":path": "/etcdserverpb.Watch/Watch", "content-type": "application/grpc", te: "trailers" },
+      ":method": "POST",
+      ":path": "/etcdserverpb.Watch/Watch",
+      "content-type": "application/grpc",
+      te: "trailers",
     });
     stream.on("error", (error: Error) => this.#fail(error));
     stream.on("close", () => this.#fail(new Error("a watch stream ended")));

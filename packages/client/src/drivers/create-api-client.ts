@@ -89,7 +89,8 @@ export async function createTokenClients(
 function anybodyAt(config: ClientConfig): ClientConfig {
   const { server, grpcServer, caData, insecureSkipTLSVerify, tlsServerName, namespace, userAgent } = config;
   return {
-    ...{ server, namespace },
+    server,
+    namespace,
     ...(grpcServer !== undefined && { grpcServer }),
     ...(caData !== undefined && { caData }),
     ...(insecureSkipTLSVerify !== undefined && { insecureSkipTLSVerify }),

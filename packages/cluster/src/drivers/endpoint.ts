@@ -23,7 +23,11 @@ export async function listen(server: Pick<APIServer, "rest">, port: number): Pro
   const authority = await createAuthority({ commonName: "lenj-test", validDays, nowMs });
   const [serving, admin] = await Promise.all([
     issueCertificate(authority, {
-      ...{ commonName: "kube-apiserver", dnsNames: ["localhost"], ipAddresses: [address], validDays, nowMs },
+      commonName: "kube-apiserver",
+      dnsNames: ["localhost"],
+      ipAddresses: [address],
+      validDays,
+      nowMs,
       usages: ["server"],
     }),
     issueCertificate(authority, { commonName: "admin", organizations: ["system:masters"], usages: ["client"], validDays, nowMs }),

@@ -76,7 +76,10 @@ describe("an extension server", () => {
         kind: "APIService",
         metadata: { name: "v1.weather.example.com" },
         spec: {
-          ...{ group: "weather.example.com", version: "v1", groupPriorityMinimum: 100, versionPriority: 100 },
+          group: "weather.example.com",
+          version: "v1",
+          groupPriorityMinimum: 100,
+          versionPriority: 100,
           service: { name: "weather", namespace: "default", port: (server.address() as AddressInfo).port },
           caBundle: Buffer.from(tls.cert).toString("base64"),
         },

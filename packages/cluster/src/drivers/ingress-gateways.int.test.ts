@@ -15,8 +15,13 @@ const backend = (name: string): string => `backendRefs: [{ name: ${name}, port: 
 const certificates = { rsa: createCertificate("rsa", "grpc.test"), ec: createCertificate("ec", "grpc.test") };
 const same = (bytes: Buffer): Buffer => bytes;
 const method = (name: string, isStream: boolean) => ({
-  ...{ path: `/shop.Cart/${name}`, requestStream: isStream, responseStream: isStream },
-  ...{ requestSerialize: same, requestDeserialize: same, responseSerialize: same, responseDeserialize: same },
+  path: `/shop.Cart/${name}`,
+  requestStream: isStream,
+  responseStream: isStream,
+  requestSerialize: same,
+  requestDeserialize: same,
+  responseSerialize: same,
+  responseDeserialize: same,
 });
 
 let lab: IngressFixture;

@@ -144,7 +144,8 @@ describe("backends", () => {
     await lab.expect(200, "h2c.test", "/");
     for (let count = 0; count < 8; count++)
       expect(JSON.parse((await lab.send("h2c.test", "/", { method: "PUT", body: "hello" })).body)).toMatchObject({
-        ...{ version: "2.0", size: 5 },
+        version: "2.0",
+        size: 5,
         headers: { ":authority": "h2c.test" },
       });
     expect((await lab.send("h2c.test", "/large")).body).toHaveLength(3_000_000);

@@ -14,7 +14,10 @@ describe("webhooks of a cluster in a test", () => {
     const days = { validDays: 1, nowMs: Date.now() };
     const authority = await createAuthority({ commonName: "lenj-test", ...days });
     const { cert, key } = await issueCertificate(authority, {
-      ...{ commonName: "webhook", dnsNames: [], ipAddresses: ["127.0.0.1"], ...days },
+      commonName: "webhook",
+      dnsNames: [],
+      ipAddresses: ["127.0.0.1"],
+      ...days,
       usages: ["server"],
     });
     server = createServer({ cert, key }, (request, response) => {
@@ -45,8 +48,10 @@ describe("webhooks of a cluster in a test", () => {
     const rules = [{ apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["CREATE"] }];
     const webhook = { name: "size.example.com", clientConfig, rules, sideEffects: "None", admissionReviewVersions: ["v1"] };
     const configuration = {
-      ...{ apiVersion: "admissionregistration.k8s.io/v1", kind: "ValidatingWebhookConfiguration" },
-      ...{ metadata: { name: "size" }, webhooks: [webhook] },
+      apiVersion: "admissionregistration.k8s.io/v1",
+      kind: "ValidatingWebhookConfiguration",
+      metadata: { name: "size" },
+      webhooks: [webhook],
     };
     await cluster.apply(configuration);
     await cluster.advance("1s");

@@ -88,7 +88,10 @@ export class IngressFixture {
     options: Partial<ProxyOptions>,
   ) {
     this.proxy = new Proxy({
-      ...{ client: cluster.client, clock: new SystemClock(), random: new SeededRandom(1), logger: silentLogger },
+      client: cluster.client,
+      clock: new SystemClock(),
+      random: new SeededRandom(1),
+      logger: silentLogger,
       bindAddress: "127.0.0.1",
       address: sharedAddress,
       detour: {

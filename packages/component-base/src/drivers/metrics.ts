@@ -38,7 +38,9 @@ export function registerBuildInfo(registry: Registry, gitVersion: string): void 
   // Upstream's others speak of its compiler and its repository.
   const others = { build_date: "", compiler: "", git_commit: "", git_tree_state: "", go_version: "" };
   new Gauge({
-    ...{ name: "kubernetes_build_info", labelNames: Object.keys({ ...labels, ...others }), registers: [registry] },
+    name: "kubernetes_build_info",
+    labelNames: Object.keys({ ...labels, ...others }),
+    registers: [registry],
     help: "A metric with a constant '1' value labeled by major, minor, git version and platform.",
   }).set({ ...labels, ...others }, 1);
 }

@@ -82,8 +82,12 @@ const replacements: Readonly<Record<string, readonly Base[]>> = {
     {
       title: "timed",
       object: {
-        ...{ involvedObject: { namespace: "(namespace)" }, eventTime: sampleTime.replace("Z", ".000000Z") },
-        ...{ reportingComponent: "a.example/b", reportingInstance: "c", action: "Act", reason: "Because" },
+        involvedObject: { namespace: "(namespace)" },
+        eventTime: sampleTime.replace("Z", ".000000Z"),
+        reportingComponent: "a.example/b",
+        reportingInstance: "c",
+        action: "Act",
+        reason: "Because",
       },
     },
   ],

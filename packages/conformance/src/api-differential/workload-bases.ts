@@ -65,7 +65,12 @@ export const workloadBases: Readonly<Record<string, readonly Base[]>> = {
       title: "indexed",
       object: {
         spec: {
-          ...{ manualSelector: true, selector, template: jobTemplate, completionMode: "Indexed", completions: 2, backoffLimitPerIndex: 1 },
+          manualSelector: true,
+          selector,
+          template: jobTemplate,
+          completionMode: "Indexed",
+          completions: 2,
+          backoffLimitPerIndex: 1,
           podFailurePolicy: { rules: [{ action: "Ignore", onPodConditions: [{ type: "DisruptionTarget" }] }] },
         },
       },

@@ -38,7 +38,11 @@ export async function runTests(test: string, words: string, replacement: Replace
   const folder = mkdtempSync(`${tmpdir()}/lenj-fields-`);
   const worker = fork(`${root}scripts/jest-native/worker.mjs`, {
     env: { ...process.env, ...environmentFor(replacement, folder) },
-    ...{ cwd: root, execArgv: [], serialization: "advanced", stdio: ["ignore", "ignore", "ignore", "ipc"], timeout: runMsMax },
+    cwd: root,
+    execArgv: [],
+    serialization: "advanced",
+    stdio: ["ignore", "ignore", "ignore", "ipc"],
+    timeout: runMsMax,
   });
   const exited = once(worker, "exit");
   try {

@@ -17,7 +17,9 @@ const token = (id: string, expiration: string): corev1.Secret => ({
   metadata: { namespace: "kube-system", name: `bootstrap-token-${id}` },
   type: "bootstrap.kubernetes.io/token",
   data: {
-    ...{ "token-id": encode(id), "token-secret": encode("0123456789abcdef"), "usage-bootstrap-signing": encode("true") },
+    "token-id": encode(id),
+    "token-secret": encode("0123456789abcdef"),
+    "usage-bootstrap-signing": encode("true"),
     expiration: encode(expiration),
   },
 });
@@ -45,8 +47,11 @@ it("certificate requests are approved, judged and cleared away", async () => {
   const csr = (name: string, about: Partial<certificatesv1.CertificateSigningRequest> = {}): certificatesv1.CertificateSigningRequest => ({
     metadata: { name },
     spec: {
-      ...{ request: encode(request), signerName: "kubernetes.io/kube-apiserver-client-kubelet" },
-      ...{ usages: ["client auth", "digital signature"], username: "admin", groups: ["system:masters"] },
+      request: encode(request),
+      signerName: "kubernetes.io/kube-apiserver-client-kubelet",
+      usages: ["client auth", "digital signature"],
+      username: "admin",
+      groups: ["system:masters"],
     },
     ...about,
   });

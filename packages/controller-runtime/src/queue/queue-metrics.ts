@@ -40,7 +40,10 @@ export function createQueueMetrics(registry: Registry): (name: string) => QueueM
   const queues = new Map<string, () => readonly number[]>();
   const ofQueues = (name: string, help: string, combine: (seconds: readonly number[]) => number): void =>
     void new Gauge({
-      ...{ name, help, labelNames, registers },
+      name,
+      help,
+      labelNames,
+      registers,
       collect() {
         for (const [queue, workingMs] of queues) this.set({ name: queue }, combine(workingMs().map((ms) => ms / 1000)));
       },

@@ -5,7 +5,10 @@ import { Counter, type Registry } from "prom-client";
 export function createTally(metrics: Registry, name: string, label: string, help: string): (value: string) => void {
   const counts = new Map<string, number>();
   const counter: Counter = new Counter({
-    ...{ name, help, labelNames: [label], registers: [metrics] },
+    name,
+    help,
+    labelNames: [label],
+    registers: [metrics],
     collect: () => {
       for (const [value, count] of counts) counter.inc({ [label]: value }, count);
       counts.clear();

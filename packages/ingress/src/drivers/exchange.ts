@@ -66,7 +66,9 @@ class Exchange {
     const { forwarder, random, forwardedPorts } = this.options;
     const incoming = incomingOf(this.request, this.entrance);
     const { outcome, basicAuth, responseChanges } = decide(incoming, {
-      ...{ site: this.entrance.site, random: () => random.next(), forwardedPorts },
+      site: this.entrance.site,
+      random: () => random.next(),
+      forwardedPorts,
       hasEndpoint: (target, token) => forwarder.hasEndpoint(target, token),
     });
     this.#changes = responseChanges;
@@ -106,7 +108,10 @@ class Exchange {
     const { hostname } = action.rewrite ?? {};
     const { protocol = "http" } = backend;
     return {
-      ...{ method, path, signal, connectMs: action.timeouts?.connectMs },
+      method,
+      path,
+      signal,
+      connectMs: action.timeouts?.connectMs,
       // Only HTTP/1.1 has upgrades.
       protocol: upgradeTo === undefined ? protocol : protocol === "h2" || protocol === "https" ? "https" : "http",
       headers: {

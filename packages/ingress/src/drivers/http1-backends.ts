@@ -38,7 +38,11 @@ export class HTTP1Backends {
       // No trailers are sent, and Node.js throws from a later write if a filter announces some.
       const { trailer: _, ...headers } = call.headers;
       const options: Dialing = {
-        ...{ method, path, headers: { ...headers, ...framing }, setHost: false, maxHeaderSize: headerBytesMax },
+        method,
+        path,
+        headers: { ...headers, ...framing },
+        setHost: false,
+        maxHeaderSize: headerBytesMax,
         agent: isSafe(call) ? this.#reusing : this.#single,
         dialing: { destination, protocol, connectMs },
       };

@@ -127,7 +127,9 @@ export class Proxy {
     const { address, clock } = this.#options;
     const view: ProxyView = {
       ...this.#view.read(),
-      ...{ address, gatewayRange: this.#gatewayRange, assigned: this.#assigned },
+      address,
+      gatewayRange: this.#gatewayRange,
+      assigned: this.#assigned,
       portProblem: (at, port) => this.#front.problemOf(at, port),
       certificateProblem: (secret) => {
         const loaded = this.#certificates.load([secret]);

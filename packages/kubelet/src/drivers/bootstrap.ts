@@ -56,7 +56,10 @@ export async function keepIdentity(
   await renewCertificates(
     withCertificateMetrics(
       {
-        ...{ ...context, client, kind: "client" as const, wish: clientCertificateOf(user) },
+        ...context,
+        client,
+        kind: "client" as const,
+        wish: clientCertificateOf(user),
         validity: () => (config.clientCertificateData === undefined ? undefined : validityOf(config.clientCertificateData)),
         use: async (identity) => {
           writeIdentity(file, { user, config, identity });
@@ -93,7 +96,9 @@ export async function keepServingCertificate(
   await renewCertificates(
     withCertificateMetrics(
       {
-        ...{ ...context, kind: "serving" as const, wish: servingCertificateOf(nodeName(options), addresses) },
+        ...context,
+        kind: "serving" as const,
+        wish: servingCertificateOf(nodeName(options), addresses),
         validity: () => (current === undefined ? { fromMs: 0, untilMs: 0 } : validityOf(current)),
         use: async (identity) => {
           current = `${identity.cert.trimEnd()}\n${identity.key}`;

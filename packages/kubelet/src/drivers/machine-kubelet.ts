@@ -107,7 +107,8 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   const plugins = new PluginRegistry({
     sockets: await openPluginSockets(`${rootDirectory}/plugins_registry`),
     kinds: { CSIPlugin: storageDrivers, DRAPlugin: deviceDrivers },
-    ...{ clock, logger },
+    clock,
+    logger,
   });
   const volumes = new PodVolumes(openVolumeDisk(rootDirectory, { objects, tokens, client, csi }), (plugin) =>
     metrics.onVolumeSetUp(plugin),
@@ -116,7 +117,19 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     readClaimUsage({ volumes, csi, wallMs: () => clock.wallMs() }, pod);
   const programs = config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger });
   const kubelet: Kubelet = new Kubelet(config, {
-    ...{ client, clock, random, logger, view, cri, observer, objects, tokens, cgroups, facts, hasAppArmor, getHTTP },
+    client,
+    clock,
+    random,
+    logger,
+    view,
+    cri,
+    observer,
+    objects,
+    tokens,
+    cgroups,
+    facts,
+    hasAppArmor,
+    getHTTP,
     volumes,
     files: openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logger }),
     users: new UserRanges(`${rootDirectory}/pods`),

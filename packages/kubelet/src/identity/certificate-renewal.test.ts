@@ -34,7 +34,12 @@ it("asks anew after a refusal, goes on with what it got, and waits for that one'
   const abort = new AbortController();
   const running = renewCertificates(
     {
-      ...{ kind: "client", wish: clientCertificateOf("n1"), client, clock, random: new SeededRandom(1), logger: silentLogger },
+      kind: "client",
+      wish: clientCertificateOf("n1"),
+      client,
+      clock,
+      random: new SeededRandom(1),
+      logger: silentLogger,
       validity: () => validity,
       use: ({ cert }) => {
         used.push(cert);

@@ -11,11 +11,16 @@ it("keeps an image whose pull with a secret was interrupted from pods without on
   let isThere = false;
   const login = Buffer.from(JSON.stringify({ auths: { "docker.io": { username: "a", password: "b" } } })).toString("base64");
   const puller = new ImagePuller({
-    ...{ clock, random: new SeededRandom(1), serialize: true },
+    clock,
+    random: new SeededRandom(1),
+    serialize: true,
     objects: { getAll: async () => new Map([["login", { metadata: { name: "login" }, data: { ".dockerconfigjson": login } }]]) } as never,
     records: {
-      ...{ read: async () => undefined, keepOnly: async () => undefined, wasBegun: async (image) => begun.has(image) },
-      ...{ begin: async (image) => void begun.add(image), end: async (image) => void begun.delete(image) },
+      read: async () => undefined,
+      keepOnly: async () => undefined,
+      wasBegun: async (image) => begun.has(image),
+      begin: async (image) => void begun.add(image),
+      end: async (image) => void begun.delete(image),
     },
     cri: {
       imageStatus: async () => (isThere ? { id: "sha256:1", username: "" } : undefined),
@@ -40,7 +45,9 @@ it.each([
 ] as const)("with the policy %s and the image there (%s) pulls %j", async (imagePullPolicy, isThere, expected, outcome) => {
   const pulls: string[] = [];
   const puller = new ImagePuller({
-    ...{ clock: new ManualClock(), random: new SeededRandom(1), serialize: true },
+    clock: new ManualClock(),
+    random: new SeededRandom(1),
+    serialize: true,
     objects: { getAll: async () => new Map() } as never,
     records: {
       read: async () => undefined,
@@ -71,7 +78,10 @@ it.each([
     let pulls = 0;
     const reasons: string[] = [];
     const puller = new ImagePuller({
-      ...{ clock: new ManualClock(), random: new SeededRandom(1), serialize: true, objects: {} as never },
+      clock: new ManualClock(),
+      random: new SeededRandom(1),
+      serialize: true,
+      objects: {} as never,
       // An earlier pull with a secret does not restrict a preloaded image.
       records: { read: async () => undefined, wasBegun: async () => true } as never,
       findPreloaded: async () => preloaded,

@@ -20,8 +20,12 @@ function start(availableMebibytes: number): {
   const stops: number[] = [];
   const signals: string[] = [];
   let supply: NodeSupply = {
-    ...{ memoryAvailableBytes: availableMebibytes * mebibyte, nodefsAvailableBytes: 9, nodefsCapacityBytes: 10 },
-    ...{ memoryCapacityBytes: 2 ** 31, nodefsInodesFree: 9, nodefsInodes: 10 },
+    memoryAvailableBytes: availableMebibytes * mebibyte,
+    nodefsAvailableBytes: 9,
+    nodefsCapacityBytes: 10,
+    memoryCapacityBytes: 2 ** 31,
+    nodefsInodesFree: 9,
+    nodefsInodes: 10,
   };
   const worker = {
     pod: pod({ terminationGracePeriodSeconds: 20 }),
@@ -44,12 +48,24 @@ function start(availableMebibytes: number): {
       graceMs: { memory: 60_000, "ephemeral-storage": 0, inodes: 0, pids: 0 },
       podGraceSecondsMax: 15,
     },
-    ...{ clock, logger: silentLogger, transitionMs: 0, intervalMs: 10_000, pods: () => [worker], removeImages: async () => undefined },
-    ...{ hasRemains: () => false, onChange: () => undefined, warnNode: () => undefined, warnPod: () => undefined },
+    clock,
+    logger: silentLogger,
+    transitionMs: 0,
+    intervalMs: 10_000,
+    pods: () => [worker],
+    removeImages: async () => undefined,
+    hasRemains: () => false,
+    onChange: () => undefined,
+    warnNode: () => undefined,
+    warnPod: () => undefined,
   });
   pressure.start(tasks);
   return {
-    ...{ clock, stops, signals, has: () => pressure.has("MemoryPressure"), close: () => tasks.close() },
+    clock,
+    stops,
+    signals,
+    has: () => pressure.has("MemoryPressure"),
+    close: () => tasks.close(),
     async pass(ms) {
       for (let left = ms; left >= 0; left -= 10_000) {
         for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();

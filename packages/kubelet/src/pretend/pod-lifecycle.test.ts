@@ -82,7 +82,11 @@ it("makes room for a critical pod at the cost of as few others as it can", async
   await pass(3_000);
   const { items } = await client.list<corev1.Pod>(resources.pods);
   expect(Object.fromEntries(items.map(({ metadata, status }) => [metadata?.name, status?.reason ?? status?.phase]))).toEqual({
-    ...{ web: "Preempting", small: "Running", modest: "Running", ordinary: "OutOfcpu", critical: "Running" },
+    web: "Preempting",
+    small: "Running",
+    modest: "Running",
+    ordinary: "OutOfcpu",
+    critical: "Running",
   });
   expect((await pod()).status?.conditions).toContainEqual(expect.objectContaining({ type: "DisruptionTarget" }));
   await node.close();

@@ -178,7 +178,11 @@ export class PretendNode {
     const { runtime } = this;
     const objects = new ObjectSource(client, clock);
     return {
-      ...{ client, clock, random, logger, objects },
+      client,
+      clock,
+      random,
+      logger,
+      objects,
       view: this.#view,
       cri: runtime,
       observer: runtime,

@@ -11,14 +11,12 @@ it.each([
   const clock = new ManualClock();
   const times: number[] = [];
   const set = new ProbeSet({
-    ...{
-      clock,
-      logger: silentLogger,
-      random: new SeededRandom(1),
-      podIP: () => "",
-      onChange: () => undefined,
-      onUnhealthy: () => undefined,
-    },
+    clock,
+    logger: silentLogger,
+    random: new SeededRandom(1),
+    podIP: () => "",
+    onChange: () => undefined,
+    onUnhealthy: () => undefined,
     subject: () => ({ containerID: "c", running: true, startedAtMs: 0, started: true, podEnding: false, passedBefore: false }),
     probe: async (_probe, _target, timeoutMs) => {
       times.push(timeoutMs);

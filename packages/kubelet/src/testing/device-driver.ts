@@ -22,7 +22,11 @@ const forEach = <T>({ claims }: { readonly claims: readonly dra.Claim[] }, answe
   claims: Object.fromEntries(claims.map(({ uid }) => [uid, answer])),
 });
 const prepared = (request: string, card: string): dra.Device => ({
-  ...{ requestNames: [request], poolName: "n1", deviceName: card, cdiDeviceIds: [`${kind}=${card}`], shareId: undefined },
+  requestNames: [request],
+  poolName: "n1",
+  deviceName: card,
+  cdiDeviceIds: [`${kind}=${card}`],
+  shareId: undefined,
 });
 const driver = new PluginServer(folder, {
   getInfo: () => ({ type: "DRAPlugin", name, endpoint: join(folder, "dra.sock"), supportedVersions: ["v1.DRAPlugin"] }),

@@ -33,8 +33,14 @@ export async function startUpstreamKubelet(folder: string, program: string, runt
   for (const path of ["/var/lib", "/var/log"]) execFileSync("mount", ["-t", "tmpfs", "tmpfs", path]);
   execFileSync("ip", ["address", "add", `${nodeIP}/32`, "dev", "lo"]);
   const config = {
-    ...{ apiVersion: "kubelet.config.k8s.io/v1beta1", kind: "KubeletConfiguration", containerRuntimeEndpoint: runtimeEndpoint },
-    ...{ failSwapOn: false, failCgroupV1: false, oomScoreAdj: 0, makeIPTablesUtilChains: false, imageGCHighThresholdPercent: 100 },
+    apiVersion: "kubelet.config.k8s.io/v1beta1",
+    kind: "KubeletConfiguration",
+    containerRuntimeEndpoint: runtimeEndpoint,
+    failSwapOn: false,
+    failCgroupV1: false,
+    oomScoreAdj: 0,
+    makeIPTablesUtilChains: false,
+    imageGCHighThresholdPercent: 100,
     evictionHard: { "memory.available": "100Mi" },
   };
   writeFileSync(`${folder}/kubelet.json`, JSON.stringify(config));

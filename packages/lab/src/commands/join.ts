@@ -97,7 +97,12 @@ async function settle(
 }
 
 const memberConfig = (id: string, member: Member): LabConfig => ({
-  ...{ id, nodes: 0, storeReplicas: 0, ports: { apiserver: 0, grpc: 0, stores: [] }, containerRuntime: "embedded", member },
+  id,
+  nodes: 0,
+  storeReplicas: 0,
+  ports: { apiserver: 0, grpc: 0, stores: [] },
+  containerRuntime: "embedded",
+  member,
   ...(member.link.hasIPv6 === undefined ? {} : { hasIPv6: member.link.hasIPv6 }),
   ...(member.link.clock === undefined ? {} : { clock: member.link.clock }),
 });

@@ -69,8 +69,12 @@ export function assembleDelayLine(architecture: Architecture, device: string, de
   program.call("prctl", [PR_SET_NAME, program.text("lenj-delay")]);
   const stamp = program.buffer(stampBytes + packetBytesMax);
   const line: Line = {
-    ...{ tap: emitTap(program, tapOf(device)), length: program.variable() },
-    ...{ stamp, seconds: variableAt(stamp, 0), nanoseconds: variableAt(stamp, 8), packet: offsetPointer(stamp, stampBytes) },
+    tap: emitTap(program, tapOf(device)),
+    length: program.variable(),
+    stamp,
+    seconds: variableAt(stamp, 0),
+    nanoseconds: variableAt(stamp, 8),
+    packet: offsetPointer(stamp, stampBytes),
   };
   // Two numbers of 32 bits; of an argument that names a file the kernel reads no more.
   const pair = program.buffer(16);

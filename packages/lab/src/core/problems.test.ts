@@ -2,12 +2,21 @@ import type { LabStatus, ProcessStatus } from "./control.js";
 import { needsCommand, problemsOf } from "./problems.js";
 
 const process = (name: string, rest: Partial<ProcessStatus> = {}): ProcessStatus => ({
-  ...{ name, kind: name.split("-")[0] ?? "", state: "running", pid: 7, restarts: 0 },
+  name,
+  kind: name.split("-")[0] ?? "",
+  state: "running",
+  pid: 7,
+  restarts: 0,
   ...rest,
 });
 const store = { role: "follower", hasLeader: true } as NonNullable<ProcessStatus["store"]>;
 const status = (processes: ProcessStatus[], nodes: Partial<LabStatus["nodes"][number]>[] = []): LabStatus => ({
-  ...{ id: "x", phase: "ready", processes, cuts: [], links: [], apiAnswers: true },
+  id: "x",
+  phase: "ready",
+  processes,
+  cuts: [],
+  links: [],
+  apiAnswers: true,
   nodes: nodes.map((node) => ({ name: "node-1", power: "on", ready: true, address: "10.200.1.1", ...node })),
 });
 

@@ -23,8 +23,15 @@ etcd_disk_wal_fsync_duration_seconds_sum 0.2
 describe("parseStoreStatus()", () => {
   it("reads what a replica shows", () => {
     expect(parseStoreStatus(metrics)).toEqual({
-      ...{ role: "leader", hasLeader: true, term: 3, commit: 120, applied: 118, inflight: 3 },
-      ...{ dbSizeBytes: 4_096, fsyncP99Ms: 3, alarms: ["NOSPACE"] },
+      role: "leader",
+      hasLeader: true,
+      term: 3,
+      commit: 120,
+      applied: 118,
+      inflight: 3,
+      dbSizeBytes: 4_096,
+      fsyncP99Ms: 3,
+      alarms: ["NOSPACE"],
     });
   });
 

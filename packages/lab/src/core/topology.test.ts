@@ -4,7 +4,10 @@ const paths: LabPaths = Object.fromEntries(
   ["state", "pki", "logs", "hosts", "kubeconfigs", "sockets"].map((name) => [name, `/lab/${name}`]),
 ) as unknown as LabPaths;
 const config: LabConfig = {
-  ...{ id: "x", nodes: 2, storeReplicas: 3, containerRuntime: "embedded" },
+  id: "x",
+  nodes: 2,
+  storeReplicas: 3,
+  containerRuntime: "embedded",
   ports: { apiserver: 6443, grpc: 6444, stores: [1, 2, 3] },
 };
 const find = (name: string, changed: Partial<LabConfig> = {}): ProcessSpec =>

@@ -37,7 +37,9 @@ const program = `
 it("holds every packet up, changes none, and leaves a whole link when it is closed or killed", () => {
   const own = [...(process.getuid?.() === 0 ? [] : ["--map-root-user"]), "--net", "--mount", "--pid", "--kill-child", "--mount-proc"];
   const { stdout, stderr } = spawnSync("unshare", [...own, process.execPath, "--input-type=module", "-e", program], {
-    ...{ encoding: "utf8", timeout: 50_000, killSignal: "SIGKILL" },
+    encoding: "utf8",
+    timeout: 50_000,
+    killSignal: "SIGKILL",
     env: { PATH: `${process.env["PATH"]}:/usr/sbin:/sbin` },
   });
   expect(stderr).toBe("");

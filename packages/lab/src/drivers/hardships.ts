@@ -113,7 +113,9 @@ export class Hardships {
     const name = `${node}/pressure`;
     const args = [programFile("lab/dist/press.js"), String(cpus), String(memoryBytes), String(diskBytes)];
     const program = new SupervisedProcess({
-      ...{ spec: { name }, logFile: this.ports.logFileOf(name), onEvent: () => {} },
+      spec: { name },
+      logFile: this.ports.logFileOf(name),
+      onEvent: () => {},
       command: () => this.ports.commandOn(node, process.execPath, args),
     });
     program.start();

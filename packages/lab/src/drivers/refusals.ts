@@ -79,14 +79,18 @@ export class Refusals {
     const metadata = { name, labels: { [label]: "refuse" } };
     const everything = { verbs: ["*"], apiGroups: ["*"], resources: ["*"], clusterScope: true, namespaces: ["*"] };
     await this.client.create<KubeObject>(levels, {
-      ...{ apiVersion: `${group}/v1`, kind: "PriorityLevelConfiguration", metadata },
+      apiVersion: `${group}/v1`,
+      kind: "PriorityLevelConfiguration",
+      metadata,
       spec: {
         type: "Limited",
         limited: { nominalConcurrencyShares: 0, lendablePercent: 0, borrowingLimitPercent: 0, limitResponse: { type: "Reject" } },
       },
     } as KubeObject);
     await this.client.create<KubeObject>(schemas, {
-      ...{ apiVersion: `${group}/v1`, kind: "FlowSchema", metadata },
+      apiVersion: `${group}/v1`,
+      kind: "FlowSchema",
+      metadata,
       spec: { matchingPrecedence: 2, priorityLevelConfiguration: { name }, rules: [{ subjects, resourceRules: [everything] }] },
     } as KubeObject);
   }

@@ -78,7 +78,8 @@ async function writeSnapshot(folder: string, { lab: { config, paths }, client, s
   const { items } = await client.list<corev1.PersistentVolume>(resources.persistentVolumes);
   const boundVolumes = items.filter((volume) => JSON.stringify(volume.spec).includes(`"${paths.hosts}/`));
   const facts: SnapshotFacts = {
-    ...{ config, savedAt: new Date().toISOString() },
+    config,
+    savedAt: new Date().toISOString(),
     boundVolumes: boundVolumes.map(({ metadata }) => metadata?.name ?? ""),
   };
   writeFileSync(`${folder}/snapshot.json`, JSON.stringify(facts));

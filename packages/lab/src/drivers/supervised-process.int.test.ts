@@ -65,7 +65,10 @@ const orders: (readonly Verb[])[] = verbs.flatMap((first) => verbs.map((second) 
             await supervised.pause(false);
             await supervised.stop(waitMs);
             expect({ order, phase: supervised.phase, pid: supervised.pid(), left: observeProcess(after) }).toEqual({
-              ...{ order, phase: "stopped", pid: undefined, left: "gone" },
+              order,
+              phase: "stopped",
+              pid: undefined,
+              left: "gone",
             });
           }),
         );

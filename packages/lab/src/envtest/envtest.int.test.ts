@@ -60,11 +60,16 @@ describe("lenj envtest", () => {
     const [etcdPort, peerPort, port] = [await freePort(), await freePort(), await freePort()];
     const authority = await createAuthority({ commonName: "envtest", ...days });
     const serving = await issueCertificate(authority, {
-      ...{ commonName: "localhost", dnsNames: ["localhost"], ipAddresses: ["127.0.0.1"], ...days },
+      commonName: "localhost",
+      dnsNames: ["localhost"],
+      ipAddresses: ["127.0.0.1"],
+      ...days,
       usages: ["server"],
     });
     const admin = await issueCertificate(authority, {
-      ...{ commonName: "admin", organizations: ["system:masters"], ...days },
+      commonName: "admin",
+      organizations: ["system:masters"],
+      ...days,
       usages: ["client"],
     });
     const signer = createServiceAccountKey();

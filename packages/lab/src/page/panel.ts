@@ -98,7 +98,11 @@ export class Panel {
       const command = `kubectl delete pod ${pod.name} -n ${pod.namespace}`;
       const remove = { label: "Delete it", command, path: "/pod/delete", parameters: { namespace: pod.namespace, name: pod.name } };
       return {
-        ...{ ...nothing, title: pod.name, trouble: pod.trouble, life: lifeOfPod(pod), offers: [remove] },
+        ...nothing,
+        title: pod.name,
+        trouble: pod.trouble,
+        life: lifeOfPod(pod),
+        offers: [remove],
         text: `Pod in ${pod.namespace}${pod.owner === "" ? "" : `, of ${pod.owner}`}`,
       };
     }

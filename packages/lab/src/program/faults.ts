@@ -74,7 +74,10 @@ export function addFaults(program: Command, context: ProgramContext): void {
     .option("--for <duration>", "restore it after so long", parseMilliseconds)
     .action((host: string, options: { delay?: number; loss?: number; rate?: number; for?: number }) =>
       context.change("/link", {
-        ...{ host, delayMs: options.delay?.toString(), lossPercent: options.loss?.toString(), rateBits: options.rate?.toString() },
+        host,
+        delayMs: options.delay?.toString(),
+        lossPercent: options.loss?.toString(),
+        rateBits: options.rate?.toString(),
         ...lasting(options),
       }),
     );

@@ -77,7 +77,8 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
       await up({
         // Whole test suites say so once for all their labs.
         ...(process.env["LENJ_PULL_THROUGH"] === "off" ? { pullThrough: false } : {}),
-        ...{ state: context.state(), ...rest },
+        state: context.state(),
+        ...rest,
         ...(nodeGroups === undefined ? {} : { nodeGroups: nodeGroups as readonly string[] }),
         ...(nodeMemory === undefined ? {} : { nodeMemoryBytes: nodeMemory as number }),
         ...(nodeDisk === undefined ? {} : { nodeDiskBytes: nodeDisk as number }),

@@ -21,7 +21,11 @@ const snapshotOf = (nodes: readonly NodeInfo[]): NodeSnapshot => ({ nodes, names
 describe("parseNodeGroup()", () => {
   it("reads limits, labels, taints and what each node has", () => {
     expect(parseNodeGroup("big,min=1,max=3,cpu=8,example.com/gpu=2,label:disk=ssd,taint:gpu=yes:NoSchedule")).toMatchObject({
-      ...{ name: "big", min: 1, max: 3, labels: { disk: "ssd" }, taints: [{ key: "gpu", value: "yes", effect: "NoSchedule" }] },
+      name: "big",
+      min: 1,
+      max: 3,
+      labels: { disk: "ssd" },
+      taints: [{ key: "gpu", value: "yes", effect: "NoSchedule" }],
       capacity: { cpu: "8", memory: "8Gi", "example.com/gpu": "2" },
     });
   });

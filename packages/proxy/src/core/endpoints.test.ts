@@ -94,7 +94,11 @@ describe("the health check port", () => {
 describe("stale flows", () => {
   const ports = observeServicePorts([service], [slice([{ node: "n1" }])], "n1");
   const flow = (serviceIP: string, servicePort: number, endpointIP: string, protocol: "tcp" | "udp" = "tcp"): Flow => ({
-    ...{ protocol, serviceIP, servicePort, endpointIP, endpointPort: 8080 },
+    protocol,
+    serviceIP,
+    servicePort,
+    endpointIP,
+    endpointPort: 8080,
     tuple: new Uint8Array(),
   });
 

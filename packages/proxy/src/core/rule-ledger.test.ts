@@ -8,8 +8,17 @@ const options = { clusterCIDR: "10.244.0.0/16", nodeIPs: ["10.200.1.1"] };
 function portOf(service: number, pods: number[], externalIPs: string[] = [], affinitySeconds?: number): ServicePort {
   const endpoints = pods.map((pod) => ({ ip: `10.244.0.${pod}`, port: 8080, isLocal: true }));
   return {
-    ...{ name: `default/s${service}`, protocol: "tcp", port: 80, clusterIPs: [`10.96.0.${service}`], externalIPs, nodePort: undefined },
-    ...{ affinitySeconds, internalLocal: false, externalLocal: false, clusterEndpoints: endpoints, localEndpoints: endpoints },
+    name: `default/s${service}`,
+    protocol: "tcp",
+    port: 80,
+    clusterIPs: [`10.96.0.${service}`],
+    externalIPs,
+    nodePort: undefined,
+    affinitySeconds,
+    internalLocal: false,
+    externalLocal: false,
+    clusterEndpoints: endpoints,
+    localEndpoints: endpoints,
   };
 }
 

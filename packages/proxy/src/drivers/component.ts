@@ -38,7 +38,10 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     servesServices: options.proxyMode === "nftables",
   });
   const policies = new PolicyKeeper({
-    ...{ client, clock, random, logger },
+    client,
+    clock,
+    random,
+    logger,
     nodeName: options.hostnameOverride,
     minSyncPeriodMs: options.nftablesMinSyncPeriod,
     systemPeers: systemPeersOf({ dns: listOf(options.dnsAddresses), ingress: listOf(options.ingressAddresses) }),

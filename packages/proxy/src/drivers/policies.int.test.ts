@@ -18,12 +18,16 @@ const families: readonly Family[] = [
   {
     name: "IPv4",
     addresses: { a: "10.244.0.2", b: "10.244.0.3", c: "10.244.0.4" },
-    ...{ router: "10.200.0.1", range: "10.244.0.0/24", bits: 32 },
+    router: "10.200.0.1",
+    range: "10.244.0.0/24",
+    bits: 32,
   },
   {
     name: "IPv6",
     addresses: { a: "fd00:10:244::2", b: "fd00:10:244::3", c: "fd00:10:244::4" },
-    ...{ router: "fd00:10:200::1", range: "fd00:10:244::/64", bits: 128 },
+    router: "fd00:10:200::1",
+    range: "fd00:10:244::/64",
+    bits: 128,
   },
 ];
 
@@ -89,7 +93,10 @@ function reached({ addresses, router, bits }: Family, scripts: readonly string[]
     encoding: "utf8",
     env: {
       ...process.env,
-      ...{ NODE: process.execPath, ROUTER: routerProgram, POD: podProgram, ADDRESSES: JSON.stringify(addresses) },
+      NODE: process.execPath,
+      ROUTER: routerProgram,
+      POD: podProgram,
+      ADDRESSES: JSON.stringify(addresses),
       // Refused at once instead of dropped: nobody has to wait to know that no answer comes.
       SCRIPTS: JSON.stringify(scripts.map((script) => script.replaceAll(/\bdrop$/gm, "reject with tcp reset"))),
     },
@@ -113,18 +120,23 @@ describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
     formatPolicies(
       planPolicies({
         clusterPolicies,
-        ...{ pods: podsOf(family), nodeName: "node-1", family: family.name, namespaces: [{ metadata: { name: "shop" } }] },
+        pods: podsOf(family),
+        nodeName: "node-1",
+        family: family.name,
+        namespaces: [{ metadata: { name: "shop" } }],
         podRanges: families.map(({ range }) => range),
         policies: specs.map((spec, position) => ({ metadata: { name: `p${position}`, namespace: "shop", uid: `p${position}` }, spec })),
       }),
       family.name,
     );
   const byName: networkingv1.NetworkPolicySpec = {
-    ...{ ...only("b"), policyTypes: ["Ingress"] },
+    ...only("b"),
+    policyTypes: ["Ingress"],
     ingress: [{ from: [only("a")], ports: [{ port: "second" }] }],
   };
   const out: networkingv1.NetworkPolicySpec = {
-    ...{ ...only("a"), policyTypes: ["Egress"] },
+    ...only("a"),
+    policyTypes: ["Egress"],
     egress: [{ to: [{ ipBlock: { cidr: family.range, except: [`${family.addresses["c"]}/${family.bits}`] } }] }],
   };
   const closed: networkingv1.NetworkPolicySpec = { ...only("b"), policyTypes: ["Ingress"] };
@@ -139,7 +151,11 @@ describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
   const early = (spec: networkingv1.NetworkPolicySpec): string =>
     formatPolicies(
       planPolicies({
-        ...{ pods: podsOf(family).slice(0, 2), nodeName: "node-1", podRanges: [family.range], family: family.name, namespaces: [] },
+        pods: podsOf(family).slice(0, 2),
+        nodeName: "node-1",
+        podRanges: [family.range],
+        family: family.name,
+        namespaces: [],
         policies: [{ metadata: { name: "p", namespace: "shop" }, spec }],
       }),
       family.name,
@@ -154,7 +170,9 @@ describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
           // Of two with the same subject the lower number counts; what it passes on, NetworkPolicies decide.
           { tier: "Admin", priority: 2, subject: pods("b"), ingress: [{ action: "Accept", from: [{ namespaces: {} }] }] },
           {
-            ...{ tier: "Admin", priority: 1, subject: pods("b") },
+            tier: "Admin",
+            priority: 1,
+            subject: pods("b"),
             ingress: [
               { action: "Deny", from: [pods("a")], protocols: [{ tcp: { destinationPort: { number: 80 } } }] },
               { action: "Pass", from: [pods("c")] },
@@ -168,7 +186,9 @@ describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
       ),
       cluster([
         {
-          ...{ tier: "Admin", priority: 0, subject: pods("a") },
+          tier: "Admin",
+          priority: 0,
+          subject: pods("a"),
           egress: [
             { action: "Accept", to: [pods("b")], protocols: [{ destinationNamedPort: "second" }] },
             { action: "Deny", to: [{ networks: [family.range] }] },

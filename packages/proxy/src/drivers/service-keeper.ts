@@ -96,7 +96,9 @@ export class ServiceKeeper {
     before?.rules.close();
     const { logger } = this.options;
     const fresh: Kept = {
-      ...{ madeFor, rules: new KernelRules(logger, options), flows: before?.flows ?? new FlowCleaner(logger, family) },
+      madeFor,
+      rules: new KernelRules(logger, options),
+      flows: before?.flows ?? new FlowCleaner(logger, family),
       changed: new Set([...(before?.changed ?? []), ...this.#services.lister.list().map(serviceKeyOf)]),
     };
     this.#kept.set(family, fresh);

@@ -150,7 +150,8 @@ export class Listener {
   #contextOf({ cert, key, ca }: ListenerTLS): SecureContextOptions {
     const { ciphers, minVersion, maxVersion } = this.options.tlsLimits ?? {};
     return {
-      ...{ cert, key },
+      cert,
+      key,
       ...(ca === undefined ? {} : { ca }),
       ...(ciphers === undefined ? {} : { ciphers }),
       ...(minVersion === undefined ? {} : { minVersion }),

@@ -65,8 +65,13 @@ export function withNamedDevices(config: ContainerConfig, specs: readonly CDISpe
 }
 
 const plainMount: Omit<ContainerConfig["mounts"][number], "hostPath" | "containerPath" | "readonly"> = {
-  ...{ selinuxRelabel: false, propagation: 0, uidMappings: [], gidMappings: [] },
-  ...{ recursiveReadOnly: false, image: undefined, imageSubPath: "" },
+  selinuxRelabel: false,
+  propagation: 0,
+  uidMappings: [],
+  gidMappings: [],
+  recursiveReadOnly: false,
+  image: undefined,
+  imageSubPath: "",
 };
 
 function splitVariable(text: string): { key: string; value: string } {

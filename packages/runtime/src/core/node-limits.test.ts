@@ -2,8 +2,12 @@ import { describeLimits } from "./node-limits.js";
 import type { NodeRights } from "./process-plan.js";
 
 const root: NodeRights = {
-  ...{ architecture: "x64", capabilities: 2n ** 38n - 1n, capabilityLast: 37 },
-  ...{ manyIDs: true, makesDevices: true, shiftsOwners: true },
+  architecture: "x64",
+  capabilities: 2n ** 38n - 1n,
+  capabilityLast: 37,
+  manyIDs: true,
+  makesDevices: true,
+  shiftsOwners: true,
 };
 
 it("has nothing to say for root on a machine, also where the kernel knows fewer capabilities", () => {

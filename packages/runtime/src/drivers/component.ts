@@ -17,7 +17,8 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
     podCIDR: options.podCidr,
     seccompDirectory: options.seccompProfileRoot,
     cni: { configurations: options.cniConfDir, programs: options.cniBinDir },
-    ...{ clock, logger },
+    clock,
+    logger,
   });
   const streaming = new StreamingServer(runtime, logger);
   await streaming.listen(options.streamingAddress, options.streamingPort);

@@ -101,7 +101,9 @@ export function describeLaunch(
   const writablePaths = context?.readonlyRootfs === true ? Object.keys(image.config.Volumes ?? {}) : [];
   const targets = [...requested, ...sandboxFiles, ...writablePaths.map((containerPath) => ({ containerPath, isDirectory: true }))];
   const mounts = planMounts({
-    ...{ requested, sandboxFiles, writablePaths },
+    requested,
+    sandboxFiles,
+    writablePaths,
     linkedFolders: targets.flatMap((target) => linkedFolder(image, target) ?? []),
     sharedMemory: ownsIPC ? sharedMemory(layout, sandbox.id) : "/dev/shm",
     devices: observeDevices(config),

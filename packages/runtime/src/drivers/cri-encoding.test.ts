@@ -6,7 +6,12 @@ import { describeContainer, describeContainerStatus, describeSandbox, describeSa
 const named = { metadata: { name: "web", attempt: 2 }, labels: { a: "1" }, annotations: { b: "2" } };
 const sandbox: SandboxRecord = {
   config: PodSandboxConfig.fromPartial({ ...named, linux: { securityContext: { namespaceOptions: { network: 2 } } } }),
-  ...{ id: "s", runtimeHandler: "", createdAt: 1n, ip: "10.244.1.2", cgroupPath: "", state: { name: "ready", pid: 2, shimPID: 1 } },
+  id: "s",
+  runtimeHandler: "",
+  createdAt: 1n,
+  ip: "10.244.1.2",
+  cgroupPath: "",
+  state: { name: "ready", pid: 2, shimPID: 1 },
 };
 const created: ContainerRecord = {
   config: ContainerConfig.fromPartial({
@@ -15,8 +20,16 @@ const created: ContainerRecord = {
     mounts: [{ hostPath: "/a" }],
     linux: { resources: { cpuShares: 2n } },
   }),
-  ...{ id: "c", sandboxID: "s", imageID: "i", imageRef: "r", createdAt: 2n, logPath: "/log", cgroupPath: "", stopSignal: 15 },
-  ...{ user: { uid: 1, gid: 2, groups: [3] }, state: { name: "created" } },
+  id: "c",
+  sandboxID: "s",
+  imageID: "i",
+  imageRef: "r",
+  createdAt: 2n,
+  logPath: "/log",
+  cgroupPath: "",
+  stopSignal: 15,
+  user: { uid: 1, gid: 2, groups: [3] },
+  state: { name: "created" },
 };
 const running = containerStarted(created, { startedAt: 3n, pid: 4, shimPID: 3 });
 const exited = containerExited(running, { exitCode: 1, finishedAt: 4n, oomKilled: false });

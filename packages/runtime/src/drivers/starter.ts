@@ -54,7 +54,9 @@ export class Starter {
 
   #spawn(): ChildProcess {
     const starter = spawn(this.launcher, [this.program], {
-      ...{ detached: true, env: {}, cwd: "/" },
+      detached: true,
+      env: {},
+      cwd: "/",
       stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"],
     });
     let held: Buffer = Buffer.alloc(0);

@@ -68,7 +68,12 @@ function parseExtender(value: unknown, path: string, parseDuration: (text: strin
   });
   const timeout = textOf(fields, path, "httpTimeout");
   return {
-    ...{ urlPrefix, filterVerb, prioritizeVerb, preemptVerb, bindVerb, weight },
+    urlPrefix,
+    filterVerb,
+    prioritizeVerb,
+    preemptVerb,
+    bindVerb,
+    weight,
     tls: parseTLS(fields["tlsConfig"] ?? {}, `${path}.tlsConfig`, fields["enableHTTPS"] === true),
     timeoutMs: (timeout === "" ? 0 : parseDuration(timeout)) || TIMEOUT_MS,
     nodeCacheCapable: fields["nodeCacheCapable"] === true,

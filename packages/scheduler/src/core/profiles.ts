@@ -51,7 +51,10 @@ const points: Readonly<Record<string, readonly (keyof Plugin)[]>> = {
   score: ["preScore", "score"],
   reserve: ["prepare"],
   preBind: ["prepare"],
-  ...{ queueSort: [], permit: [], bind: [], postBind: [] },
+  queueSort: [],
+  permit: [],
+  bind: [],
+  postBind: [],
 };
 
 interface PluginSet {

@@ -32,7 +32,11 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
   const leader = new LeadersClient(client, clock);
   const scheduler = createScheduler(
     {
-      ...{ client: options.leaderElect ? leader : client, clock, random, logger, metrics },
+      client: options.leaderElect ? leader : client,
+      clock,
+      random,
+      logger,
+      metrics,
       extenders: extenders.map((one) => new Extender(one, createExtenderTransport(one))),
     },
     settings,
@@ -46,7 +50,10 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
       renewDeadlineMs: options.leaderElectRenewDeadline,
       retryPeriodMs: options.leaderElectRetryPeriod,
     },
-    ...{ client, clock, random, logger },
+    client,
+    clock,
+    random,
+    logger,
     onRenewed: leader.leadUntil,
   });
   health.register("informer-sync", () => {

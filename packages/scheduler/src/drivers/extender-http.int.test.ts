@@ -60,7 +60,11 @@ function extender(fields: object = {}): Extender {
     [
       {
         urlPrefix: `https://127.0.0.1:${(server.address() as AddressInfo).port}/api/`,
-        ...{ filterVerb: "filter", prioritizeVerb: "prioritize", preemptVerb: "preempt", bindVerb: "bind", weight: 2 },
+        filterVerb: "filter",
+        prioritizeVerb: "prioritize",
+        preemptVerb: "preempt",
+        bindVerb: "bind",
+        weight: 2,
         tlsConfig: { caData, serverName: "extender.test" },
         ...fields,
       },

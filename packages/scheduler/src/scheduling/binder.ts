@@ -51,7 +51,9 @@ export class Binder {
       this.#underWay += 1;
       try {
         await write({
-          ...{ apiVersion: "v1", kind: "Binding", metadata: { name, namespace, ...(uid === undefined ? {} : { uid }) } },
+          apiVersion: "v1",
+          kind: "Binding",
+          metadata: { name, namespace, ...(uid === undefined ? {} : { uid }) },
           target: { kind: "Node", name: node },
         });
       } finally {

@@ -26,44 +26,65 @@ export class SchedulerMetrics {
     const registers = [registry];
     const labelNames = ["result", "profile"];
     this.#attempts = new Counter({
-      ...{ name: "scheduler_schedule_attempts_total", labelNames, registers },
+      name: "scheduler_schedule_attempts_total",
+      labelNames,
+      registers,
       help: "Number of attempts to schedule pods, by the result.",
     });
     this.#attemptSeconds = new Histogram({
-      ...{ name: "scheduler_scheduling_attempt_duration_seconds", labelNames, registers, buckets: fast },
+      name: "scheduler_scheduling_attempt_duration_seconds",
+      labelNames,
+      registers,
+      buckets: fast,
       help: "Scheduling attempt latency in seconds (scheduling algorithm + binding)",
     });
     this.#algorithmSeconds = new Histogram({
-      ...{ name: "scheduler_scheduling_algorithm_duration_seconds", registers, buckets: fast },
+      name: "scheduler_scheduling_algorithm_duration_seconds",
+      registers,
+      buckets: fast,
       help: "Scheduling algorithm latency in seconds",
     });
     this.#podAttempts = new Histogram({
-      ...{ name: "scheduler_pod_scheduling_attempts", registers, buckets: [1, 2, 4, 8, 16] },
+      name: "scheduler_pod_scheduling_attempts",
+      registers,
+      buckets: [1, 2, 4, 8, 16],
       help: "Number of attempts to successfully schedule a pod.",
     });
     this.#podSeconds = new Histogram({
-      ...{ name: "scheduler_pod_scheduling_sli_duration_seconds", labelNames: ["attempts"], registers, buckets: slow },
+      name: "scheduler_pod_scheduling_sli_duration_seconds",
+      labelNames: ["attempts"],
+      registers,
+      buckets: slow,
       help: "E2e latency for a pod being scheduled, from the time the pod enters the scheduling queue.",
     });
     this.#preemptions = new Counter({
-      ...{ name: "scheduler_preemption_attempts_total", registers },
+      name: "scheduler_preemption_attempts_total",
+      registers,
       help: "Total preemption attempts in the cluster till now",
     });
     this.#victims = new Histogram({
-      ...{ name: "scheduler_preemption_victims", registers, buckets: [1, 2, 4, 8, 16, 32, 64] },
+      name: "scheduler_preemption_victims",
+      registers,
+      buckets: [1, 2, 4, 8, 16, 32, 64],
       help: "Number of selected preemption victims",
     });
     this.#extensionPointSeconds = new Histogram({
-      ...{ name: "scheduler_framework_extension_point_duration_seconds", registers, buckets: finest },
+      name: "scheduler_framework_extension_point_duration_seconds",
+      registers,
+      buckets: finest,
       labelNames: ["extension_point", "status", "profile"],
       help: "Latency for running all plugins of a specific extension point.",
     });
     this.#incoming = new Counter({
-      ...{ name: "scheduler_queue_incoming_pods_total", labelNames: ["queue", "event"], registers },
+      name: "scheduler_queue_incoming_pods_total",
+      labelNames: ["queue", "event"],
+      registers,
       help: "Number of pods added to scheduling queues by event and queue type.",
     });
     new Gauge({
-      ...{ name: "scheduler_pending_pods", labelNames: ["queue"], registers },
+      name: "scheduler_pending_pods",
+      labelNames: ["queue"],
+      registers,
       help: "Number of pending pods, by the queue type.",
       collect() {
         const { inFlight, active, ...others } = queue.counts();
@@ -72,7 +93,9 @@ export class SchedulerMetrics {
       },
     });
     new Gauge({
-      ...{ name: "scheduler_unschedulable_pods", labelNames: ["plugin"], registers },
+      name: "scheduler_unschedulable_pods",
+      labelNames: ["plugin"],
+      registers,
       help: "The number of unschedulable pods broken down by plugin name. A pod counts for every plugin that rejected it.",
       collect() {
         this.reset();

@@ -8,15 +8,21 @@ export function createResourceMetrics(pods: () => readonly corev1.Pod[]): Regist
   const registry = new Registry();
   const gauge = (name: string, help: string, amountsOf: (pod: corev1.Pod) => ResourceAmounts): void =>
     void new Gauge({
-      ...{ name, help, registers: [registry], labelNames: ["namespace", "pod", "node", "scheduler", "priority", "resource", "unit"] },
+      name,
+      help,
+      registers: [registry],
+      labelNames: ["namespace", "pod", "node", "scheduler", "priority", "resource", "unit"],
       collect() {
         this.reset();
         for (const pod of pods()) {
           const { metadata, spec, status } = pod;
           if (spec?.nodeName && (status?.phase === "Succeeded" || status?.phase === "Failed")) continue;
           const about = {
-            ...{ namespace: metadata?.namespace ?? "", pod: metadata?.name ?? "", node: spec?.nodeName ?? "" },
-            ...{ scheduler: spec?.schedulerName ?? "", priority: spec?.priority === undefined ? "" : String(spec.priority) },
+            namespace: metadata?.namespace ?? "",
+            pod: metadata?.name ?? "",
+            node: spec?.nodeName ?? "",
+            scheduler: spec?.schedulerName ?? "",
+            priority: spec?.priority === undefined ? "" : String(spec.priority),
           };
           for (const [resource, unit, value] of amountsIn(amountsOf(pod))) if (value !== 0) this.set({ ...about, resource, unit }, value);
         }

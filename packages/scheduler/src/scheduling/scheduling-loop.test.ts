@@ -24,7 +24,12 @@ async function start(nodes: readonly string[], extenders: readonly Extender[] = 
     } as corev1.Node);
   const link = new FaultyClient(client, { clock });
   const loop = new SchedulingLoop({
-    ...{ client: link, informers, clock, random, logger: silentLogger, metrics: new Registry() },
+    client: link,
+    informers,
+    clock,
+    random,
+    logger: silentLogger,
+    metrics: new Registry(),
     recorder: () => ({ event: (about, _, reason) => events.push(`${reason} ${about.name}`) }),
     profiles: [{ schedulerName: "default-scheduler", plugins: defaultPlugins, isPreempting: true }, ...more],
     initialBackoffMs: 1_000,

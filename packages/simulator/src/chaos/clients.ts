@@ -37,7 +37,11 @@ export async function runClient(
     while (!signal.aborted) {
       const kind = (["get", "put", "cas"] as const)[random.below(3)] ?? "get";
       const operation: Operation = {
-        ...{ id: history.operations.length, client, kind, key: keys[random.below(keys.length)] as string, calledAt: performance.now() },
+        id: history.operations.length,
+        client,
+        kind,
+        key: keys[random.below(keys.length)] as string,
+        calledAt: performance.now(),
         ...(kind === "get" ? {} : { value: history.nextValue() }),
         ...(kind === "cas" ? { expected: known } : {}),
       };

@@ -69,8 +69,13 @@ async function attack(members: Members, options: ChaosOptions): Promise<ChaosRes
     await watching;
     const unknown = history.operations.filter(({ returnedAt }) => returnedAt === undefined).length;
     return {
-      ...{ operations: history.operations.length, unknown, acknowledged: history.acknowledged.length },
-      ...{ faults, roomless: members.roomless, revisions: seen.length, broken: [...broken, ...members.ends] },
+      operations: history.operations.length,
+      unknown,
+      acknowledged: history.acknowledged.length,
+      faults,
+      roomless: members.roomless,
+      revisions: seen.length,
+      broken: [...broken, ...members.ends],
     };
   } finally {
     stop.abort(new Error("over"));

@@ -28,16 +28,25 @@ export async function openStore(member: StoreMember, process: SimulatedProcess, 
   const data = await openData(plant.folder(member.disk.folder(process), member), clock, member.firstMembers);
   const transport = new SimulatedTransport({
     id: member.id,
-    ...{ process, network, peer },
+    process,
+    network,
+    peer,
     backend: data.backend,
-    ...{ clusterID, random, clock, logger, counts: member.counts },
+    clusterID,
+    random,
+    clock,
+    logger,
+    counts: member.counts,
     logBegin: () => data.memoryLog.firstIndex() - 1,
     onSent: (message) => observer.onMessageSent(member, message),
   });
   const replica = new Replica(
     {
       memberID: member.id,
-      ...{ clusterID, heartbeatMs, electionTicks, maxRequestBytes },
+      clusterID,
+      heartbeatMs,
+      electionTicks,
+      maxRequestBytes,
       snapshotCount: options.snapshotCount,
       // Whatever happens to others while a deletion is written down happens here.
       deferredKeysMin: 1,
@@ -49,8 +58,12 @@ export async function openStore(member: StoreMember, process: SimulatedProcess, 
   const leases = new LeaseKeeper(replica, transport, clock, logger, options.leaseCheckpointEverySeconds);
   // Not strict: that counts members that told their name, which real processes do. The operator has rules of its own.
   const membership = new MembershipChanges({
-    ...{ replica, forwarder: transport, clock, logger },
-    ...{ isStrict: false, learnersMax: 1 },
+    replica,
+    forwarder: transport,
+    clock,
+    logger,
+    isStrict: false,
+    learnersMax: 1,
   });
   return { ...data, replica, transport, leases, membership };
 }

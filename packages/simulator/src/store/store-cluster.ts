@@ -91,7 +91,10 @@ export class StoreCluster {
     const rate = 1 + options.clockSkew * (2 * loop.random.next() - 1);
     const disk = new SimulatedDisk(loop, `member-${id}`, this.defaultFsync);
     const services = {
-      ...{ network, options, observer, plant },
+      network,
+      options,
+      observer,
+      plant,
       logger: coverage.logger((line) => loop.trace(`member ${id} ${line}`)),
       peer: (other: MemberID) => this.member(other),
       peerAt: (other: string) => this.members.find((member) => member.url === other),

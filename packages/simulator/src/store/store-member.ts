@@ -252,7 +252,10 @@ export class StoreMember {
   #createReceiver(process: SimulatedProcess, clock: SkewedClock): StateReceiver {
     const { plant } = this.services;
     return new StateReceiver({
-      ...{ clusterID, clock, counts: this.counts, logger: this.services.logger },
+      clusterID,
+      clock,
+      counts: this.counts,
+      logger: this.services.logger,
       partials: plant.partials(this.disk.partials(process), this),
       // What it waits for ends with the process.
       signal: new AbortController().signal,
@@ -271,7 +274,12 @@ export class StoreMember {
     const { options, network, logger, plant, peerAt } = this.services;
     const clock = this.#clock as SkewedClock;
     const recovery = new Recovery<OpenedStore>({
-      ...{ clusterID, memberID: this.id, name: `${this.id}`, dataDir: this.disk.label, clock, logger },
+      clusterID,
+      memberID: this.id,
+      name: `${this.id}`,
+      dataDir: this.disk.label,
+      clock,
+      logger,
       mark: plant.mark(this.disk.mark),
       partials: plant.partials(this.disk.partials(process), this),
       initialMembers: this.services.known(),
@@ -319,7 +327,10 @@ export class StoreMember {
       backend: forwardTo(() => this.#running().backend),
       leases: forwardTo(() => this.#running().leases),
       membership: forwardTo(() => this.#running().membership),
-      ...{ clock, random, txnOpsMax, maxRequestBytes },
+      clock,
+      random,
+      txnOpsMax,
+      maxRequestBytes,
       logger: this.services.logger,
       quotaBytes: -1,
       bcryptCost: 4,

@@ -30,7 +30,11 @@ export class ClusterAdmin {
     );
     return Promise.all(
       members.map(async ({ ID: id, name, peerURLs, clientURLs, isLearner }) => ({
-        ...{ id, name, peerURLs, clientURLs, isLearner },
+        id,
+        name,
+        peerURLs,
+        clientURLs,
+        isLearner,
         isUp: await this.#isUp(clientURLs),
       })),
     );

@@ -27,15 +27,32 @@ export async function askStatus(endpoint: string, access: EndpointAccess): Promi
     const { header, ...status } = await call(endpoint, access);
     const id = header?.memberId ?? 0n;
     return {
-      ...{ endpoint, id, version: status.version, isLearner: status.isLearner, errors: status.errors },
+      endpoint,
+      id,
+      version: status.version,
+      isLearner: status.isLearner,
+      errors: status.errors,
       role: status.leader === id ? "leader" : status.isLearner ? "learner" : "follower",
-      ...{ term: status.raftTerm, commit: status.raftIndex, applied: status.raftAppliedIndex },
-      ...{ dbSizeBytes: status.dbSize, dbSizeInUseBytes: status.dbSizeInUse },
+      term: status.raftTerm,
+      commit: status.raftIndex,
+      applied: status.raftAppliedIndex,
+      dbSizeBytes: status.dbSize,
+      dbSizeInUseBytes: status.dbSizeInUse,
     };
   } catch (error) {
     return {
-      ...{ endpoint, id: 0n, version: "", role: "unknown", isLearner: false, term: 0, commit: 0, applied: 0 },
-      ...{ dbSizeBytes: 0, dbSizeInUseBytes: 0, errors: [], failure: detailsOf(error) },
+      endpoint,
+      id: 0n,
+      version: "",
+      role: "unknown",
+      isLearner: false,
+      term: 0,
+      commit: 0,
+      applied: 0,
+      dbSizeBytes: 0,
+      dbSizeInUseBytes: 0,
+      errors: [],
+      failure: detailsOf(error),
     };
   }
 }

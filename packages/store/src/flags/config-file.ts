@@ -17,13 +17,22 @@ export interface ConfigFile {
 /** Keys of the two groups, by the flag that says the same. */
 const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "client-transport-security": {
-    ...{ "cert-file": "cert-file", "key-file": "key-file", "client-cert-file": "client-cert-file", "client-key-file": "client-key-file" },
-    ...{ "client-cert-auth": "client-cert-auth", "trusted-ca-file": "trusted-ca-file", "auto-tls": "auto-tls" },
+    "cert-file": "cert-file",
+    "key-file": "key-file",
+    "client-cert-file": "client-cert-file",
+    "client-key-file": "client-key-file",
+    "client-cert-auth": "client-cert-auth",
+    "trusted-ca-file": "trusted-ca-file",
+    "auto-tls": "auto-tls",
   },
   "peer-transport-security": {
-    ...{ "cert-file": "peer-cert-file", "key-file": "peer-key-file", "trusted-ca-file": "peer-trusted-ca-file" },
-    ...{ "client-cert-file": "peer-client-cert-file", "client-key-file": "peer-client-key-file", "auto-tls": "peer-auto-tls" },
-    ...{ "client-cert-auth": "peer-client-cert-auth" },
+    "cert-file": "peer-cert-file",
+    "key-file": "peer-key-file",
+    "trusted-ca-file": "peer-trusted-ca-file",
+    "client-cert-file": "peer-client-cert-file",
+    "client-key-file": "peer-client-key-file",
+    "auto-tls": "peer-auto-tls",
+    "client-cert-auth": "peer-client-cert-auth",
   },
 };
 

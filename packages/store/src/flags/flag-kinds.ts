@@ -36,7 +36,10 @@ export const timeFlag = (description: string, defaultMs: number): FlagSpec<numbe
 
 export function choiceFlag(description: string, defaultValue: string, choices: readonly string[]): FlagSpec<string> {
   return {
-    ...{ description, default: defaultValue, placeholder: choices.join("|"), isSwitch: false },
+    description,
+    default: defaultValue,
+    placeholder: choices.join("|"),
+    isSwitch: false,
     parse: (text) => {
       if (!choices.includes(text)) throw new Error("invalid value");
       return text;
@@ -47,7 +50,10 @@ export function choiceFlag(description: string, defaultValue: string, choices: r
 /** Addresses, separated by commas: scheme and "host:port". Upstream: types.NewURLs. */
 export function urlsFlag(description: string, defaultValue: readonly string[] = []): FlagSpec<readonly string[]> {
   return {
-    ...{ description, default: defaultValue, placeholder: "urls", isSwitch: false },
+    description,
+    default: defaultValue,
+    placeholder: "urls",
+    isSwitch: false,
     parse: (text) => (text === "" ? [] : text.split(",").map((url) => parseURL(url.trim()))),
   };
 }

@@ -58,9 +58,15 @@ describe("a damaged row", () => {
       (error) => failures.push(error),
     );
     catchUp.watches.add({
-      ...{ id: 1, startRevision: 2, range: { start: "a", end: undefined } },
+      id: 1,
+      startRevision: 2,
+      range: { start: "a", end: undefined },
       sink: { isWritable: () => true, sendEvents: () => {}, sendCompacted: () => {} },
-      ...{ skipPuts: false, skipDeletes: false, wantsPrevious: false, wantsProgress: false, wantsFragments: false },
+      skipPuts: false,
+      skipDeletes: false,
+      wantsPrevious: false,
+      wantsProgress: false,
+      wantsFragments: false,
     });
     for (let run = turns.shift(); run !== undefined; run = turns.shift()) run();
     expect(failures).toEqual([damaged]);

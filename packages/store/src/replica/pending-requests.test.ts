@@ -3,7 +3,12 @@ import { PendingRequests } from "./pending-requests.js";
 describe("PendingRequests", () => {
   const ended: string[] = [];
   const request = (name: string, arrivedMs: number): Parameters<PendingRequests["add"]>[0] => ({
-    ...{ command: {}, arrivedMs, proposedMs: 0, isForwarded: false, sizeBytes: 0, term: 0 },
+    command: {},
+    arrivedMs,
+    proposedMs: 0,
+    isForwarded: false,
+    sizeBytes: 0,
+    term: 0,
     resolve: () => void ended.push(`${name} answered`),
     reject: (error) => void ended.push(`${name} ${String(error)}`),
   });

@@ -116,7 +116,10 @@ export class Replica {
     this.#truncation = new LogTruncation(config, parts);
     this.dropper = new RowDropper(state.space, clock, (error) => this.#fail(error));
     this.ticker = new Ticker({
-      ...{ clock, logger: parts.logger, heartbeatMs: config.heartbeatMs, isLeader: () => this.#isLeader },
+      clock,
+      logger: parts.logger,
+      heartbeatMs: config.heartbeatMs,
+      isLeader: () => this.#isLeader,
       onTick: () => {
         this.#proposals.endOverdue();
         this.stall.look();
@@ -127,7 +130,10 @@ export class Replica {
       },
     });
     this.stall = new LogStall({
-      ...{ clock, logger: parts.logger, boundMs: config.diskStallMs ?? this.#electionMs, lookEveryMs: config.heartbeatMs },
+      clock,
+      logger: parts.logger,
+      boundMs: config.diskStallMs ?? this.#electionMs,
+      lookEveryMs: config.heartbeatMs,
       onStalled: () => void this.#askSuccessor(),
     });
     this.#firstQuorum = new FirstQuorum({
@@ -138,8 +144,14 @@ export class Replica {
     });
     this.#leaderSeenMs = clock.monotonicMs();
     this.#proposals = new Proposals({
-      ...{ clock, random, memberID: config.memberID, maxRequestBytes: config.maxRequestBytes, times: parts.times },
-      ...{ heartbeatMs: config.heartbeatMs, electionMs: this.#electionMs, node: () => this.node },
+      clock,
+      random,
+      memberID: config.memberID,
+      maxRequestBytes: config.maxRequestBytes,
+      times: parts.times,
+      heartbeatMs: config.heartbeatMs,
+      electionMs: this.#electionMs,
+      node: () => this.node,
       refusal: () => this.#refusal(),
       onProposed: () => {
         this.#schedulePump();
@@ -157,7 +169,11 @@ export class Replica {
     this.#catchUp = new CatchUp(state.space, parts.nextTurn, (error) => this.#fail(error));
     this.watches = this.#catchUp.watches;
     this.#deletions = new DeletionWriter({
-      ...{ clock, space: state.space, backend: parts.backend, nextTurn: parts.nextTurn, watches: this.watches },
+      clock,
+      space: state.space,
+      backend: parts.backend,
+      nextTurn: parts.nextTurn,
+      watches: this.watches,
       ...(config.deferredKeysMin === undefined ? {} : { keysMin: config.deferredKeysMin }),
       onFailed: (error) => this.#fail(error),
     });
@@ -174,9 +190,19 @@ export class Replica {
     this.peers = new KnownPeers({ memberID, initialPeers, members: () => state.members, transport: parts.transport });
     this.#applier = new Applier(
       {
-        ...{ clock, state, memberID, node: this.node, electionMs: this.#electionMs, nextTurn: parts.nextTurn },
-        ...{ backend: parts.backend, archive: parts.archive, times: parts.times },
-        ...{ proposals: this.#proposals, reads: this.#reads, watches: this.watches, isLeader: () => this.#isLeader },
+        clock,
+        state,
+        memberID,
+        node: this.node,
+        electionMs: this.#electionMs,
+        nextTurn: parts.nextTurn,
+        backend: parts.backend,
+        archive: parts.archive,
+        times: parts.times,
+        proposals: this.#proposals,
+        reads: this.#reads,
+        watches: this.watches,
+        isLeader: () => this.#isLeader,
         onChanged: (revisionBefore) => this.#deletions.onApplied(revisionBefore),
         onRoom: () => this.#schedulePump(),
         onMembershipChanged: (isSelfRemoved) => {

@@ -101,11 +101,22 @@ class World {
     };
     const replica = new Replica(
       {
-        ...{ memberID: id, clusterID: 9n, heartbeatMs: 100, electionTicks: 10 },
-        ...{ snapshotCount: 10_000, catchUpEntries: 5_000, maxRequestBytes: 1_000_000 },
+        memberID: id,
+        clusterID: 9n,
+        heartbeatMs: 100,
+        electionTicks: 10,
+        snapshotCount: 10_000,
+        catchUpEntries: 5_000,
+        maxRequestBytes: 1_000_000,
       },
       {
-        ...{ clock, random: new SeededRandom(Number(id)), logger: silentLogger, backend, log, transport, times },
+        clock,
+        random: new SeededRandom(Number(id)),
+        logger: silentLogger,
+        backend,
+        log,
+        transport,
+        times,
         nextTurn: (run) => void clock.after(0, run),
         state: new StateMachine({ backend }),
         memoryLog: new MemoryLog({ hardState, entries }),
@@ -257,8 +268,14 @@ describe("the line about a slow request", () => {
 
   it("names fanout when watchers take long", async () => {
     leader.watches.add({
-      ...{ id: 1, range: { start: keyFromBytes(Buffer.from("a")), end: undefined }, startRevision: 0, skipPuts: false, skipDeletes: false },
-      ...{ wantsPrevious: false, wantsProgress: false, wantsFragments: false },
+      id: 1,
+      range: { start: keyFromBytes(Buffer.from("a")), end: undefined },
+      startRevision: 0,
+      skipPuts: false,
+      skipDeletes: false,
+      wantsPrevious: false,
+      wantsProgress: false,
+      wantsFragments: false,
       sink: { isWritable: () => true, sendEvents: () => world.clock.block(350), sendCompacted: () => {} },
     });
     const answer = leader.propose(put("a"));

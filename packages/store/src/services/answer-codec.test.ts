@@ -44,7 +44,8 @@ describe("answers to transactions", () => {
         { kind: "txn", revision, succeeded, responses: [] },
       ] as const;
       const expected = etcdserverpb.TxnResponse.fromPartial({
-        ...{ header, succeeded },
+        header,
+        succeeded,
         responses: [
           { response: { $case: "responsePut", value: { header: { revision }, prevKv: kvs[0] } } },
           { response: { $case: "responseDeleteRange", value: { header: { revision }, deleted: kvs.length, prevKvs: kvs } } },
@@ -74,7 +75,9 @@ describe("watch answers", () => {
         for (const header of [...headers, ...headers]) {
           const encoded = events.map(([event, previous]) => encodeEvent(event, previous));
           const expected = etcdserverpb.WatchResponse.fromPartial({
-            ...{ header, watchId: watchID, fragment },
+            header,
+            watchId: watchID,
+            fragment,
             events: events.map(([{ type, value }, previous]) => ({
               type: type === "put" ? mvccpb.Event_EventType.PUT : mvccpb.Event_EventType.DELETE,
               kv: mvccpb.KeyValue.decode(value),

@@ -120,7 +120,12 @@ export function createRevisionIs(key: Buffer, revision: number): etcdserverpb.Co
 /** The first key under a prefix when sorted by create revision; of those created up to a revision (0: all). */
 function byAge(prefix: Buffer, sortOrder: etcdserverpb.RangeRequest_SortOrder, maxCreateRevision: number): etcdserverpb.RangeRequest {
   return etcdserverpb.RangeRequest.fromPartial({
-    ...{ key: prefix, rangeEnd: prefixEnd(prefix), limit: 1, sortOrder, sortTarget: SortTarget.CREATE, maxCreateRevision },
+    key: prefix,
+    rangeEnd: prefixEnd(prefix),
+    limit: 1,
+    sortOrder,
+    sortTarget: SortTarget.CREATE,
+    maxCreateRevision,
   });
 }
 

@@ -66,7 +66,11 @@ describe("decode() of custom resources", () => {
       },
     };
     expect(decodeSpec(props, { a: null, b: null, c: null, d: null, e: [null, 1], f: { x: null } }).spec).toEqual({
-      ...{ a: null, c: 3, d: null, e: [4, 1], f: { x: 5 } },
+      a: null,
+      c: 3,
+      d: null,
+      e: [4, 1],
+      f: { x: 5 },
     });
   });
 

@@ -23,10 +23,16 @@ function namespaceWith(...quotas: ResourceQuota[]): { attempt: (facts: WriteFact
   const reader = new MemoryReader();
   reader.put(resourceQuotas, ...quotas);
   const plugin = resourceQuota({
-    ...{ reader, changer: reader, clock: new ManualClock(), random: new SeededRandom(1) },
-    ...{ resources: () => new ServedResources([]), webhooks: { call: () => Promise.reject(new Error("there are no webhooks")) } },
+    reader,
+    changer: reader,
+    clock: new ManualClock(),
+    random: new SeededRandom(1),
+    resources: () => new ServedResources([]),
+    webhooks: { call: () => Promise.reject(new Error("there are no webhooks")) },
     create: () => Promise.reject(new Error("nothing is made here")),
-    ...{ enabled: [], disabled: [], tolerationSeconds: { notReady: 0, unreachable: 0 } },
+    enabled: [],
+    disabled: [],
+    tolerationSeconds: { notReady: 0, unreachable: 0 },
   });
   return {
     attempt: async (facts) => {

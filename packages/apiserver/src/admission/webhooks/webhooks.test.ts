@@ -81,7 +81,11 @@ describe("validating webhooks", () => {
     expect(seen).toMatchObject({
       kind: { group: "", version: "v1", kind: "ConfigMap" },
       resource: { group: "", version: "v1", resource: "configmaps" },
-      ...{ name: "a", namespace: "default", operation: "CREATE", dryRun: false, oldObject: null },
+      name: "a",
+      namespace: "default",
+      operation: "CREATE",
+      dryRun: false,
+      oldObject: null,
       object: { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a", namespace: "default" } },
       userInfo: { username: "tester", groups: ["system:authenticated"] },
     });
@@ -136,7 +140,8 @@ describe("validating webhooks", () => {
     };
     await configure("Validating", { either: { does, rules }, exact: { does, rules, matchPolicy: "Exact" } });
     const spec = {
-      ...{ scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "d" }, maxReplicas: 2 },
+      scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "d" },
+      maxReplicas: 2,
       metrics: [{ type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 50 } } }],
     };
     const answer = await front.request("POST", "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers", {

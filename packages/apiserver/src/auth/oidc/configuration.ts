@@ -38,7 +38,9 @@ export interface JWTIssuer {
 
 const mapping = { claim: true, prefix: true, expression: true } as const;
 const knownFields: Known = {
-  ...{ apiVersion: true, kind: true, anonymous: { enabled: true, conditions: [{ path: true }] } },
+  apiVersion: true,
+  kind: true,
+  anonymous: { enabled: true, conditions: [{ path: true }] },
   jwt: [
     {
       issuer: {

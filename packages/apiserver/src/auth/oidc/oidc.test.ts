@@ -28,8 +28,14 @@ beforeAll(async () => {
 }, 60_000);
 
 const flags = {
-  ...{ oidcIssuerUrl: url, oidcClientId: "lenj", oidcUsernameClaim: "sub", oidcUsernamePrefix: "", oidcGroupsClaim: "roles" },
-  ...{ oidcGroupsPrefix: "id:", oidcRequiredClaim: ["tenant=a"], oidcSigningAlgs: ["RS256"] },
+  oidcIssuerUrl: url,
+  oidcClientId: "lenj",
+  oidcUsernameClaim: "sub",
+  oidcUsernamePrefix: "",
+  oidcGroupsClaim: "roles",
+  oidcGroupsPrefix: "id:",
+  oidcRequiredClaim: ["tenant=a"],
+  oidcSigningAlgs: ["RS256"],
 };
 
 function server(

@@ -19,7 +19,9 @@ export function reportDangling({ reader, changer, clock }: { reader: ObjectReade
     const isSaid = ({ status: said }: FlowSchema): boolean => said?.conditions?.find(({ type }) => type === "Dangling")?.status === status;
     if (isSaid(schema)) return;
     const condition: flowcontrolv1.FlowSchemaCondition = {
-      ...{ type: "Dangling", status, reason: isThere ? "Found" : "NotFound" },
+      type: "Dangling",
+      status,
+      reason: isThere ? "Found" : "NotFound",
       lastTransitionTime: new Date(clock.wallMs()).toISOString().replace(/\.\d+Z$/, "Z"),
       message: `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)} ${isThere ? "and it exists" : "but there is no such object"}`,
     };

@@ -11,7 +11,10 @@ const series: readonly (readonly [name: string, help: string, read: (level: Prio
 export function showLevels(registry: Registry, levels: ReadonlyMap<string, PriorityLevel>): void {
   for (const [name, help, read] of series)
     new Gauge({
-      ...{ name: `apiserver_flowcontrol_${name}`, help, labelNames: ["priority_level"], registers: [registry] },
+      name: `apiserver_flowcontrol_${name}`,
+      help,
+      labelNames: ["priority_level"],
+      registers: [registry],
       collect() {
         this.reset();
         for (const [label, level] of levels) this.set({ priority_level: label }, read(level));

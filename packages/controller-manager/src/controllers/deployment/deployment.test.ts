@@ -207,7 +207,9 @@ describe("deployment controller", () => {
     const template = { metadata: { labels }, spec: { containers: [{ name: "web", image: "web:1" }] } };
     const cluster = await start(async (client) => {
       await client.seed(resources.replicaSets, {
-        ...{ apiVersion: "apps/v1", kind: "ReplicaSet", metadata: { name: "web-old", namespace: "shop", labels, annotations } },
+        apiVersion: "apps/v1",
+        kind: "ReplicaSet",
+        metadata: { name: "web-old", namespace: "shop", labels, annotations },
         spec: { replicas: 3, selector: { matchLabels: labels }, template },
       } as appsv1.ReplicaSet);
     });

@@ -27,7 +27,9 @@ export function planDeviceEviction({ object: pod, devices, nowMs }: ObservedDevi
   if (dueMs > nowMs) return { requeueAfterMs: dueMs - nowMs };
   const because = "a device of its claims has a taint that is not tolerated";
   const condition: corev1.PodCondition = {
-    ...{ type: "DisruptionTarget", status: "True", reason: "DeletionByDeviceTaintManager" },
+    type: "DisruptionTarget",
+    status: "True",
+    reason: "DeletionByDeviceTaintManager",
     message: "Device Taint manager: deleting due to NoExecute taint",
     lastTransitionTime: formatTime(nowMs),
   };
@@ -76,7 +78,11 @@ export function createDeviceTaintEvictionController(context: ControllerContext):
       .flatMap(({ taints }) => taints ?? []);
   };
   return defineController(context, {
-    ...{ apiVersion: "v1", kind: "Pod", name: "device_taint_eviction", component: "device-taint-eviction", resource: resources.pods },
+    apiVersion: "v1",
+    kind: "Pod",
+    name: "device_taint_eviction",
+    component: "device-taint-eviction",
+    resource: resources.pods,
     watches: [
       watch(pods, (pod) => ((pod.spec?.resourceClaims ?? []).length > 0 ? itself(pod) : [])),
       watch(claims, usersOf),

@@ -8,7 +8,9 @@ const device = { driver: "gpu.example.com", pool: "n1", device: "gpu-0" };
 const slice = (taints: resourcev1.DeviceTaint[]): resourcev1.ResourceSlice => ({
   metadata: { name: "n1-gpus" },
   spec: {
-    ...{ driver: device.driver, nodeName: "n1", pool: { name: "n1", generation: 1, resourceSliceCount: 1 } },
+    driver: device.driver,
+    nodeName: "n1",
+    pool: { name: "n1", generation: 1, resourceSliceCount: 1 },
     devices: [{ name: device.device, taints }],
   },
 });

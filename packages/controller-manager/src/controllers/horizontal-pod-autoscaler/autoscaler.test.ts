@@ -14,7 +14,14 @@ const noHistory: History = { recommendations: [], rescales: [] };
 
 describe("normalize()", () => {
   const wish = (over: Partial<Wish>): Wish => ({
-    ...{ current: 10, wanted: 10, min: 1, max: 100, behavior: undefined, history: noHistory, downscaleStabilizationMs: 300_000, nowMs },
+    current: 10,
+    wanted: 10,
+    min: 1,
+    max: 100,
+    behavior: undefined,
+    history: noHistory,
+    downscaleStabilizationMs: 300_000,
+    nowMs,
     ...over,
   });
   const rules = (over: autoscalingv2.HPAScalingRules): autoscalingv2.HPAScalingRules => ({ selectPolicy: "Max", ...over });
@@ -102,7 +109,8 @@ describe("planAutoscaler()", () => {
       metadata: { name: "web", namespace: "default" },
       spec: {
         scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" },
-        ...{ minReplicas: 1, maxReplicas: 10 },
+        minReplicas: 1,
+        maxReplicas: 10,
         metrics: [{ type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 50 } } }],
         ...over.spec,
       },
@@ -112,9 +120,16 @@ describe("planAutoscaler()", () => {
       resource: { group: "apps", version: "v1", resource: "deployments" },
     },
     pods: [pod("a"), pod("b")],
-    ...{ rivals: [], readings: [samples({ a: 50, b: 50 })], history: noHistory, nowMs },
+    rivals: [],
+    readings: [samples({ a: 50, b: 50 })],
+    history: noHistory,
+    nowMs,
     settings: {
-      ...{ syncPeriodMs: 15_000, tolerance: 0.1, downscaleStabilizationMs: 0, cpuInitializationMs: 300_000, initialReadinessMs: 30_000 },
+      syncPeriodMs: 15_000,
+      tolerance: 0.1,
+      downscaleStabilizationMs: 0,
+      cpuInitializationMs: 300_000,
+      initialReadinessMs: 30_000,
     },
     ...over,
   });
@@ -140,7 +155,8 @@ describe("planAutoscaler()", () => {
       "ScalingLimited=False DesiredWithinRange",
     ]);
     expect(status).toMatchObject({
-      ...{ currentReplicas: 2, desiredReplicas: 2 },
+      currentReplicas: 2,
+      desiredReplicas: 2,
       currentMetrics: [{ type: "Resource", resource: { name: "cpu", current: { averageUtilization: 52, averageValue: "52m" } } }],
     });
   });
@@ -306,7 +322,8 @@ describe("horizontal pod autoscaler", () => {
       metadata: key,
       spec: {
         scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" },
-        ...{ minReplicas: 1, maxReplicas: 5 },
+        minReplicas: 1,
+        maxReplicas: 5,
         metrics: [{ type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 50 } } }],
       },
     } as KubeObject);

@@ -101,7 +101,10 @@ function choose(observed: ObservedAutoscaler, current: number): Choice {
   const { spec } = observed.object;
   const [min, max] = [spec?.minReplicas ?? 1, spec?.maxReplicas ?? 1];
   const fixed = (replicas: number, why: string, conditions: readonly Condition[] = []): Choice => ({
-    ...{ replicas, why, conditions, events: [] },
+    replicas,
+    why,
+    conditions,
+    events: [],
     metrics: observed.object.status?.currentMetrics ?? [],
   });
   if (current === 0 && min !== 0) {
@@ -168,7 +171,13 @@ function chooseByMetrics(
   }
   const wanted = best?.replicas ?? current;
   const { replicas, ability, limit } = normalize({
-    ...{ current, wanted, min, max, behavior, history, nowMs },
+    current,
+    wanted,
+    min,
+    max,
+    behavior,
+    history,
+    nowMs,
     downscaleStabilizationMs: settings.downscaleStabilizationMs,
   });
   const message = `the HPA was able to successfully calculate a replica count from ${best?.name ?? ""}`;

@@ -16,7 +16,10 @@ const job = (completionMode: batchv1.CompletionMode): batchv1.Job => ({
   kind: "Job",
   metadata: key,
   spec: {
-    ...{ parallelism: 3, completions: COMPLETIONS, backoffLimit: 1_000, completionMode },
+    parallelism: 3,
+    completions: COMPLETIONS,
+    backoffLimit: 1_000,
+    completionMode,
     template: { spec: { restartPolicy: "Never", containers: [{ name: "main", image: "work:1" }] } },
   },
 });

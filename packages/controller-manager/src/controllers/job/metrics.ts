@@ -25,7 +25,10 @@ export function countJobs(
   const registers = [registry];
   const syncLabels = ["completion_mode", "result", "action"];
   const syncSeconds = new Histogram({
-    ...{ name: "job_controller_job_sync_duration_seconds", help: "The time it took to sync a job", labelNames: syncLabels, registers },
+    name: "job_controller_job_sync_duration_seconds",
+    help: "The time it took to sync a job",
+    labelNames: syncLabels,
+    registers,
     buckets: exponentialBuckets(0.004, 2, 15),
   });
   const syncs = new Counter({ name: "job_controller_job_syncs_total", help: "The number of job syncs", labelNames: syncLabels, registers });

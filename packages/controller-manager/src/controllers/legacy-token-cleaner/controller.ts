@@ -56,7 +56,10 @@ export function createLegacyTokenCleaner(context: ControllerContext): Controller
       // Nobody asks about tokens that stay anyway.
       if (!isAutomatic) return undefined;
       return {
-        ...{ object, isAutomatic, nowMs: clock.wallMs(), periodMs: config.legacyTokenCleanUpPeriodMs },
+        object,
+        isAutomatic,
+        nowMs: clock.wallMs(),
+        periodMs: config.legacyTokenCleanUpPeriodMs,
         // Pods name secrets in many places: any mention counts.
         isInUse: pods.lister.list(namespace).some(({ spec }) => JSON.stringify(spec).includes(JSON.stringify(name))),
         trackedSinceMs: await trackedSince(signal),

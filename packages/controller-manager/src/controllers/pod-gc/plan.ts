@@ -44,7 +44,10 @@ export function planCollection({ pods, nodes, goneNodes, terminatedMax, nowMs }:
     "its node is gone",
     [
       {
-        ...{ type: "DisruptionTarget", status: "True", reason: "DeletionByPodGC", message: "PodGC: node no longer exists" },
+        type: "DisruptionTarget",
+        status: "True",
+        reason: "DeletionByPodGC",
+        message: "PodGC: node no longer exists",
         lastTransitionTime: formatTime(nowMs),
       },
     ],

@@ -47,7 +47,11 @@ function mistakeIn(
   const fields: Record<string, CelType> = {};
   const compileHere = (source: string): CelType => {
     const variables = {
-      ...{ object: type, oldObject: type, request: requestType, authorizer: parseType("Authorizer"), namespaceObject: dynType },
+      object: type,
+      oldObject: type,
+      request: requestType,
+      authorizer: parseType("Authorizer"),
+      namespaceObject: dynType,
       ...(spec.paramKind !== undefined && { params }),
       variables: structType("kubernetes.variables", fields),
     };

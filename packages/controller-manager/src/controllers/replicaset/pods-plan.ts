@@ -43,7 +43,9 @@ export function planPods(observed: ObservedReplicas): PodsPlan {
       // Which of them are gone after a refusal only the cache will tell.
       const gone = failure === undefined ? removed : new Set<corev1.Pod>();
       return replicaSetStatus({
-        ...{ replicaSet, nowMs, failure: failureOf(failure) },
+        replicaSet,
+        nowMs,
+        failure: failureOf(failure),
         activePods: [...activePods.filter((pod) => !gone.has(pod)), ...created],
         terminatingPods: [...terminatingPods, ...[...gone].filter(isEndingSlowly)],
       });

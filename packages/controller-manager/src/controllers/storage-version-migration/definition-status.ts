@@ -60,7 +60,9 @@ async function applyStatus({ client, migration, nowMs, signal }: Occasion, decid
     const { storedVersions, ...said } = decide(definition);
     const conditions = [{ type: condition, ...said, lastTransitionTime: formatTime(nowMs), observedGeneration: generation }];
     const body = {
-      ...{ apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", metadata: { name, resourceVersion } },
+      apiVersion: "apiextensions.k8s.io/v1",
+      kind: "CustomResourceDefinition",
+      metadata: { name, resourceVersion },
       status: { conditions, ...(storedVersions !== undefined && { storedVersions }) },
     };
     try {

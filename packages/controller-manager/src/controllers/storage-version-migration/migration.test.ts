@@ -9,7 +9,14 @@ const definitions = { group: "apiextensions.k8s.io", version: "v1", resource: "c
 const shirts = { group: "example.com", version: "v1", resource: "shirts" } as const;
 const verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
 const served = (resource: string, some: Partial<ServedResource> = {}): ServedResource => ({
-  ...{ group: "example.com", version: "v1", resource, kind: "Shirt", namespaced: true, verbs, subresources: [], ...some },
+  group: "example.com",
+  version: "v1",
+  resource,
+  kind: "Shirt",
+  namespaced: true,
+  verbs,
+  subresources: [],
+  ...some,
 });
 const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
 
@@ -64,7 +71,9 @@ it("writes what is stored in another version, and then says that none is left", 
   expect(definition.status?.storedVersions).toEqual(["v2"]);
   expect(definition.status?.conditions).toContainEqual(
     expect.objectContaining({
-      ...{ type: "StorageMigrating", status: "False", reason: "MigrationSucceeded" },
+      type: "StorageMigrating",
+      status: "False",
+      reason: "MigrationSucceeded",
       message: "The migration has succeeded and the stored versions have been updated",
     }),
   );

@@ -39,7 +39,8 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
       }
     }
     return [...users].map(([volume, its]) => ({
-      ...{ volume, pods: its },
+      volume,
+      pods: its,
       elsewhere: attachments.lister.byIndex(BY_VOLUME, volume.metadata?.name ?? "").filter(({ spec }) => spec.nodeName !== nodeName),
     }));
   }
@@ -64,7 +65,11 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
       const ready = node?.status?.conditions?.find(({ type }) => type === "Ready");
       const notReadyMs = ready?.status === "True" ? undefined : clock.wallMs() - (parseTime(ready?.lastTransitionTime) ?? clock.wallMs());
       return {
-        ...{ object: node ?? { metadata: { name } }, isGone: node === undefined, wanted, attachments: own, notReadyMs },
+        object: node ?? { metadata: { name } },
+        isGone: node === undefined,
+        wanted,
+        attachments: own,
+        notReadyMs,
         volumeOf: ({ spec }: storagev1.VolumeAttachment) => volumes.lister.get(undefined, spec.source.persistentVolumeName ?? ""),
       };
     },

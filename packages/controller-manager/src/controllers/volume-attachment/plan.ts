@@ -125,7 +125,9 @@ const isExclusive = ({ spec }: corev1.PersistentVolume): boolean =>
 
 function attachmentOf(name: string, volume: corev1.PersistentVolume, nodeName: string): storagev1.VolumeAttachment {
   return {
-    ...{ apiVersion: "storage.k8s.io/v1", kind: "VolumeAttachment", metadata: { name } },
+    apiVersion: "storage.k8s.io/v1",
+    kind: "VolumeAttachment",
+    metadata: { name },
     spec: { attacher: volume.spec?.csi?.driver ?? "", nodeName, source: { persistentVolumeName: volume.metadata?.name } },
   };
 }
@@ -139,5 +141,7 @@ function report(node: corev1.Node, volumes: readonly corev1.PersistentVolume[]):
 
 const about = (object: corev1.Pod, type: PlannedEvent["type"], reason: string, message: string): PlannedEvent => ({
   about: { object, apiVersion: "v1", kind: "Pod" },
-  ...{ type, reason, message },
+  type,
+  reason,
+  message,
 });

@@ -116,7 +116,10 @@ function createSnapshotWorker(context: ControllerContext): Controller {
   const volumes = informers.informer<corev1.PersistentVolume>(resources.persistentVolumes);
   const snapshots = informers.informer<VolumeSnapshot>(snapshotResources.snapshots);
   return defineController(context, {
-    ...{ apiVersion: snapshotVersion, kind: "VolumeSnapshot", name: "volume_snapshots", component },
+    apiVersion: snapshotVersion,
+    kind: "VolumeSnapshot",
+    name: "volume_snapshots",
+    component,
     resource: snapshotResources.snapshots,
     watches: [watch(snapshots, itself), watch(claims), watch(volumes)],
     observe: async (name, signal) => {
@@ -139,7 +142,10 @@ function createContentWorker(context: ControllerContext): Controller {
   const volumes = informers.informer<corev1.PersistentVolume>(resources.persistentVolumes);
   const contents = informers.informer<VolumeSnapshotContent>(snapshotResources.contents);
   return defineController(context, {
-    ...{ apiVersion: snapshotVersion, kind: "VolumeSnapshotContent", name: "volume_snapshot_contents", component },
+    apiVersion: snapshotVersion,
+    kind: "VolumeSnapshotContent",
+    name: "volume_snapshot_contents",
+    component,
     resource: snapshotResources.contents,
     watches: [watch(contents, itself), watch(volumes)],
     observe: async (name, signal) => {

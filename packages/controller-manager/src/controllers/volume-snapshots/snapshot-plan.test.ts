@@ -11,7 +11,8 @@ it("makes a content only for a snapshot that is seen to be protected: one that i
       classes: [{ metadata: { name: "own" }, driver: "lenj.dev/folder", deletionPolicy: "Delete" }],
       claim: { status: { phase: "Bound" } },
       volume: { metadata: { name: "data", annotations: { "pv.kubernetes.io/provisioned-by": "lenj.dev/folder" } } },
-      ...{ content: undefined, nowMs: 0 },
+      content: undefined,
+      nowMs: 0,
     } as ObservedSnapshot).actions?.map(({ verb, resource }) => `${verb} ${resource.resource}`);
   expect(writesFor([])).toEqual(["update volumesnapshots"]);
   expect(writesFor([boundProtection])).toEqual(["create volumesnapshotcontents"]);

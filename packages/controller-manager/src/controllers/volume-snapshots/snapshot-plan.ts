@@ -92,7 +92,8 @@ function planContent(observed: ObservedSnapshot): Plan {
     requeueAfterMs: lookAgainMs,
     outcomeEvents: [
       {
-        ...{ type: "Normal", reason: "CreatingSnapshot" },
+        type: "Normal",
+        reason: "CreatingSnapshot",
         message: `Waiting for a snapshot ${namespace}/${snapshotName} to be created by the CSI driver.`,
       },
     ],
@@ -106,7 +107,9 @@ function planBound(snapshot: VolumeSnapshot, content: VolumeSnapshotContent): Pl
     content.spec.volumeSnapshotRef.uid === undefined
       ? [
           {
-            ...{ verb: "update", resource: snapshotResources.contents, because: "the snapshot names it" },
+            verb: "update",
+            resource: snapshotResources.contents,
+            because: "the snapshot names it",
             object: changed(content, { spec: { volumeSnapshotRef: { ...content.spec.volumeSnapshotRef, uid } } }),
           },
         ]

@@ -25,7 +25,9 @@ beforeEach(async () => {
   });
   await cluster.client.seed<storagev1.StorageClass>(resources.storageClasses, {
     metadata: { name: "standard" },
-    ...{ provisioner: "lenj.dev/folder", reclaimPolicy: "Delete", volumeBindingMode: "Immediate" },
+    provisioner: "lenj.dev/folder",
+    reclaimPolicy: "Delete",
+    volumeBindingMode: "Immediate",
   });
   for (const { value } of parseYAMLDocuments(manifest)) await cluster.client.create(definitions, value as KubeObject);
   await claim("data", "2Gi");
@@ -36,7 +38,9 @@ async function claim(name: string, storage: string, dataSource?: corev1.TypedLoc
   await cluster.client.create<corev1.PersistentVolumeClaim>(resources.persistentVolumeClaims, {
     metadata: { namespace: "default", name },
     spec: {
-      ...{ storageClassName: "standard", accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } },
+      storageClassName: "standard",
+      accessModes: ["ReadWriteOnce"],
+      resources: { requests: { storage } },
       ...(dataSource !== undefined && { dataSource }),
     },
   });
@@ -50,7 +54,10 @@ const volumeOf = async (name: string): Promise<string | undefined> =>
 
 async function snapshot(name: string, spec: VolumeSnapshot["spec"]): Promise<VolumeSnapshot> {
   await cluster.client.create<VolumeSnapshot>(snapshotResources.snapshots, {
-    ...{ apiVersion: "snapshot.storage.k8s.io/v1", kind: "VolumeSnapshot", metadata: { namespace: "default", name }, spec },
+    apiVersion: "snapshot.storage.k8s.io/v1",
+    kind: "VolumeSnapshot",
+    metadata: { namespace: "default", name },
+    spec,
   });
   await cluster.pass(5_000);
   return cluster.client.get(snapshotResources.snapshots, { namespace: "default", name });
@@ -93,9 +100,13 @@ it("waits for what is missing, and says so", async () => {
 
 it("takes over a copy that was kept", async () => {
   await cluster.client.create<VolumeSnapshotContent>(snapshotResources.contents, {
-    ...{ apiVersion: "snapshot.storage.k8s.io/v1", kind: "VolumeSnapshotContent", metadata: { name: "kept" } },
+    apiVersion: "snapshot.storage.k8s.io/v1",
+    kind: "VolumeSnapshotContent",
+    metadata: { name: "kept" },
     spec: {
-      ...{ deletionPolicy: "Retain", driver: "lenj.dev/folder", source: { snapshotHandle: "old-copy" } },
+      deletionPolicy: "Retain",
+      driver: "lenj.dev/folder",
+      source: { snapshotHandle: "old-copy" },
       volumeSnapshotRef: { namespace: "default", name: "again" },
     },
   });

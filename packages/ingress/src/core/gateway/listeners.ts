@@ -106,7 +106,9 @@ function planListener(gateway: Gateway, listener: Listener, address: string | Pr
     (typeof address === "string" ? undefined : address);
   const problem = invalid?.message ?? busy;
   return {
-    ...{ gateway, listener, kinds },
+    gateway,
+    listener,
+    kinds,
     secrets: (tls?.certificateRefs ?? []).map(({ namespace = gateway.metadata?.namespace ?? "", name }) => ({ namespace, name })),
     isValid: invalid === undefined,
     findings: [

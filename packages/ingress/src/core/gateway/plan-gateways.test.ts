@@ -5,7 +5,10 @@ import type { Condition, Gateway, GatewayRoute, Listener, RouteRule } from "./ty
 
 const http: Listener = { name: "http", port: 80, protocol: "HTTP" };
 const https = (name: string, hostname: string, secret = "good"): Listener => ({
-  ...{ name, hostname, port: 443, protocol: "HTTPS" },
+  name,
+  hostname,
+  port: 443,
+  protocol: "HTTPS",
   tls: { certificateRefs: [{ name: secret }] },
 });
 const metadata = (name: string) => ({ namespace: "shop", name, uid: name });
@@ -22,12 +25,21 @@ const route = (parent: string, rules: RouteRule[], sectionName?: string): Gatewa
 const plan = (view: Partial<ProxyView>): ProxyPlan =>
   planProxy(
     {
-      ...{ ingresses: [], ingressClasses: [], gateways: [], httpRoutes: [], grpcRoutes: [], grants: [], assigned: new Map() },
-      ...{ address: "10.0.0.80", gatewayRange: parseIPRange("10.0.8.0/30") },
+      ingresses: [],
+      ingressClasses: [],
+      gateways: [],
+      httpRoutes: [],
+      grpcRoutes: [],
+      grants: [],
+      assigned: new Map(),
+      address: "10.0.0.80",
+      gatewayRange: parseIPRange("10.0.8.0/30"),
       gatewayClasses: [{ metadata: { name: "lenj" }, spec: { controllerName: "lenj.dev/gateway" } }],
       service: (_, name) => ({ spec: { ports: [{ port: 80, ...(name === "odd" && { appProtocol: "kubernetes.io/odd" }) }] } }),
       certificateProblem: ({ name }) => (name === "good" ? undefined : "missing"),
-      ...{ secretData: () => undefined, namespaceLabels: () => ({}), portProblem: () => undefined },
+      secretData: () => undefined,
+      namespaceLabels: () => ({}),
+      portProblem: () => undefined,
       ...view,
     },
     0,

@@ -30,7 +30,9 @@ const ingressClass = (name: string, controller: string): networkingv1.IngressCla
 
 const plan = (ingresses: networkingv1.Ingress[], classes: networkingv1.IngressClass[] = []): IngressPlan =>
   planIngresses({
-    ...{ ingresses, ingressClasses: [ingressClass("lenj", "lenj.dev/ingress"), ...classes], address: "10.200.0.80" },
+    ingresses,
+    ingressClasses: [ingressClass("lenj", "lenj.dev/ingress"), ...classes],
+    address: "10.200.0.80",
     service: () => undefined,
     secretData: (_, name) => (name === "users" ? { auth: "ada:{PLAIN}secret\n" } : undefined),
     certificateProblem: () => undefined,

@@ -41,7 +41,8 @@ describe("assignProcessors()", () => {
 
   it("lets init containers use what their pod has", () => {
     expect(assignProcessors(pod("a", [container("x", "2")], [container("i", "1"), container("j", "3")]), {}, machine)).toEqual({
-      ...{ x: [1, 5], i: [1] },
+      x: [1, 5],
+      i: [1],
       j: [1, 5, 4],
     });
   });

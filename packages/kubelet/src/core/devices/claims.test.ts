@@ -42,7 +42,8 @@ it("gives a container the devices of the requests that it names", () => {
 
 it("gives a container what the scheduler found for its extended resources", () => {
   const requestMappings = ["app", "log"].map((containerName, at) => ({
-    ...{ containerName, resourceName: "example.com/gpu" },
+    containerName,
+    resourceName: "example.com/gpu",
     requestName: `container-${at}-request-0`,
   }));
   const of = { ...pod({}), status: { extendedResourceClaimStatus: { resourceClaimName: "web-extended-resources-x", requestMappings } } };

@@ -119,7 +119,10 @@ export function noteShortages(
 export type Pressure = "MemoryPressure" | "DiskPressure" | "PIDPressure";
 
 const pressures: Readonly<Record<Shortage["resource"], Pressure>> = {
-  ...{ memory: "MemoryPressure", "ephemeral-storage": "DiskPressure", inodes: "DiskPressure", pids: "PIDPressure" },
+  memory: "MemoryPressure",
+  "ephemeral-storage": "DiskPressure",
+  inodes: "DiskPressure",
+  pids: "PIDPressure",
 };
 
 /** When each pressure was last seen; a node has it for the transition period after that, so that it does not flap. */

@@ -22,7 +22,8 @@ describe("credential providers", () => {
     const read = (more: object): unknown => readAnswer(ecr, "registry.test/team/web:1", JSON.stringify({ ...answer, ...more }));
     expect(read({ cacheKeyType: "Registry", cacheDuration: "5m" })).toEqual({
       config: '{"auths":{"registry.test":{"username":"u","password":"p"}}}',
-      ...{ cacheKey: "registry.test", cacheMs: 300_000 },
+      cacheKey: "registry.test",
+      cacheMs: 300_000,
     });
     expect(read({ cacheKeyType: "Image" })).toMatchObject({ cacheKey: "registry.test/team/web:1", cacheMs: 43_200_000 });
     expect(() => read({ cacheKeyType: "Moon" })).toThrow('did not return a valid cacheKeyType: "Moon"');

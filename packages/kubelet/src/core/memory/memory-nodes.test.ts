@@ -5,7 +5,8 @@ const gi = 2 ** 30;
 const nodes = [0, 1, 2, 3].map((id) => ({ id, totalBytes: 10 * gi, reservedBytes: id === 0 ? gi : 0 }));
 
 const container = (name: string, memory: string, restartPolicy?: "Always"): corev1.Container => ({
-  ...{ name, resources: { requests: { cpu: "1", memory }, limits: { cpu: "1", memory } } },
+  name,
+  resources: { requests: { cpu: "1", memory }, limits: { cpu: "1", memory } },
   ...(restartPolicy && { restartPolicy }),
 });
 const pod = (uid: string, containers: corev1.Container[], initContainers: corev1.Container[] = []): corev1.Pod => ({

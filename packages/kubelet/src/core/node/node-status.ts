@@ -228,7 +228,15 @@ export function isSameStatus(left: corev1.NodeStatus, right: corev1.NodeStatus):
 function withoutHeartbeats({ conditions = [], ...status }: corev1.NodeStatus): object {
   const { capacity, allocatable, addresses, daemonEndpoints, nodeInfo, images, runtimeHandlers, features, volumesInUse = [] } = status;
   return {
-    ...{ capacity, allocatable, addresses, daemonEndpoints, nodeInfo, images, runtimeHandlers, features, volumesInUse },
+    capacity,
+    allocatable,
+    addresses,
+    daemonEndpoints,
+    nodeInfo,
+    images,
+    runtimeHandlers,
+    features,
+    volumesInUse,
     conditions: Object.fromEntries(conditions.map(({ type, lastHeartbeatTime: _, ...condition }) => [type, condition])),
   };
 }

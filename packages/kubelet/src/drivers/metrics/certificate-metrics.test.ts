@@ -11,7 +11,10 @@ it("shows how long a certificate lasts, and counts failed renewals", async () =>
   const stop = new AbortController();
   const ports = withCertificateMetrics(
     {
-      ...{ kind: "client" as const, wish: clientCertificateOf("a"), clock, random: new SeededRandom(1) },
+      kind: "client" as const,
+      wish: clientCertificateOf("a"),
+      clock,
+      random: new SeededRandom(1),
       logger: { ...silentLogger, warn: () => stop.abort() },
       client: { create: () => Promise.reject(new Error("refused")) } as never,
       validity: () => ({ fromMs: clock.wallMs() - 3_600_000, untilMs: clock.wallMs() + 90_000 }),

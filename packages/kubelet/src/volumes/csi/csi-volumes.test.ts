@@ -35,7 +35,10 @@ function start(
   };
   const driver = {
     abilities: async () => new Set(["STAGE_UNSTAGE_VOLUME"]),
-    ...{ stage: step("stage"), publish: step("publish"), unpublish: step("unpublish"), unstage: step("unstage") },
+    stage: step("stage"),
+    publish: step("publish"),
+    unpublish: step("unpublish"),
+    unstage: step("unstage"),
   } as unknown as CSIClient;
   const disk: CSIDisk = {
     stagingPath: () => "/staging",
@@ -54,7 +57,12 @@ function start(
   };
   const clock = new ManualClock();
   const volumes = new CSIVolumes({
-    ...{ nodeName: "n1", clock, disk, logger: silentLogger, tasks: new TaskGroup(), client: new FakeApiClient({ clock }) },
+    nodeName: "n1",
+    clock,
+    disk,
+    logger: silentLogger,
+    tasks: new TaskGroup(),
+    client: new FakeApiClient({ clock }),
     objects: {
       get: async (gvr: unknown, namespace: string, name: string) =>
         gvr === resources.secrets ? { data: { from: btoa(`${namespace}/${name}`) } } : { metadata: { name: "disk" }, spec },

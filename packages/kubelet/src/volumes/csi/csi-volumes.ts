@@ -189,7 +189,11 @@ export class CSIVolumes {
     await client
       .stage(
         {
-          ...{ volumeId: source.volumeHandle, stagingTargetPath, volumeCapability: capability, publishContext, secrets },
+          volumeId: source.volumeHandle,
+          stagingTargetPath,
+          volumeCapability: capability,
+          publishContext,
+          secrets,
           volumeContext: { ...source.attributes },
         },
         signal,

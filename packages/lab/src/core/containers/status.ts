@@ -49,7 +49,11 @@ export function statusOfContainers(id: string, { containers, stores, readyNodes,
       const store = stores.get(name);
       const state = phaseOf(State.Status);
       return {
-        ...{ name, kind: name.replace(/-\d+$/, ""), state, pid: State.Pid === 0 ? null : State.Pid, restarts: RestartCount },
+        name,
+        kind: name.replace(/-\d+$/, ""),
+        state,
+        pid: State.Pid === 0 ? null : State.Pid,
+        restarts: RestartCount,
         ...(store !== undefined && { role: store.role, store: { ...store, lag: Math.max(0, lead - store.applied) } }),
         ...(state !== "running" && state !== "paused" && { lastExit: `exit code ${State.ExitCode}` }),
       };

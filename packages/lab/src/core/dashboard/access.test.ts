@@ -3,7 +3,11 @@ import { type AccessFacts, cookieName, decideAccess } from "./access.js";
 const port = 4321;
 const secret = "s3cret";
 const page: AccessFacts = {
-  ...{ method: "GET", host: `127.0.0.1:${port}`, origin: undefined, token: null, port },
+  method: "GET",
+  host: `127.0.0.1:${port}`,
+  origin: undefined,
+  token: null,
+  port,
   cookie: `a=b; ${cookieName(port)}=${secret}`,
 };
 const change: AccessFacts = { ...page, method: "POST", origin: `http://127.0.0.1:${port}` };

@@ -11,7 +11,11 @@ import { compareNames, World } from "./world.js";
 
 const process = (name: string, kind: string): LabStatus["processes"][number] => ({ name, kind, state: "running", pid: 1, restarts: 0 });
 const status: LabStatus = {
-  ...{ id: "x", phase: "ready", apiAnswers: true, links: [], cuts: [["store-1", "store-2"]] },
+  id: "x",
+  phase: "ready",
+  apiAnswers: true,
+  links: [],
+  cuts: [["store-1", "store-2"]],
   processes: [
     ...["store-1", "store-2"].map((name) => process(name, "store")),
     process("apiserver-1", "apiserver"),

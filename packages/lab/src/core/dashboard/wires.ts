@@ -22,7 +22,9 @@ export function wiresOf({ processes, nodes, cuts }: LabStatus, rates: readonly H
   const between = new Map(rates.map(({ from, to, bytesPerSecond }) => [`${from} ${to}`, bytesPerSecond]));
   const severed = new Set(cuts.map(([a, b]) => pairOf(a, b)));
   const wire = (a: string, b: string, speaks: Wire["speaks"]): Wire => ({
-    ...{ a, b, speaks },
+    a,
+    b,
+    speaks,
     there: between.get(`${a} ${b}`) ?? 0,
     back: between.get(`${b} ${a}`) ?? 0,
     isCut: severed.has(pairOf(a, b)),

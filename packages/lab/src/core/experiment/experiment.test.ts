@@ -145,7 +145,11 @@ expect: { writeGap: 1ms, failedRequests: 0 }`;
 
 describe("targets", () => {
   const processes = Object.entries({ "store-1": "store", "scheduler-1": "scheduler", "node-1/kubelet": "kubelet" }).map(([name, kind]) => ({
-    ...{ name, kind, state: "running" as const, pid: 1, restarts: 0 },
+    name,
+    kind,
+    state: "running" as const,
+    pid: 1,
+    restarts: 0,
   }));
   const nodes: LabStatus["nodes"] = [{ name: "node-1", power: "on", ready: true, address: "" }];
   const check = (text: string, lab: Parameters<typeof checkTargets>[1] = { processes, nodes, hosts: ["store-1", "node-1"] }): void =>

@@ -7,17 +7,30 @@ import { reportForms } from "./report-forms.js";
 
 /** A value's resourceVersion is ten times the value, unless a test says otherwise. */
 const write = (atMs: number, value: number, outcome: WriteOutcome = "acknowledged", resourceVersion = value * 10): CounterCall => ({
-  ...{ type: "write", atMs, endMs: atMs + 1, value, outcome, ...(outcome === "acknowledged" && { resourceVersion }) },
+  type: "write",
+  atMs,
+  endMs: atMs + 1,
+  value,
+  outcome,
+  ...(outcome === "acknowledged" && { resourceVersion }),
 });
 const read = (atMs: number, value: number, endMs = atMs + 1): CounterCall => ({
-  ...{ type: "read", atMs, endMs, state: { value, resourceVersion: value * 10 } },
+  type: "read",
+  atMs,
+  endMs,
+  state: { value, resourceVersion: value * 10 },
 });
 const change = (value: number, atMs = 90_000): WatchedChange => ({ atMs, key: "a", value, resourceVersion: value * 10 });
 const watch = (fromVersion: number, untilVersion: number, ...values: number[]): WatchRecord => ({
-  ...{ fromVersion, untilVersion, changes: values.map((value) => change(value)) },
+  fromVersion,
+  untilVersion,
+  changes: values.map((value) => change(value)),
 });
 const history = (calls: readonly CounterCall[], finalValue: number, watches: readonly WatchRecord[] = []): History => ({
-  ...{ calls: new Map([["a", calls]]), watches, stoppedMs: 20_000, final: { atMs: 30_000, values: new Map([["a", finalValue]]) } },
+  calls: new Map([["a", calls]]),
+  watches,
+  stoppedMs: 20_000,
+  final: { atMs: 30_000, values: new Map([["a", finalValue]]) },
 });
 const breaches = (...args: Parameters<typeof history>): string[] => checkHistory(history(...args)).map(({ text }) => text);
 
@@ -72,8 +85,15 @@ describe("a history", () => {
 describe("the verdict", () => {
   const calls = [write(999, 1), write(999, 1, "conflict"), read(2_000, 1), write(11_999, 2)];
   const record = (changes: Partial<ExperimentRecord> = {}): ExperimentRecord => ({
-    ...{ seed: 7, startedAt: "2026-01-01T00:00:00.000Z", endedMs: 20_000, healedMs: 21_000, problems: [] },
-    ...{ faultsInjected: 2, faultsMissed: [], workloadsChecked: 1, workloadsSkipped: [] },
+    seed: 7,
+    startedAt: "2026-01-01T00:00:00.000Z",
+    endedMs: 20_000,
+    healedMs: 21_000,
+    problems: [],
+    faultsInjected: 2,
+    faultsMissed: [],
+    workloadsChecked: 1,
+    workloadsSkipped: [],
     requests: [
       {
         name: "default/web",
@@ -115,7 +135,9 @@ describe("the verdict", () => {
 
   test("is PASSED without bounds, and says what it did not check", () => {
     expect(judge(record({ workloadsSkipped: ["pod a/b"] }), bounds)).toMatchObject({
-      ...{ result: "PASSED", passed: true, healedAfterMs: 1_000 },
+      result: "PASSED",
+      passed: true,
+      healedAfterMs: 1_000,
       notChecked: [expect.stringContaining("writeGap"), expect.stringContaining("failedRequests"), expect.stringContaining("pod a/b")],
     });
   });

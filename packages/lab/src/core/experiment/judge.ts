@@ -91,9 +91,16 @@ export function judge(record: ExperimentRecord, expect: Expectations): Verdict {
   ];
   const result = violations.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
   return {
-    ...{ result, passed: result === "PASSED", violations, inconclusive, notChecked: notCheckedOf(record, expect) },
-    ...{ faultsInjected: record.faultsInjected, workloadsChecked: record.workloadsChecked },
-    ...{ requests, writes: writes && withoutStart(writes), healedAfterMs },
+    result,
+    passed: result === "PASSED",
+    violations,
+    inconclusive,
+    notChecked: notCheckedOf(record, expect),
+    faultsInjected: record.faultsInjected,
+    workloadsChecked: record.workloadsChecked,
+    requests,
+    writes: writes && withoutStart(writes),
+    healedAfterMs,
   };
 }
 
@@ -174,8 +181,13 @@ function writeFigures({ calls, watches, stoppedMs }: History): WriteFigures & { 
     previousMs = atMs;
   }
   return {
-    ...{ acknowledged: count("acknowledged"), conflicts: count("conflict"), refused: count("refused"), unknown: count("unknown") },
-    ...{ longestGapMs, gapStartMs, reads: all.length - writes.length },
+    acknowledged: count("acknowledged"),
+    conflicts: count("conflict"),
+    refused: count("refused"),
+    unknown: count("unknown"),
+    longestGapMs,
+    gapStartMs,
+    reads: all.length - writes.length,
     watchEvents: watches.reduce((sum, { changes }) => sum + changes.length, 0),
   };
 }

@@ -111,7 +111,8 @@ function readRequests(reader: FieldReader): RequestLoad {
     return codes.length > 0 && codes.every((code) => Number.isInteger(code) && code >= 200 && code <= 599) ? codes : undefined;
   });
   return {
-    ...{ namespace, service: name },
+    namespace,
+    service: name,
     port: reader.count("port", 1, 65_535) ?? 80,
     path: reader.read("path", "a percent-encoded URL path that starts with /", matching(/^\/[!-~]*$/)) ?? "/",
     ...(statuses === undefined ? {} : { statuses }),

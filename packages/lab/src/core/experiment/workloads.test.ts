@@ -3,7 +3,10 @@ import { isHealthy, observeWorkloads, type Workload, withoutDeadContainers, work
 
 const pod = (name: string, isReady: boolean, ownerKind?: string, namespace = "shop"): corev1.Pod => ({
   metadata: {
-    ...{ name, namespace, uid: name, labels: { app: "web" } },
+    name,
+    namespace,
+    uid: name,
+    labels: { app: "web" },
     ownerReferences: ownerKind === undefined ? [] : [{ apiVersion: "v1", kind: ownerKind, name: "db", uid: ownerKind, controller: true }],
   },
   status: { phase: "Running", conditions: [{ type: "Ready", status: isReady ? "True" : "False" }] },
@@ -18,7 +21,9 @@ const observe = (replicas: number, ...pods: corev1.Pod[]): Workload[] =>
       },
     ],
     namespaces: [{ metadata: { name: "old", deletionTimestamp: "2026-01-01T00:00:00Z" } }],
-    ...{ statefulSets: [], daemonSets: [], pods },
+    statefulSets: [],
+    daemonSets: [],
+    pods,
   });
 
 describe("workloads", () => {

@@ -16,7 +16,10 @@ export function whyNode(node: corev1.Node, view: ClusterView): Cause {
     .list<corev1.Pod>(resources.pods)
     .filter(({ spec, status }) => spec?.nodeName === name && status?.phase !== "Succeeded" && status?.phase !== "Failed");
   const pressure = conditionCauses(node.status?.conditions, {
-    ...{ MemoryPressure: "True", DiskPressure: "True", PIDPressure: "True", NetworkUnavailable: "True" },
+    MemoryPressure: "True",
+    DiskPressure: "True",
+    PIDPressure: "True",
+    NetworkUnavailable: "True",
   });
   const taints = (node.spec?.taints ?? []).map(({ key, value, effect }) => ({
     text: `it has the taint ${key}${value ? `=${value}` : ""}:${effect}`,

@@ -103,7 +103,8 @@ function ready(pod: corev1.Pod, { kind = "", metadata }: KubeObject, ending: str
   if (!pod.spec?.containers?.length)
     throw new Error(`Cannot place ${kind} ${objectName({ metadata: metadata ?? {} })}: its pod template has no containers`);
   const made = structuredClone({
-    ...{ apiVersion: "v1", kind: "Pod" },
+    apiVersion: "v1",
+    kind: "Pod",
     ...pod,
     metadata: { ...pod.metadata, name: `${metadata?.name ?? ""}-${ending}`, namespace: metadata?.namespace ?? "default" },
   }) as corev1.Pod;

@@ -33,7 +33,12 @@ const viewOf = (text: string, onIgnored?: (what: string) => void): ClusterView =
 const why = (about: string, text: string, lab?: LabStatus): string =>
   formatCause(explain(about, "default", new ClusterView(viewOf(text).objects, lab)), () => "a line");
 const poweredOff: LabStatus = {
-  ...{ id: "", phase: "ready", processes: [], apiAnswers: true, cuts: [], links: [] },
+  id: "",
+  phase: "ready",
+  processes: [],
+  apiAnswers: true,
+  cuts: [],
+  links: [],
   nodes: [{ name: "real", power: "off", ready: true, address: "" }],
 };
 

@@ -103,7 +103,8 @@ export class ContainerControl extends ControlClient {
         const isOneWay = given["oneWay"] === "true";
         const heal = (): Promise<void> => this.#network.change(({ cuts, links }) => ({ links, cuts: healed(cuts, a, b) }));
         await this.#network.change(({ cuts, links }) => ({
-          ...{ links, cuts: [...healed(cuts, a, b), isOneWay ? [a, b, "one-way"] : [a, b]] },
+          links,
+          cuts: [...healed(cuts, a, b), isOneWay ? [a, b, "one-way"] : [a, b]],
         }));
         const undo = async (): Promise<string> => {
           await heal();
@@ -121,7 +122,8 @@ export class ContainerControl extends ControlClient {
         await this.#find(host);
         const set = (worse: typeof quality): Promise<void> =>
           this.#network.change(({ cuts, links }) => ({
-            ...{ cuts, links: [...links.filter((link) => link.host !== host), ...(worse === undefined ? [] : [{ host, ...worse }])] },
+            cuts,
+            links: [...links.filter((link) => link.host !== host), ...(worse === undefined ? [] : [{ host, ...worse }])],
           }));
         await set(quality);
         const restored = "has its whole link again";
@@ -161,7 +163,8 @@ export class ContainerControl extends ControlClient {
       case "pause":
         await docker("pause");
         return {
-          ...{ subject: name, text: `paused until \`lenj resume ${name}\`` },
+          subject: name,
+          text: `paused until \`lenj resume ${name}\``,
           undo: async () => {
             if ((await statusNow()) === "paused") await docker("unpause");
             return "goes on";

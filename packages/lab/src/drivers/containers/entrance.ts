@@ -61,8 +61,10 @@ export async function serveEntrance(paths: Pick<LabPaths, "kubeconfigs">): Promi
       spec: { name: "proxy" },
       logFile: proxyLog,
       command: () => ({
-        ...{ program: process.execPath, args: [ownProgram("proxy"), ...Gateway.argsOf(paths)] },
-        ...{ env: process.env, entersPidNamespace: false },
+        program: process.execPath,
+        args: [ownProgram("proxy"), ...Gateway.argsOf(paths)],
+        env: process.env,
+        entersPidNamespace: false,
       }),
       onEvent: () => {},
     }),

@@ -37,12 +37,16 @@ export async function demonstrate(client: ApiClient, path: string, parameters: U
 }
 
 const pod = (): KubeObject & { spec: object } => ({
-  ...{ apiVersion: "v1", kind: "Pod", metadata: { namespace, name: podName, labels: { run: podName } } },
+  apiVersion: "v1",
+  kind: "Pod",
+  metadata: { namespace, name: podName, labels: { run: podName } },
   spec: { containers: [{ name: podName, image }] },
 });
 
 const deployment = (replicas: number): KubeObject & { spec: object } => ({
-  ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { namespace, name, labels: { app: name } } },
+  apiVersion: "apps/v1",
+  kind: "Deployment",
+  metadata: { namespace, name, labels: { app: name } },
   spec: {
     replicas,
     selector: { matchLabels: { app: name } },

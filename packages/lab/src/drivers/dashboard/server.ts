@@ -70,7 +70,11 @@ export async function serveDashboard(parts: DashboardParts, port: number): Promi
 }
 
 const factsOf = ({ method = "GET", headers: { host, origin, cookie } }: IncomingMessage, url: URL, port: number): AccessFacts => ({
-  ...{ method, host, origin, cookie, port },
+  method,
+  host,
+  origin,
+  cookie,
+  port,
   token: url.searchParams.get("token"),
 });
 

@@ -32,7 +32,9 @@ export async function traceWrite(control: ControlClient, client: ApiClient): Pro
     await Promise.race([Promise.all([...watches, watched].map(({ ready }) => ready)), expired()]);
     const sentMs = performance.now();
     const made = await client.create<KubeObject>(resources.configMaps, {
-      ...{ apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace } },
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name, namespace },
     });
     const answeredMs = performance.now() - sentMs;
     const arrivals = await Promise.all([...watches, watched].map(({ arrived }) => Promise.race([arrived, expired()])));
@@ -42,7 +44,10 @@ export async function traceWrite(control: ControlClient, client: ApiClient): Pro
     });
     return {
       command: `kubectl create configmap ${name}`,
-      ...{ key, leader, answeredMs, revision: made.metadata?.resourceVersion ?? "" },
+      key,
+      leader,
+      answeredMs,
+      revision: made.metadata?.resourceVersion ?? "",
       replicas: replicas.sort((a, b) => a.atMs - b.atMs),
       watchedMs: (arrivals.at(-1) ?? performance.now()) - sentMs,
     };

@@ -96,7 +96,10 @@ async function requestOnce({ load, address, entrance }: RequestLoadOptions): Pro
     const socket = await connectInside(entrance.server, `${address}:${load.port}`, late);
     return await new Promise<number>((resolve, reject) => {
       const call = request({
-        ...{ createConnection: () => socket, path: load.path, headers: { host: load.service, connection: "close" }, signal: late },
+        createConnection: () => socket,
+        path: load.path,
+        headers: { host: load.service, connection: "close" },
+        signal: late,
       });
       call.once("error", reject);
       call.once("response", (response) => {

@@ -79,7 +79,12 @@ class Run {
     for (const load of requests) load.start(nowMs);
     const watching = this.#watchLab();
     const faults = await injectFaults({
-      ...{ experiment, control, session, random: new SeededRandom(seed), nowMs, signal },
+      experiment,
+      control,
+      session,
+      random: new SeededRandom(seed),
+      nowMs,
+      signal,
       onEntry: (entry) => this.#note(entry),
       onKilled: (target) => this.#killed.add(target),
     });
@@ -87,7 +92,9 @@ class Run {
     const endedMs = nowMs();
     const { healedMs, problems } = await awaitRecovery({
       observeProblems: () => this.#observeProblems(subjects, endedMs),
-      ...{ deadlineMs: endedMs + experiment.expect.healedWithinMs, nowMs, signal },
+      deadlineMs: endedMs + experiment.expect.healedWithinMs,
+      nowMs,
+      signal,
     });
     this.#ended.abort();
     const [history, requested] = await Promise.all([
@@ -96,7 +103,13 @@ class Run {
       watching,
     ]);
     return {
-      ...{ seed, startedAt: startedAt.toISOString(), endedMs, healedMs, problems, requests: requested, ...faults },
+      seed,
+      startedAt: startedAt.toISOString(),
+      endedMs,
+      healedMs,
+      problems,
+      requests: requested,
+      ...faults,
       ...(history && { history }),
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),

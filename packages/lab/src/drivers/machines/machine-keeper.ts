@@ -126,7 +126,11 @@ export class MachineKeeper {
   async #tell({ metadata }: corev1.Node, { id, ordinal }: Machine): Promise<void> {
     const { config } = this.options.lab;
     const link: MachineLink = {
-      ...{ id, port: vxlanPort, address: machineNodeAddress(ordinal), apiserver: clusterAddress(config), podCIDR: podCIDROf(config) },
+      id,
+      port: vxlanPort,
+      address: machineNodeAddress(ordinal),
+      apiserver: clusterAddress(config),
+      podCIDR: podCIDROf(config),
       ...(config.hasIPv6 === undefined ? {} : { hasIPv6: config.hasIPv6 }),
       ...(config.clock === undefined ? {} : { clock: config.clock }),
     };

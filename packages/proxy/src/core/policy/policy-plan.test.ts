@@ -83,7 +83,10 @@ describe("planPolicies()", () => {
     };
     const from = [{ ipBlock: { cidr: "fd00::/8", except: ["fd00:1::/32"] } }, { ipBlock: { cidr: "10.0.0.0/8" } }, { podSelector: {} }];
     const { chains, elements } = planPolicies({
-      ...{ policies: [policy("a", { ingress: [{ from, ports: [{ port: "http" }] }] })], namespaces, nodeName: "node-1", family: "IPv6" },
+      policies: [policy("a", { ingress: [{ from, ports: [{ port: "http" }] }] })],
+      namespaces,
+      nodeName: "node-1",
+      family: "IPv6",
       pods: [dual("web", "10.244.0.2", "fd00::2"), db],
     });
     expect(chains.get("ingress-a")).toEqual([

@@ -8,7 +8,9 @@ const web: corev1.Pod = {
   status: { podIP: "10.244.0.2", podIPs: [{ ip: "10.244.0.2" }, { ip: "fd00::2" }] },
 };
 const base: PolicyInput = {
-  ...{ policies: [], pods: [web], nodeName: "node-1" },
+  policies: [],
+  pods: [web],
+  nodeName: "node-1",
   namespaces: [{ metadata: { name: "shop" } }, { metadata: { name: "kube-system", labels: { name: "system" } } }],
   systemPeers: systemPeersOf({ dns: ["10.200.0.53"], ingress: ["10.200.0.80", "fd00::80", "10.200.8.0/22"] }),
 };

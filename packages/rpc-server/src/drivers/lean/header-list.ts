@@ -57,7 +57,10 @@ export class HeaderReader {
     const length = valueOf(this.#fields, "content-length");
     if (length !== undefined && !/^\d{1,15}$/.test(length)) return "malformed";
     return {
-      ...{ method, path, authority: this.#pseudo.get(":authority"), fields: this.#fields },
+      method,
+      path,
+      authority: this.#pseudo.get(":authority"),
+      fields: this.#fields,
       contentLength: length === undefined ? undefined : Number(length),
     };
   }

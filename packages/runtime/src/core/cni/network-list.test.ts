@@ -31,7 +31,11 @@ it("tells a plugin its own settings, what came before it, and only what it can u
   });
   expect(mapsPorts(list)).toBe(true);
   expect(pluginEnvironment("ADD", { sandboxID: "id", namespace: "/run/ns", config }, ["/a", "/b"])).toEqual({
-    ...{ CNI_COMMAND: "ADD", CNI_CONTAINERID: "id", CNI_NETNS: "/run/ns", CNI_IFNAME: "eth0", CNI_PATH: "/a:/b" },
+    CNI_COMMAND: "ADD",
+    CNI_CONTAINERID: "id",
+    CNI_NETNS: "/run/ns",
+    CNI_IFNAME: "eth0",
+    CNI_PATH: "/a:/b",
     CNI_ARGS: "IgnoreUnknown=1;K8S_POD_NAMESPACE=shop;K8S_POD_NAME=web;K8S_POD_INFRA_CONTAINER_ID=id;K8S_POD_UID=u1",
   });
 });

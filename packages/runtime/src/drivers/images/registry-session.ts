@@ -129,7 +129,12 @@ export class RegistrySession {
     const timeoutMs = this.host.forwardsCredentials === true ? 0 : this.host.isMirror ? 5 * silenceMsMax : silenceMsMax;
     try {
       const response = await request(url, {
-        ...{ method, signal, dispatcher, body: body ?? null, headersTimeout: timeoutMs, bodyTimeout: silenceMsMax },
+        method,
+        signal,
+        dispatcher,
+        body: body ?? null,
+        headersTimeout: timeoutMs,
+        bodyTimeout: silenceMsMax,
         headers: { "user-agent": "lenj/0.1", ...headers },
       });
       // Whoever reads the body sees its errors. One that is never read must not crash the process.

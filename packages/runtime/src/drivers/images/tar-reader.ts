@@ -28,8 +28,16 @@ const blockBytes = 512;
 const metadataBytesMax = 1024 * 1024;
 const attributePrefix = "SCHILY.xattr.";
 const types: Readonly<Record<string, TarEntryType>> = {
-  ...{ "\0": "file", "0": "file", "7": "file", S: "file" },
-  ...{ "1": "link", "2": "symlink", "3": "character", "4": "block", "5": "directory", "6": "fifo" },
+  "\0": "file",
+  "0": "file",
+  "7": "file",
+  S: "file",
+  "1": "link",
+  "2": "symlink",
+  "3": "character",
+  "4": "block",
+  "5": "directory",
+  "6": "fifo",
 };
 
 /** Reads `source` to its end, including what follows the archive. Throws Error if the archive is malformed or truncated. */
@@ -107,7 +115,10 @@ async function readEntry(
   for (const [key, value] of records)
     if (key.startsWith(attributePrefix)) attributes.set(key.slice(attributePrefix.length), Buffer.from(value, "latin1"));
   const entry: TarEntry = {
-    ...{ type, name, size, attributes },
+    type,
+    name,
+    size,
+    attributes,
     linkName: records.get("linkpath") || textAt(header, 157, 100),
     mode: numberAt(header, 100, 8) & 0o7777,
     uid: field("uid", 108, 8),

@@ -13,7 +13,9 @@ const card = (name: string, model: string, board: number, gibibytes: number): re
 const slice: resourcev1.ResourceSlice = {
   metadata: { name: "s" },
   spec: {
-    ...{ driver, pool: { name: "n1", generation: 2, resourceSliceCount: 1 }, nodeName: "n1" },
+    driver,
+    pool: { name: "n1", generation: 2, resourceSliceCount: 1 },
+    nodeName: "n1",
     devices: [card("a", "small", 1, 8), card("b", "large", 1, 80), card("c", "large", 2, 80), card("d", "large", 2, 80)],
   },
 };
@@ -35,7 +37,8 @@ function allocate(
 ) {
   const uses = [...used.map((device) => ({ device })), ...others.flatMap(usesOf)];
   const found = allocateDevices({
-    ...{ nodeName: "n1", shared: new SharedResources(slices, uses) },
+    nodeName: "n1",
+    shared: new SharedResources(slices, uses),
     claims: [{ metadata: { name: "c", namespace: "shop" }, spec: { devices } }],
     inventory: inventoryOf({ name: "n1", labels: {} }, slices),
     deviceClass: (name) => (name === "gpu" ? gpu : undefined),
@@ -171,7 +174,9 @@ describe("binding conditions", () => {
       },
       devices: [
         {
-          ...{ driver, pool: "p", device: "d" },
+          driver,
+          pool: "p",
+          device: "d",
           conditions: conditions.map(([type, status]) => ({ type, status, reason: "Test", message: "", lastTransitionTime: "" })),
         },
       ],

@@ -155,7 +155,10 @@ function attributeOf({ driver, device: { attributes = {} } }: DeviceChoice, name
 
 function resultOf(claim: resourcev1.ResourceClaim, chosen: readonly Chosen[], nodeName: string): resourcev1.AllocationResult {
   const results = chosen.map(({ name, wanted, choice, capacity }, position) => ({
-    ...{ request: name, driver: choice.driver, pool: choice.pool, device: choice.device.name },
+    request: name,
+    driver: choice.driver,
+    pool: choice.pool,
+    device: choice.device.name,
     ...((choice.device.bindingConditions ?? []).length > 0 && {
       bindingConditions: choice.device.bindingConditions,
       bindingFailureConditions: choice.device.bindingFailureConditions,

@@ -97,7 +97,9 @@ function allocationsOn(node: NodeInfo, state: State): readonly resourcev1.Alloca
   if (known !== undefined || open.length === 0) return known ?? [];
   state.shared ??= new SharedResources(devices.slices(), devices.uses());
   const found = allocateDevices({
-    ...{ claims: open, nodeName: node.name, shared: state.shared },
+    claims: open,
+    nodeName: node.name,
+    shared: state.shared,
     inventory: inventoryOf(node, devices.slices()),
     deviceClass: (name) => devices.deviceClass(name),
     isInUse: (device) => devices.isInUse(device),

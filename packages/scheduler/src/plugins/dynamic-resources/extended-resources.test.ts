@@ -17,7 +17,8 @@ it("knows classes by the resource they name, the newest first, and each by its o
 
 it("lets init containers use the devices of those that run later, and asks once for what is missing", () => {
   const wants = (name: string, count: number, more = {}): corev1.Container => ({
-    ...{ name, resources: { requests: { cpu: "1", [gpu]: String(count) } } },
+    name,
+    resources: { requests: { cpu: "1", [gpu]: String(count) } },
     ...more,
   });
   const spec = {

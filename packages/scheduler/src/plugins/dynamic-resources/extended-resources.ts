@@ -57,7 +57,8 @@ export function extendedClaimOn(
     apiVersion: "resource.k8s.io/v1",
     kind: "ResourceClaim",
     metadata: {
-      ...{ generateName: `${name}-extended-resources-`, annotations: { [extendedClaimAnnotation]: "true" } },
+      generateName: `${name}-extended-resources-`,
+      annotations: { [extendedClaimAnnotation]: "true" },
       ...(namespace !== undefined && { namespace }),
       ownerReferences: [{ apiVersion: "v1", kind: "Pod", name, uid, controller: true }],
     },

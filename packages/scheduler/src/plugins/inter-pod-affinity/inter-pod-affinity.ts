@@ -44,7 +44,9 @@ export const interPodAffinity: Plugin<FilterState | ScoreState> = {
     const isCompany = near.length > 0 && near.every((term) => term.matches(other.pod, snapshot));
     const against = wishesOf(other.pod).far.filter((term) => term.matches(pod, snapshot));
     return {
-      ...{ near, far, ...rest },
+      near,
+      far,
+      ...rest,
       company: isCompany ? company.map(shift) : company,
       forbidden: forbidden.map((tally, position) => (far[position]?.matches(other.pod, snapshot) ? shift(tally) : tally)),
       repelled: [...repelled, ...against.map(({ topologyKey }) => shift(new Tally(topologyKey, new Map())))],

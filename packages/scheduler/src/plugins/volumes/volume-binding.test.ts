@@ -24,11 +24,15 @@ it("has a volume made only where the class allows it", () => {
 it("has a volume made only where its driver has room, if the driver tells", () => {
   const wanted: corev1.PersistentVolumeClaim = { ...claim, spec: { ...claim.spec, resources: { requests: { storage: "5Gi" } } } };
   const capacity = (zone: string, size: string, maximumVolumeSize?: string): storagev1.CSIStorageCapacity => ({
-    ...{ storageClassName: "zonal", nodeTopology: { matchLabels: { zone } }, capacity: size },
+    storageClassName: "zonal",
+    nodeTopology: { matchLabels: { zone } },
+    capacity: size,
     ...(maximumVolumeSize !== undefined && { maximumVolumeSize }),
   });
   const view = (storageCapacity: boolean): VolumeView => ({
-    ...{ claim: () => wanted, volume: () => undefined, volumes: () => [] },
+    claim: () => wanted,
+    volume: () => undefined,
+    volumes: () => [],
     storageClass: () => ({ ...zonal, allowedTopologies: [] }),
     csiDriver: () => ({ metadata: { name: "disk.example.com" }, spec: { storageCapacity } }),
     capacities: () => [capacity("1", "10Gi"), capacity("2", "1Gi"), capacity("3", "10Gi", "2Gi")],

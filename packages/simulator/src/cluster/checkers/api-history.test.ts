@@ -7,7 +7,11 @@ function historyOf(...steps: readonly (readonly Result[])[]): APIOperation[] {
   const created: Result = { verb: "create", outcome: "OK", count: 1 };
   return [[created], ...steps].flatMap((step, position) =>
     step.map(({ count, ...result }, number) => ({
-      ...{ id: position * 10 + number, client: "test", calledAt: position * 2, basedOn: { creator: 0, count: 1 }, ...result },
+      id: position * 10 + number,
+      client: "test",
+      calledAt: position * 2,
+      basedOn: { creator: 0, count: 1 },
+      ...result,
       ...(result.outcome !== undefined && { returnedAt: position * 2 + 1 }),
       returned: count === undefined ? undefined : { creator: 0, count },
     })),

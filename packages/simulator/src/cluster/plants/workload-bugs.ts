@@ -40,7 +40,13 @@ const forgetfulClient = seeing<batchv1.CronJob>("cronjobs", ({ status: { lastSch
 /** A small cluster, in which one kind of errand has no reason to take long. */
 const onlyErrand = (kind: string): NonNullable<ClusterPlant["corner"]> => ({
   ...restarts("slowNetwork"),
-  ...{ nodes: 1, apiServers: 1, tenants: 0, hasErrands: true, errands: [kind], chaosMs: 10_000, healMs: 60_000 },
+  nodes: 1,
+  apiServers: 1,
+  tenants: 0,
+  hasErrands: true,
+  errands: [kind],
+  chaosMs: 10_000,
+  healMs: 60_000,
 });
 
 export const plantedWorkloadBugs: readonly ClusterPlant[] = [
@@ -106,8 +112,14 @@ export const plantedWorkloadBugs: readonly ClusterPlant[] = [
     planted: "a quota's use is stored as none",
     corner: {
       ...restarts("pauseKubelet"),
-      ...{ nodes: 2, podsPerNode: 4, tenants: 1, appsPerTenant: 1 },
-      ...{ hasQuotas: true, kinds: ["Deployment"], thinkMs: 2_000, traits: { isAutoscaled: false } },
+      nodes: 2,
+      podsPerNode: 4,
+      tenants: 1,
+      appsPerTenant: 1,
+      hasQuotas: true,
+      kinds: ["Deployment"],
+      thinkMs: 2_000,
+      traits: { isAutoscaled: false },
     },
     storageOf: storing<corev1.ResourceQuota>("resourcequotas", ({ status }) => {
       if (status?.used !== undefined) status.used = { pods: "0" };

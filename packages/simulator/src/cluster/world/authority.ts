@@ -21,7 +21,11 @@ export const authority: Pick<ControllerPorts, "notary" | "config"> = {
   notary: {
     read: async (pem) => ({
       commonName: Buffer.from(pem.split("\n")[1] ?? "", "base64").toString(),
-      ...{ organizations: ["system:nodes"], dnsNames: [], ipAddresses: [], emailAddresses: [], uris: [] },
+      organizations: ["system:nodes"],
+      dnsNames: [],
+      ipAddresses: [],
+      emailAddresses: [],
+      uris: [],
     }),
     sign: async () => certificate,
   },

@@ -6,15 +6,13 @@ import { leaveOutRows, noPlant } from "./plant.js";
 
 /** Damage comes often here, and to members that are otherwise well enough to be compared. */
 export const damageCorner: Partial<StoreOptions> = {
-  ...{
-    members: 3,
-    fsyncMs: [1, 5],
-    snapshotCount: 20,
-    catchUpEntries: 50,
-    compactEveryMs: 1_000,
-    corruptCheckMs: 500,
-    faultEveryMs: 1_000,
-  },
+  members: 3,
+  fsyncMs: [1, 5],
+  snapshotCount: 20,
+  catchUpEntries: 50,
+  compactEveryMs: 1_000,
+  corruptCheckMs: 500,
+  faultEveryMs: 1_000,
   faults: ["rot", "rot", "bitFlip", "crash", "pauseLeader", "transfer", "replace"],
 };
 

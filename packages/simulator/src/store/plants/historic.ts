@@ -239,7 +239,13 @@ export const historicBugs: readonly HistoricBug[] = [
     symptom: "a second snapshot soon after the first breaks the member",
     planted: "a snapshot older than the state is taken all the same",
     corner: {
-      ...{ members: 3, writers: 5, thinkMs: 20, snapshotCount: 5, catchUpEntries: 0, lossPerMille: 10, faultEveryMs: 1_000 },
+      members: 3,
+      writers: 5,
+      thinkMs: 20,
+      snapshotCount: 5,
+      catchUpEntries: 0,
+      lossPerMille: 10,
+      faultEveryMs: 1_000,
       faults: ["partition", "oneWay", "isolateLeader", "crash", "lossBurst", "lag"],
     },
     plant: () => ({

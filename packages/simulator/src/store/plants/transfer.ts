@@ -5,7 +5,13 @@ import { noPlant } from "./plant.js";
 
 /** States travel often here, and on links that break. */
 export const transferCorner: Partial<StoreOptions> = {
-  ...{ members: 3, writers: 5, thinkMs: 20, snapshotCount: 5, catchUpEntries: 0, lossPerMille: 100, faultEveryMs: 1_000 },
+  members: 3,
+  writers: 5,
+  thinkMs: 20,
+  snapshotCount: 5,
+  catchUpEntries: 0,
+  lossPerMille: 100,
+  faultEveryMs: 1_000,
   faults: ["partition", "oneWay", "crash", "lossBurst", "lag"],
 };
 

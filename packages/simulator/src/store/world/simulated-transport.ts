@@ -48,7 +48,14 @@ export class SimulatedTransport implements PeerTransport, LeaseForwarder, Promot
   constructor(readonly parts: TransportParts) {
     const { id: memberID, clusterID, backend, random, clock, counts, logBegin, logger } = parts;
     this.#sender = new StateSender({
-      ...{ clusterID, memberID, backend, random, clock, counts, logBegin, logger },
+      clusterID,
+      memberID,
+      backend,
+      random,
+      clock,
+      counts,
+      logBegin,
+      logger,
       onSent: (id, ok) => this.events.onSnapshotSent(id, ok),
     });
   }

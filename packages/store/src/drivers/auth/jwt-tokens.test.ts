@@ -87,7 +87,11 @@ describe("--auth-token", () => {
   it("names what is wrong", () => {
     expect(parseTokenOptions("simple")).toEqual({ kind: "simple" });
     expect(parseTokenOptions("jwt,pub-key=a,priv-key=b,sign-method=RS256,ttl=10m")).toEqual({
-      ...{ kind: "jwt", method: "RS256", publicKeyFile: "a", privateKeyFile: "b", ttlMs: 600_000 },
+      kind: "jwt",
+      method: "RS256",
+      publicKeyFile: "a",
+      privateKeyFile: "b",
+      ttlMs: 600_000,
     });
     for (const text of ["oauth", "jwt", "jwt,sign-method=RS257,priv-key=x", "jwt,sign-method=RS256", "jwt,sign-method", "jwt,a=1,a=2"])
       expect(parseTokenOptions(text).kind).toBe("invalid");

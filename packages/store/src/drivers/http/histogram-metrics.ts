@@ -15,7 +15,10 @@ export interface HistogramMetric {
 export function registerHistograms(registry: Registry, { name, help, unit, read }: HistogramMetric): void {
   const scale = unit === "seconds" ? 1 / 1_000 : 1;
   const get = (): object => ({
-    ...{ name, help, type: "histogram", aggregator: "sum" },
+    name,
+    help,
+    type: "histogram",
+    aggregator: "sum",
     values: [...read()].flatMap(([labels, histogram]) => valuesOf(name, labels, histogram, scale)),
   });
   // The library reads a metric's name and get(), and resets it.

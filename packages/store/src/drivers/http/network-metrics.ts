@@ -53,7 +53,10 @@ function registerPeerMetrics(registry: Registry, { measures: { peerCounts }, ide
   const registers = [registry];
   for (const [name, [help, label, read]] of Object.entries(peerCounters)) {
     new Counter({
-      ...{ name, help, labelNames: [label], registers },
+      name,
+      help,
+      labelNames: [label],
+      registers,
       collect() {
         this.reset();
         for (const [id, count] of peerCounts.entries()) this.inc({ [label]: id.toString(16) }, read(count));
@@ -62,7 +65,10 @@ function registerPeerMetrics(registry: Registry, { measures: { peerCounts }, ide
   }
   for (const [name, [help, label, read]] of Object.entries(peerGauges)) {
     new Gauge({
-      ...{ name, help, labelNames: [label], registers },
+      name,
+      help,
+      labelNames: [label],
+      registers,
       collect() {
         for (const [id, count] of peerCounts.entries()) this.set({ [label]: id.toString(16) }, read(count));
       },
@@ -70,18 +76,18 @@ function registerPeerMetrics(registry: Registry, { measures: { peerCounts }, ide
   }
   const ends = (id: bigint): { Local: string; Remote: string } => ({ Local: identity.memberID.toString(16), Remote: id.toString(16) });
   new Gauge({
-    ...{
-      name: "etcd_network_active_peers",
-      help: "The current number of active peer connections.",
-      labelNames: ["Local", "Remote"],
-      registers,
-    },
+    name: "etcd_network_active_peers",
+    help: "The current number of active peer connections.",
+    labelNames: ["Local", "Remote"],
+    registers,
     collect() {
       for (const [id, { isConnected }] of peerCounts.entries()) this.set(ends(id), Number(isConnected));
     },
   });
   new Counter({
-    ...{ name: "etcd_network_disconnected_peers_total", help: "The total number of disconnected peers.", registers },
+    name: "etcd_network_disconnected_peers_total",
+    help: "The total number of disconnected peers.",
+    registers,
     labelNames: ["Local", "Remote"],
     collect() {
       this.reset();
@@ -96,7 +102,9 @@ function registerPeerMetrics(registry: Registry, { measures: { peerCounts }, ide
   });
   const snapshots = (name: string, help: string, label: "To" | "From", read: (count: PeerCount) => SnapshotCounts): void =>
     registerHistograms(registry, {
-      ...{ name, help, unit: "seconds" },
+      name,
+      help,
+      unit: "seconds",
       read: () => [...peerCounts.entries()].map(([id, count]) => [{ [label]: id.toString(16) }, read(count).took]),
     });
   const sends = "Total latency distributions of v3 snapshot sends";
@@ -110,7 +118,10 @@ function registerMessageMetrics(registry: Registry, { messages }: Member): void 
   const labelNames = ["grpc_type", "grpc_service", "grpc_method"];
   const byMethod = (name: string, help: string, field: "received" | "sent"): void =>
     void new Counter({
-      ...{ name, help, labelNames, registers },
+      name,
+      help,
+      labelNames,
+      registers,
       collect() {
         this.reset();
         for (const counts of messages.methods) this.inc(labelsOf(counts.path), counts[field]);
@@ -120,7 +131,9 @@ function registerMessageMetrics(registry: Registry, { messages }: Member): void 
   byMethod("grpc_server_msg_sent_total", "Total number of gRPC stream messages sent by the server.", "sent");
   const inAll = (name: string, help: string, field: "receivedBytes" | "sentBytes"): void =>
     void new Counter({
-      ...{ name, help, registers },
+      name,
+      help,
+      registers,
       collect() {
         this.reset();
         this.inc(messages.methods.reduce((sum, counts) => sum + counts[field], 0));
@@ -134,7 +147,10 @@ function registerMessageMetrics(registry: Registry, { messages }: Member): void 
 function registerProgress(registry: Registry, member: Member): void {
   const registers = [registry];
   new Gauge({
-    ...{ name: "lenj_store_raft_role", help: "Role in Raft: 1 for the one that this member has.", labelNames: ["role"], registers },
+    name: "lenj_store_raft_role",
+    help: "Role in Raft: 1 for the one that this member has.",
+    labelNames: ["role"],
+    registers,
     collect() {
       this.reset();
       this.set({ role: member.replica.node.status().role }, 1);
@@ -150,7 +166,10 @@ function registerProgress(registry: Registry, member: Member): void {
   });
   const gauge = (name: string, help: string, read: (id: bigint) => number | undefined): void =>
     void new Gauge({
-      ...{ name, help, labelNames: ["To"], registers },
+      name,
+      help,
+      labelNames: ["To"],
+      registers,
       collect() {
         this.reset();
         for (const id of member.replica.node.status().progress.keys()) {

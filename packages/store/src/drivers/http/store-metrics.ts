@@ -191,7 +191,9 @@ function registerMemberHistograms(registry: Registry, member: Member): void {
     registerHistograms(registry, { name, help, unit, read: () => [[{}, read()]] });
   const byStage = (name: string, help: string, stages: Readonly<Record<string, CountingHistogram>>): void =>
     registerHistograms(registry, {
-      ...{ name, help, unit: "seconds" },
+      name,
+      help,
+      unit: "seconds",
       read: () => Object.entries(stages).map(([stage, histogram]) => [{ stage }, histogram]),
     });
   const writes = "Where the time of requests that change something goes, by stage.";

@@ -134,7 +134,11 @@ export class PeerLink {
     const stream = new ClientStream({
       clock: this.options.timeoutClock,
       connectTimeoutMs: this.#connectTimeoutMs,
-      ...{ target, tls, keepAlive, path: PeerService.exchange.path, receiveBytesMax: replyBytesMax },
+      target,
+      tls,
+      keepAlive,
+      path: PeerService.exchange.path,
+      receiveBytesMax: replyBytesMax,
       onMessage: () => {
         if (this.#connectedMs === undefined) logger.info("Connected to peer", { peer: peerID });
         count.onConnection(true);

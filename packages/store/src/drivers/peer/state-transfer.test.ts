@@ -131,7 +131,12 @@ async function createWorld(rowCount: number) {
   const signal = new AbortController().signal;
   const createReceiver = (): StateReceiver =>
     new StateReceiver({
-      ...{ clusterID, partials, clock, signal, logger: silentLogger, counts: counts.receiver },
+      clusterID,
+      partials,
+      clock,
+      signal,
+      logger: silentLogger,
+      counts: counts.receiver,
       appliedIndex: () => world.appliedIndex,
       isOutOfService: () => false,
       replaceState: () => {
@@ -142,7 +147,13 @@ async function createWorld(rowCount: number) {
   let onSent = (_ok: boolean): void => {};
   const createSender = (seed: number): StateSender =>
     new StateSender({
-      ...{ clusterID, memberID: sender, backend, clock, logger: silentLogger, counts: counts.sender, random: new SeededRandom(seed) },
+      clusterID,
+      memberID: sender,
+      backend,
+      clock,
+      logger: silentLogger,
+      counts: counts.sender,
+      random: new SeededRandom(seed),
       logBegin: () => world.logBegin,
       onSent: (_id, ok) => onSent(ok),
     });
@@ -173,7 +184,10 @@ async function createWorld(rowCount: number) {
 
 const confState = { voters: [sender, receiver], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 const snapMessage: SnapMessage = {
-  ...{ type: "snap", from: sender, to: receiver, term: 3 },
+  type: "snap",
+  from: sender,
+  to: receiver,
+  term: 3,
   snapshot: { metadata: { index: 90, term: 3, confState }, data: new Uint8Array(0) },
 };
 

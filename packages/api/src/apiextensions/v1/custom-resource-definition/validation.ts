@@ -173,14 +173,15 @@ function validateVersion(version: Version, path: FieldPath, { versions, old }: O
 /** A version in messages: what all versions say alike is left out, and so is the rest. */
 function summaryOf({ name = "", served, storage, deprecated = false, deprecationWarning }: Partial<Version>): object {
   return {
-    ...{
-      Name: name,
-      Served: served ?? false,
-      Storage: storage ?? false,
-      Deprecated: deprecated,
-      DeprecationWarning: deprecationWarning ?? null,
-    },
-    ...{ Schema: null, Subresources: null, AdditionalPrinterColumns: null, SelectableFields: null },
+    Name: name,
+    Served: served ?? false,
+    Storage: storage ?? false,
+    Deprecated: deprecated,
+    DeprecationWarning: deprecationWarning ?? null,
+    Schema: null,
+    Subresources: null,
+    AdditionalPrinterColumns: null,
+    SelectableFields: null,
   };
 }
 

@@ -21,7 +21,9 @@ function withOpenFields(before: corev1.PodSpec, next: corev1.PodSpec): object {
   const isEmpty = Object.values(affinity).every((part) => part === undefined);
   return {
     ...before,
-    ...{ nodeSelector, tolerations, schedulingGates },
+    nodeSelector,
+    tolerations,
+    schedulingGates,
     // One that says nothing is as good as none.
     affinity: isEmpty ? next.affinity && {} : affinity,
     containers: withResources(before.containers, next.containers),

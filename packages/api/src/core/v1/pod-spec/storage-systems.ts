@@ -160,7 +160,18 @@ function cinder(source: corev1.CinderVolumeSource, path: FieldPath): FieldError[
 }
 
 export const storageSystems = {
-  ...{ hostPath, nfs, iscsi, flocker, cephfs, rbd, quobyte, fc, flexVolume, azureDisk, storageos, cinder },
+  hostPath,
+  nfs,
+  iscsi,
+  flocker,
+  cephfs,
+  rbd,
+  quobyte,
+  fc,
+  flexVolume,
+  azureDisk,
+  storageos,
+  cinder,
   gcePersistentDisk: disk("pdName"),
   awsElasticBlockStore: disk("volumeID"),
   glusterfs: needs("endpoints", "path"),

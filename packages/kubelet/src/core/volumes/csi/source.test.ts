@@ -12,7 +12,10 @@ it("has all that a persistent volume says for its driver", () => {
   const [stage, publish, expand] = ["stage", "publish", "expand"].map((name) => ({ name, namespace: "storage" }));
   const secretRefs = { nodeStageSecretRef: stage, nodePublishSecretRef: publish, nodeExpandSecretRef: expand };
   expect(volume({}, { fsType: "xfs", volumeAttributes: { a: "b" }, ...secretRefs })).toMatchObject({
-    ...{ driver: "d", volumeHandle: "v", fsType: "xfs", attributes: { a: "b" } },
+    driver: "d",
+    volumeHandle: "v",
+    fsType: "xfs",
+    attributes: { a: "b" },
     secrets: { stage, publish, expand },
   });
 });
@@ -20,7 +23,9 @@ it("has all that a persistent volume says for its driver", () => {
 it("has all that a pod's own volume says, with secrets of the pod's namespace", () => {
   const csi = { driver: "d", fsType: "xfs", readOnly: true, nodePublishSecretRef: { name: "key" } };
   expect(inlineSource({ name: "v", csi }, pod({}), "csi-1")).toMatchObject({
-    ...{ driver: "d", fsType: "xfs", isReadOnly: true },
+    driver: "d",
+    fsType: "xfs",
+    isReadOnly: true,
     secrets: { publish: { name: "key", namespace: "shop" } },
   });
 });

@@ -50,8 +50,18 @@ export function inlineSource(volume: corev1.Volume, pod: corev1.Pod, volumeHandl
   const { driver = "", fsType = "", volumeAttributes = {}, readOnly = false, nodePublishSecretRef } = volume.csi ?? {};
   const publish = nodePublishSecretRef && { name: nodePublishSecretRef.name, namespace: podNamespace(pod) };
   return {
-    ...{ driver, fsType, volumeHandle, specName: volume.name, attributes: volumeAttributes, isReadOnly: readOnly, isInline: true },
-    ...{ mountOptions: [], accessModes: ["ReadWriteOnce"], isBlock: false, secrets: { publish }, capacity: undefined },
+    driver,
+    fsType,
+    volumeHandle,
+    specName: volume.name,
+    attributes: volumeAttributes,
+    isReadOnly: readOnly,
+    isInline: true,
+    mountOptions: [],
+    accessModes: ["ReadWriteOnce"],
+    isBlock: false,
+    secrets: { publish },
+    capacity: undefined,
   };
 }
 

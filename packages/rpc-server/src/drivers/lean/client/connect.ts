@@ -41,7 +41,11 @@ export function connectTo(target: string, tls: ClientTLS | undefined, onBytes: (
   if (tls === undefined) return connectPlain({ host, port, noDelay: true, onread });
   const { serverName, checkServerIdentity, isUnverified, ca, cert, key } = tls;
   const socket = connectTLS({
-    ...{ host, port, ALPNProtocols: ["h2"], onread },
+    host,
+    port,
+    ALPNProtocols: ["h2"],
+    // tls.connect() documents `onread`, but @types/node 20 declares it for net.connect() only.
+    ...({ onread } as object),
     ...(ca === undefined ? {} : { ca }),
     ...(cert === undefined ? {} : { cert }),
     ...(key === undefined ? {} : { key }),

@@ -114,7 +114,9 @@ it("opens a new connection when it runs out of stream identifiers", async () => 
 function clientOf(port: number, options: { streamIDMax?: number } = {}): UnaryClient {
   return new UnaryClient({
     ...options,
-    ...{ target: `127.0.0.1:${port}`, connectTimeoutMs: 10_000, clock: new SystemClock() },
+    target: `127.0.0.1:${port}`,
+    connectTimeoutMs: 10_000,
+    clock: new SystemClock(),
     keepAlive: { timeMs: 10_000, timeoutMs: 10_000 },
   });
 }

@@ -27,8 +27,10 @@ export interface WebDriver {
 
 /** Clients ask for signs of life as often as they like: pings that nothing else goes with count as idle frames. */
 const keepAlive: KeepAliveOptions = {
-  ...{ pingIntervalMsMin: 0, idlePingIntervalMsMin: 0 },
-  ...{ pingAfterMs: Number.POSITIVE_INFINITY, pingTimeoutMs: Number.POSITIVE_INFINITY },
+  pingIntervalMsMin: 0,
+  idlePingIntervalMsMin: 0,
+  pingAfterMs: Number.POSITIVE_INFINITY,
+  pingTimeoutMs: Number.POSITIVE_INFINITY,
 };
 
 export function createWebDriver({ logger, clock = new SystemClock(), concurrentStreamsMax }: WebDriverOptions): WebDriver {
