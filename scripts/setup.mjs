@@ -96,16 +96,16 @@ function outsidePackages() {
   return JSON.stringify(Object.entries(packages).filter(([path, { link }]) => path.includes("node_modules/") && !link));
 }
 
-/** A new package of ours needs no installation. */
+/** A new workspace package needs no installation. A renamed one also stays importable under its `lenj.formerNames`. */
 function linkPackages() {
-  for (const folder of readdirSync(`${root}packages`)) {
-    const file = `${root}packages/${folder}/package.json`;
-    if (!existsSync(file)) continue; // Left over from another commit.
-    const link = `${root}node_modules/${JSON.parse(readFileSync(file, "utf8")).name}`;
-    if (existsSync(link)) continue;
-    mkdirSync(dirname(link), { recursive: true });
-    rmSync(link, { force: true });
-    symlinkSync(`../../packages/${folder}`, link);
+  for (const folder of packageFolders()) {
+    const { name, lenj } = JSON.parse(readFileSync(`${root}${folder}/package.json`, "utf8"));
+    for (const link of [name, ...(lenj.formerNames ?? [])].map((each) => `${root}node_modules/${each}`)) {
+      if (existsSync(`${link}/package.json`)) continue;
+      mkdirSync(dirname(link), { recursive: true });
+      rmSync(link, { force: true });
+      symlinkSync(`../../${folder}`, link);
+    }
   }
 }
 

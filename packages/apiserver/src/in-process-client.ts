@@ -9,8 +9,8 @@ import {
   ResourceServiceClient,
   type ResourceTransport,
 } from "@lenj/client/resource-service";
+import type { RpcCall, RpcServerStream } from "@lenj/grpc";
 import { ResourceServiceService } from "@lenj/proto/lenj";
-import type { RpcCall, RpcServerStream } from "@lenj/rpc-server";
 import type { APIServer } from "./assembly.js";
 import { aggregatedDiscovery } from "./core/discovery.js";
 import type { GrpcPeer } from "./drivers/call-credentials.js";

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // One echo service on the driver that the first argument names; prints its port. Run by rpc.ts.
 import { silentLogger } from "@lenj/base";
-import { createGrpcJsDriver, createLeanDriver, Listener, type RpcDriverOptions, type RpcService } from "@lenj/rpc-server";
+import { createGrpcJsDriver, createLeanDriver, Listener, type RpcDriverOptions, type RpcService } from "@lenj/grpc";
 
 const identity = (bytes: Buffer): Buffer => bytes;
 const echo: RpcService = {

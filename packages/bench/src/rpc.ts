@@ -1,4 +1,4 @@
-// What one core gives in unary echo calls: the drivers of @lenj/rpc-server in turn, asked by h2load (Debian package nghttp2-client).
+// What one core gives in unary echo calls: the drivers of @lenj/grpc in turn, asked by h2load (Debian package nghttp2-client).
 // Server CPU is what the kernel says the server used, so that the client's share of the machine does not matter.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";

@@ -1,5 +1,5 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
-import { CallError, type UnaryClient } from "@lenj/rpc-server";
+import { CallError, type UnaryClient } from "@lenj/grpc";
 import { EtcdError, etcdErrorFromStatus } from "./errors.js";
 
 /** What is needed of a generated method definition. */

@@ -7,7 +7,7 @@
 
 import { type ChannelCredentials, Client, type ClientOptions, credentials } from "@grpc/grpc-js";
 import { type Clock, type TLSPeer, tlsPeerOf } from "@lenj/base";
-import { UnaryClient } from "@lenj/rpc-server";
+import { UnaryClient } from "@lenj/grpc";
 import { Endpoint, type EndpointParts } from "./endpoint.js";
 import { EtcdError } from "./errors.js";
 import type { EtcdClientOptions, EtcdTLS } from "./etcd-client.js";

@@ -9,8 +9,8 @@
 // E3. One that is given up may only be busy: each time without an answer in between it gets twice the time, lest all members be given up in turn.
 import type { Client } from "@grpc/grpc-js";
 import type { Clock, Timer } from "@lenj/base";
+import type { UnaryClient } from "@lenj/grpc";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import type { UnaryClient } from "@lenj/rpc-server";
 import { callOnce } from "./call-once.js";
 import { isEtcdError } from "./errors.js";
 

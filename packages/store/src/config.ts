@@ -1,7 +1,7 @@
 // The store's configuration, decided from its flags.
 
 import { parseDuration } from "@lenj/component-base";
-import type { KeepAliveOptions } from "@lenj/rpc-server";
+import type { KeepAliveOptions } from "@lenj/grpc";
 import { parseTokenOptions, type TokenOptions } from "./drivers/auth/token-options.js";
 import type { WebRules } from "./drivers/http/web-rules.js";
 import type { AdmissionRules } from "./drivers/tls/admission.js";

@@ -5,8 +5,8 @@
 // M1. The data folder carries the identity of member and cluster; data of another member or layout is refused.
 // M2. Faces look up what is open at every call, so that a replaced state needs no new listeners.
 import type { RequestListener } from "node:http";
+import type { RpcCall } from "@lenj/grpc";
 import type { ClusterInfoReply } from "@lenj/proto/raft";
-import type { RpcCall } from "@lenj/rpc-server";
 import { checkAtStart } from "./check-at-start.js";
 import type { HashReport } from "./core/compare-hashes.js";
 import { StoreError, toGrpcStatus } from "./core/errors.js";

@@ -1,4 +1,4 @@
-import type { RpcCall, RpcPeer } from "@lenj/rpc-server";
+import type { RpcCall, RpcPeer } from "@lenj/grpc";
 import type { ClientCertificate, Credentials, RequestHeaders } from "../auth/ports.js";
 
 /** Whoever is at the other end of a connection, as the listener hands it to the driver, or a caller in the same process says it. */

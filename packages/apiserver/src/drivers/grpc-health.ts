@@ -1,7 +1,7 @@
 // grpc.health.v1 by hand: two messages of one field each do not need a library that loads .proto files at start.
 // Source: https://github.com/grpc/grpc/blob/master/doc/health-checking.md.
 import { status } from "@grpc/grpc-js";
-import type { RpcDriver, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/rpc-server";
+import type { RpcDriver, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import { CallFailure } from "../grpc/service-errors.js";
 
 /** Wire values of HealthCheckResponse.ServingStatus. */

@@ -2,9 +2,9 @@
 // client that asks.
 // Source: https://github.com/grpc/grpc/blob/master/doc/server-reflection.md.
 import { status } from "@grpc/grpc-js";
+import type { DuplexHandler, RpcDriver } from "@lenj/grpc";
 import { reflection } from "@lenj/proto/lenj";
 import type { ServedFiles } from "@lenj/proto/served-files";
-import type { DuplexHandler, RpcDriver } from "@lenj/rpc-server";
 
 type Request = reflection.ServerReflectionRequest;
 type Response = reflection.ServerReflectionResponse;

@@ -7,7 +7,7 @@ import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { createServer as createTLSServer, type Server as TLSServer, type TLSSocket } from "node:tls";
 import { type Logger, silentLogger } from "@lenj/base";
-import { createWebDriver, type WebDriver } from "@lenj/rpc-server";
+import { createWebDriver, type WebDriver } from "@lenj/grpc";
 import type { Exchange } from "../rest/exchange.js";
 import { certificateOf } from "./client-certificate.js";
 import { HTTPExchange } from "./http-exchange.js";

@@ -4,7 +4,7 @@
 import { Readable } from "node:stream";
 import { createGzip } from "node:zlib";
 import { newRequestEntityTooLarge } from "@lenj/apimachinery";
-import { unsentBytesMax, type WebStream } from "@lenj/rpc-server";
+import { unsentBytesMax, type WebStream } from "@lenj/grpc";
 import type { ClientCertificate, RequestHeaders } from "../auth/ports.js";
 import type { Exchange, ResponseStream } from "../rest/exchange.js";
 import { slicesOf } from "./slices.js";

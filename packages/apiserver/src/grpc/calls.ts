@@ -1,8 +1,8 @@
 // Calls of gRPC on the server's one way of requests: what they are about, and how they end.
 import { newBadRequest, newMethodNotSupported, StatusError, type Verb } from "@lenj/apimachinery";
+import type { RpcCall, RpcFields, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ResourceRef } from "@lenj/proto/lenj";
-import type { RpcCall, RpcFields, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/rpc-server";
 import { nameInFieldSelector, type RequestInfo } from "../core/request-info.js";
 import { callCredentials, peerAddressOf, userAgentOf } from "../drivers/call-credentials.js";
 import { type Call, callOf } from "../handlers/call.js";

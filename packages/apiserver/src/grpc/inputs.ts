@@ -1,7 +1,7 @@
 // What a client sends on a stream whose first message says what it is about.
 import type { Writable } from "node:stream";
 import { newBadRequest } from "@lenj/apimachinery";
-import type { RpcDuplexStream } from "@lenj/rpc-server";
+import type { RpcDuplexStream } from "@lenj/grpc";
 import { failureOf } from "./service-errors.js";
 
 export class Inputs<Req> {

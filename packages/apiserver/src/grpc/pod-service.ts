@@ -1,6 +1,7 @@
 // lenj.api.v1.PodService: logs, exec, attach and port-forward, on the handlers that REST uses too.
 import { PassThrough, type Readable, Writable } from "node:stream";
 import { newBadRequest, newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
+import type { DuplexHandler, RpcDuplexStream, ServerStreamHandler } from "@lenj/grpc";
 import type {
   CommandRequest,
   CommandResponse,
@@ -11,7 +12,6 @@ import type {
   PortForwardResponse,
   ResourceRef,
 } from "@lenj/proto/lenj";
-import type { DuplexHandler, RpcDuplexStream, ServerStreamHandler } from "@lenj/rpc-server";
 import { type CommandStatus, carryCommand, commandProtocol, portForwardProtocol, SPDYSession } from "@lenj/streaming";
 import type { Machine } from "../handlers/machine.js";
 import type { Pipeline } from "../request/pipeline.js";

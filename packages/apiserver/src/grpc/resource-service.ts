@@ -1,5 +1,6 @@
 // lenj.api.v1.ResourceService on the handlers that REST uses too: the same identity, rights, admission and rules.
 import { type DeleteOptions, isJSONObject, newBadRequest, newDeleteSuccess, newMethodNotSupported, type Verb } from "@lenj/apimachinery";
+import type { ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import {
   ContentType,
   type CreateRequest,
@@ -17,7 +18,6 @@ import {
   type Object as WireObject,
   type WriteOptions as WireWriteOptions,
 } from "@lenj/proto/lenj";
-import type { ServerStreamHandler, UnaryHandler } from "@lenj/rpc-server";
 import { emptyListOptions, type ListOptions } from "../core/list-options.js";
 import type { WatchItem } from "../core/watch-cache.js";
 import { actOn } from "../handlers/act.js";

@@ -1,7 +1,7 @@
 // Status objects as gRPC failures: the nearest code, the text, and the whole Status in a trailer.
 import { status as grpcStatus } from "@grpc/grpc-js";
 import type { Status } from "@lenj/apimachinery";
-import type { RpcFields, RpcStatus } from "@lenj/rpc-server";
+import type { RpcFields, RpcStatus } from "@lenj/grpc";
 import { encodeErrorDetails } from "./error-details.js";
 
 const statusTrailer = "lenj-status-bin";

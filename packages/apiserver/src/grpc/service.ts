@@ -1,4 +1,4 @@
-import type { RpcHandlers, RpcService } from "@lenj/rpc-server";
+import type { RpcHandlers, RpcService } from "@lenj/grpc";
 
 export interface GrpcService {
   /** With its package. */

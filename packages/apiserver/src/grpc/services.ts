@@ -1,7 +1,7 @@
 // Everything that is served over gRPC.
 import type { ResourceDeclaration } from "@lenj/apimachinery";
+import type { RpcHandlers, RpcService } from "@lenj/grpc";
 import { PodServiceService, ResourceServiceService } from "@lenj/proto/lenj";
-import type { RpcHandlers, RpcService } from "@lenj/rpc-server";
 import type { Machine } from "../handlers/machine.js";
 import type { Pipeline } from "../request/pipeline.js";
 import { createPodService } from "./pod-service.js";

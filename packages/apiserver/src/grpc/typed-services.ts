@@ -3,6 +3,7 @@
 // Owns:  the translation of their messages into those of ResourceService and back; its handlers do the work.
 // Not:   the .proto files (proto/lenj/<group>/<version>; typed-services.golden.test.ts keeps them true).
 import type { KubernetesObject, ResourceDeclaration } from "@lenj/apimachinery";
+import type { RpcHandlers, RpcMethod } from "@lenj/grpc";
 import {
   ContentType,
   DeleteCollectionRequest,
@@ -18,7 +19,6 @@ import {
   WatchRequest,
   type Object as WireObject,
 } from "@lenj/proto/lenj";
-import type { RpcHandlers, RpcMethod } from "@lenj/rpc-server";
 import type { ObjectCodec } from "../core/codec.js";
 import type { ResourceHandlers } from "./resource-service.js";
 import type { GrpcService } from "./service.js";

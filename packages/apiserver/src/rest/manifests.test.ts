@@ -1,4 +1,4 @@
-// Manifests that people write, and what Kubernetes does with them. The generated cases are in packages/conformance.
+// Manifests that people write, and what Kubernetes does with them. The generated cases are in packages/compat-tests.
 import { builtinResources } from "@lenj/api";
 import { storeOf } from "../resources/served-resources.js";
 import { type TestAnswer, TestFront } from "../testing/test-front.js";

@@ -1,7 +1,7 @@
 // The same request through each front, with answers that can be compared: for tests of what all fronts promise.
 import type { KubernetesObject } from "@lenj/apimachinery";
+import type { RpcCall, RpcFields } from "@lenj/grpc";
 import { ContentType } from "@lenj/proto/lenj";
-import type { RpcCall, RpcFields } from "@lenj/rpc-server";
 import type { GrpcPeer } from "../drivers/call-credentials.js";
 import { createResourceService } from "../grpc/resource-service.js";
 import type { CallFailure } from "../grpc/service-errors.js";

@@ -1,7 +1,7 @@
 // Many watches on a few connections. What arrives is counted, not read: a client that costs more than its server would measure itself.
 import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock } from "@lenj/base";
-import { ClientConnection, type ClientSide, encodeFields, ResponseHead, SendSide } from "@lenj/rpc-server/testing";
+import { ClientConnection, type ClientSide, encodeFields, ResponseHead, SendSide } from "@lenj/grpc/testing";
 import type { Side } from "./side.js";
 
 /** As many streams as every api-server takes on one connection. */

@@ -1,7 +1,7 @@
 // How a CRI handler answers: plain functions in, errors translated at this one place.
 import { type handleUnaryCall, status } from "@grpc/grpc-js";
 import type { Logger } from "@lenj/base";
-import type { RpcCall, RpcStatus, UnaryHandler } from "@lenj/rpc-server";
+import type { RpcCall, RpcStatus, UnaryHandler } from "@lenj/grpc";
 import { isRuntimeError, type RuntimeErrorCode } from "../core/errors.js";
 
 /** The methods of a generated service but `Other`, which do not answer once, with what they take and give. */

@@ -1,6 +1,7 @@
 // The CRI ImageService on top of the image store.
+
+import type { RpcCall } from "@lenj/grpc";
 import type { ImageServiceServer, PullImageRequest } from "@lenj/proto/cri";
-import type { RpcCall } from "@lenj/rpc-server";
 import { RuntimeError } from "../core/errors.js";
 import { type UnaryHandlers, unary } from "./cri-handlers.js";
 import { describeImage } from "./cri-messages.js";

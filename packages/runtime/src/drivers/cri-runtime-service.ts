@@ -1,4 +1,6 @@
 // The CRI RuntimeService on top of the runtime.
+
+import type { RpcCall, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import {
   CgroupDriver,
   ContainerEventType,
@@ -11,7 +13,6 @@ import {
   type RuntimeServiceServer,
   type StatusResponse,
 } from "@lenj/proto/cri";
-import type { RpcCall, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/rpc-server";
 import { RuntimeError } from "../core/errors.js";
 import { exitCodeOf } from "../core/launch/reports.js";
 import { describeLimits } from "../core/node-limits.js";

@@ -3,9 +3,9 @@
 // Owns:  the process while it runs, the way calls reach its services.
 // Not:   what is open in it (opened-store); the disk's content, which outlives a crash (SimulatedDisk); links (Network).
 import { type Logger, SeededRandom } from "@lenj/base";
+import type { RpcCall } from "@lenj/grpc";
 import type { FetchStateRequest, SnapshotChunk, SnapshotReply } from "@lenj/proto/raft";
 import type { ConfChange, MemberID, MemoryLog, Message, RaftNode } from "@lenj/raft";
-import type { RpcCall } from "@lenj/rpc-server";
 import { isStoreError, StoreError } from "@lenj/store/core";
 import {
   Access,

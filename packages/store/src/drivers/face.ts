@@ -12,7 +12,7 @@ import {
   type ListenerTLSLimits,
   type RpcDriver,
   type RpcDriverOptions,
-} from "@lenj/rpc-server";
+} from "@lenj/grpc";
 import type { TLSFiles } from "../config.js";
 import { refusalOf } from "./tls/admission.js";
 import { cipherList } from "./tls/cipher-suites.js";

@@ -5,7 +5,7 @@
 // E2. A permission is looked at after the last wait before the state is read or changed.
 // Source: etcd server/etcdserver/api/v3rpc (auth, key, maintenance, member), CVE-2026-33413.
 
-import type { DuplexHandler, RpcCall, RpcHandlers, RpcService, ServerStreamHandler, UnaryHandler } from "@lenj/rpc-server";
+import type { DuplexHandler, RpcCall, RpcHandlers, RpcService, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import { type AuthIdentity, nobody } from "../core/auth/auth-state.js";
 import { requireIdentity } from "../core/auth/authorize.js";
 import { simpleTokenIndex } from "../core/auth/simple-tokens.js";

@@ -2,8 +2,9 @@
 //
 // Passwords are hashed and compared here, before the log: no entry carries one (CVE-2021-28235), and members that apply an entry have
 // nothing slow to do.
+
+import type { RpcCall, RpcHandlers } from "@lenj/grpc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcCall, RpcHandlers } from "@lenj/rpc-server";
 import type { AuthenticateAnswer } from "../core/answers.js";
 import { authorizeRoleGet, authorizeUserGet } from "../core/auth/authorize.js";
 import type { Command } from "../core/command.js";

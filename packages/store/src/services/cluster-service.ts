@@ -1,6 +1,7 @@
 // etcdserverpb.Cluster: who the members are, and changing that.
+
+import type { RpcHandlers } from "@lenj/grpc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcHandlers } from "@lenj/rpc-server";
 import { StoreError } from "../core/errors.js";
 import type { MemberRecord } from "../core/membership.js";
 import type { ServiceContext } from "./context.js";

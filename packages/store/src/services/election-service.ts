@@ -1,8 +1,9 @@
 // v3electionpb.Election: leader election for clients that leave the waiting to the server.
 // Source: etcd server/etcdserver/api/v3election.
+
+import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/grpc";
 import { decodeKeyValue, type KeyValue, keyFromBytes } from "@lenj/mvcc";
 import { etcdserverpb, type mvccpb, type v3electionpb } from "@lenj/proto/etcd";
-import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/rpc-server";
 import { relayedError, StoreError } from "../core/errors.js";
 import type { ServiceContext } from "./context.js";
 import { keyEvents } from "./key-events.js";

@@ -1,6 +1,7 @@
 // grpc.health.v1.Health: the server as a whole, under the empty name; etcd names no other service.
+
+import type { RpcHandlers, RpcServerStream } from "@lenj/grpc";
 import { healthpb } from "@lenj/proto/etcd";
-import type { RpcHandlers, RpcServerStream } from "@lenj/rpc-server";
 import { StoreError } from "../core/errors.js";
 import type { ServiceContext } from "./context.js";
 

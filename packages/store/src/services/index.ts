@@ -1,6 +1,7 @@
 // etcd's services for clients, put on a driver.
+
+import type { RpcCall, RpcDriver, RpcHandlers, RpcService } from "@lenj/grpc";
 import { etcdserverpb, healthpb, v3electionpb, v3lockpb } from "@lenj/proto/etcd";
-import type { RpcCall, RpcDriver, RpcHandlers, RpcService } from "@lenj/rpc-server";
 import { StoreError } from "../core/errors.js";
 import { authService } from "./auth-service.js";
 import { clusterService } from "./cluster-service.js";

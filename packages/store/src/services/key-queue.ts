@@ -4,9 +4,10 @@
 // Q2. At the head is who sees no older key under the prefix *and still has its own*: the lease may have run out while it waited
 //     (etcd issue 11456).
 // Source: etcd client/v3/concurrency (key.go, mutex.go, election.go).
+
+import type { RpcCall } from "@lenj/grpc";
 import { decodeKeyValue, type KeyValue, keyFromBytes } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcCall } from "@lenj/rpc-server";
 import type { RangeAnswer, TxnAnswer } from "../core/answers.js";
 import { relayedError } from "../core/errors.js";
 import type { ServiceContext } from "./context.js";

@@ -1,8 +1,9 @@
 // What KV's methods do, before it is encoded: checks, then local state for reads and the log for writes. Also for services built on these.
 //
 // K1. The replicated state is looked up after every wait: a snapshot of the leader may have replaced it meanwhile.
+
+import type { RpcCall } from "@lenj/grpc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcCall } from "@lenj/rpc-server";
 import type { DeleteRangeAnswer, DoneAnswer, PutAnswer, RangeAnswer, TxnAnswer } from "../core/answers.js";
 import { authorizeRange, authorizeTxn } from "../core/auth/authorize.js";
 import type { ReadRequest } from "../core/describe-request.js";

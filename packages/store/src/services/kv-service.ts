@@ -1,6 +1,7 @@
 // etcdserverpb.KV.
+
+import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/grpc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/rpc-server";
 import { encodeDeleteRange, encodePut, encodeRange, encodeTxn } from "./answer-codec.js";
 import type { ServiceContext } from "./context.js";
 import { KVOperations } from "./kv-operations.js";

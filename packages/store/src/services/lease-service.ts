@@ -1,8 +1,8 @@
 // etcdserverpb.Lease: grants and revocations through the log; how long a lease has left only the leader knows.
 
+import type { RpcCall, RpcDuplexStream, RpcHandlers } from "@lenj/grpc";
 import { keyToBytes } from "@lenj/mvcc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcCall, RpcDuplexStream, RpcHandlers } from "@lenj/rpc-server";
 import type { LeaseGrantAnswer } from "../core/answers.js";
 import { authorizeLeaseRead, authorizeLeaseWrite, requireIdentity } from "../core/auth/authorize.js";
 import type { ServiceContext } from "./context.js";

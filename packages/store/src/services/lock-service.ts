@@ -3,8 +3,9 @@
 // A lock only says that at one moment its holder's lease ran and nobody else held it: what must not happen twice should compare the key's
 // create revision in the same transaction.
 // Source: etcd server/etcdserver/api/v3lock.
+
+import type { RpcCall, RpcHandlers } from "@lenj/grpc";
 import { etcdserverpb, type v3lockpb } from "@lenj/proto/etcd";
-import type { RpcCall, RpcHandlers } from "@lenj/rpc-server";
 import { StoreError } from "../core/errors.js";
 import type { ServiceContext } from "./context.js";
 import { KeyQueue, prefixOf, relaying } from "./key-queue.js";

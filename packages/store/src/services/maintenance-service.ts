@@ -1,7 +1,7 @@
 // etcdserverpb.Maintenance: how this member is, alarms, hashes, handing over leadership, a copy of its data.
 
+import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/grpc";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/rpc-server";
 import { snapshotChunks } from "../backup/snapshot-chunks.js";
 import type { Alarm } from "../core/alarms.js";
 import type { AlarmAnswer } from "../core/answers.js";

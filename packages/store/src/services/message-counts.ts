@@ -1,5 +1,5 @@
 // What passes over each method of a service: messages and bytes, counted where they are decoded and encoded.
-import type { RpcService } from "@lenj/rpc-server";
+import type { RpcService } from "@lenj/grpc";
 
 export interface MethodCounts {
   readonly path: string;

@@ -1,5 +1,5 @@
 // Writing a long answer no faster than the client takes it.
-import type { RpcServerStream } from "@lenj/rpc-server";
+import type { RpcServerStream } from "@lenj/grpc";
 import { StoreError } from "../core/errors.js";
 
 export class PacedStream<Response> {

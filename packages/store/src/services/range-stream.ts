@@ -6,9 +6,10 @@
 // R3. Put together the pieces are what Range answers. The last one alone has a header, `more` and `count`.
 // R4. The right to read is looked at again for each piece.
 // Source: etcd server/etcdserver/v3_server.go (RangeStream), 3.7.
+
+import type { RpcServerStream } from "@lenj/grpc";
 import { type EncodedKeyValue, keyRangeFromWire } from "@lenj/mvcc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcServerStream } from "@lenj/rpc-server";
 import { authorizeRange } from "../core/auth/authorize.js";
 import { StoreError } from "../core/errors.js";
 import { hasRevisionFilter, hasSortOrder, withoutValue } from "../core/range-read.js";

@@ -7,9 +7,9 @@
 // Source: etcd server/etcdserver/api/v3rpc/watch.go.
 
 import type { Timer } from "@lenj/base";
+import type { RpcDuplexStream, RpcHandlers } from "@lenj/grpc";
 import { type KeyEvent, keyRangeFromWire, type Watcher, type WatchSink } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import type { RpcDuplexStream, RpcHandlers } from "@lenj/rpc-server";
 import { authorizeRange, type RangeLike } from "../core/auth/authorize.js";
 import { goErrorText, StoreError } from "../core/errors.js";
 import { encodeEvent, encodeEvents, encodeWatch, type Header, type WatchMessage } from "./answer-codec.js";

@@ -3,7 +3,7 @@
 // Owns:  both, and the calls in flight.
 import { Client, type ClientReadableStream, Metadata, type MethodDefinition } from "@grpc/grpc-js";
 import type { Clock } from "@lenj/base";
-import { UnaryClient } from "@lenj/rpc-server";
+import { UnaryClient } from "@lenj/grpc";
 import type { ApiClient } from "../../api-client.js";
 import type { ClientConfig } from "../../config/client-config.js";
 import { authorizationBy, createAuthorization, type TokenSource } from "../token-source.js";

@@ -3,7 +3,7 @@ import { createServer, type Http2Server, type ServerHttp2Session, type ServerHtt
 import type { AddressInfo } from "node:net";
 import type { MethodDefinition } from "@grpc/grpc-js";
 import { SystemClock } from "@lenj/base";
-import { UnaryClient } from "@lenj/rpc-server";
+import { UnaryClient } from "@lenj/grpc";
 import { callUnary } from "./unary-call.js";
 
 const method = {

@@ -2,7 +2,7 @@
 // its channels, balancers and interceptors costs more than the call.
 import { Metadata, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
 import { tlsPeerOf } from "@lenj/base";
-import { CallError, type CallHeaders, type ClientTLS, type UnaryClient } from "@lenj/rpc-server";
+import { CallError, type CallHeaders, type ClientTLS, type UnaryClient } from "@lenj/grpc";
 import type { ClientConfig } from "../../config/client-config.js";
 
 /** A call without an answer ends after this; watches and lists have no deadline, keep-alive pings notice dead peers. */

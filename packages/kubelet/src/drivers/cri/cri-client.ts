@@ -2,8 +2,8 @@
 //
 // Owns:  the channel. Every call has a deadline and takes a signal; errors are CallErrors.
 import { SystemClock } from "@lenj/base";
+import { CallError, ClientStream, UnaryClient, type UnaryClientOptions } from "@lenj/grpc";
 import * as wire from "@lenj/proto/cri";
-import { CallError, ClientStream, UnaryClient, type UnaryClientOptions } from "@lenj/rpc-server";
 import type { Draft } from "../../core/cri/draft.js";
 import { criErrorCode, criUnimplemented } from "../../core/cri/errors.js";
 import type { CallLimits, ContainerRuntime, ImageService, RuntimeControl } from "../../runtime/container-runtime.js";

@@ -1,5 +1,5 @@
+import type { RpcCall, RpcDuplexStream } from "@lenj/grpc";
 import { isMvccError } from "@lenj/mvcc";
-import type { RpcCall, RpcDuplexStream } from "@lenj/rpc-server";
 import { isStoreError } from "@lenj/store/core";
 import type { EventLoop } from "../../world/event-loop.js";
 import type { StoreMember } from "../store-member.js";

@@ -1,6 +1,6 @@
 // Calls that came by HTTP, as the services see calls.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { RpcCall, RpcDuplexStream, RpcMetadata, RpcPeer, RpcStatus } from "@lenj/rpc-server";
+import type { RpcCall, RpcDuplexStream, RpcMetadata, RpcPeer, RpcStatus } from "@lenj/grpc";
 
 /** HTTP headers with this prefix are metadata without it. */
 const metadataPrefix = "grpc-metadata-";

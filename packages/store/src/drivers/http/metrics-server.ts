@@ -3,7 +3,7 @@
 import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createSecureServer, type ServerOptions } from "node:https";
 import { watchTLSFiles } from "@lenj/component-base";
-import { idlePageTimeoutMs } from "@lenj/rpc-server";
+import { idlePageTimeoutMs } from "@lenj/grpc";
 import type { TLSFiles } from "../../config.js";
 import { materialOf, renewalLookMs, versionsOf } from "../face.js";
 

@@ -2,7 +2,7 @@
 //
 // Not:   what is read from the member when it is scraped (store-metrics.ts).
 // Source: etcd's metrics.go files, grpc-ecosystem/go-grpc-prometheus.
-import type { RpcCall } from "@lenj/rpc-server";
+import type { RpcCall } from "@lenj/grpc";
 import { Counter, Histogram, type Registry } from "prom-client";
 import { CountingHistogram } from "../../core/counting-histogram.js";
 import { registerHistograms } from "./histogram-metrics.js";

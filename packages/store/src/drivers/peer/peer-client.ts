@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { ChannelCredentials, type Client, Metadata } from "@grpc/grpc-js";
 import { tlsPeerOf } from "@lenj/base";
+import type { ClientTLS } from "@lenj/grpc";
 import { type ClusterInfoReply, PeerClient } from "@lenj/proto/raft";
-import type { ClientTLS } from "@lenj/rpc-server";
 import type { TLSFiles } from "../../config.js";
 
 /** `target` is "host:port". */

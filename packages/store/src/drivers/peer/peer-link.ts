@@ -4,9 +4,9 @@
 // P2. A broken stream is made anew after a pause that grows; what was on it, and what does not fit, is lost: raft repeats.
 import type { ChannelCredentials, ChannelOptions, Client } from "@grpc/grpc-js";
 import { type Clock, type Logger, type Timer, tlsPeerOf } from "@lenj/base";
+import { ClientStream, type ClientTLS, type RpcStatus } from "@lenj/grpc";
 import { type Hello, type PeerClient, PeerClient as PeerClientConstructor, PeerService } from "@lenj/proto/raft";
 import type { Message } from "@lenj/raft";
-import { ClientStream, type ClientTLS, type RpcStatus } from "@lenj/rpc-server";
 import { encodeBatch, encodeHello } from "./frame-codec.js";
 import type { PeerCount } from "./peer-counts.js";
 import { removedReason } from "./peer-service.js";

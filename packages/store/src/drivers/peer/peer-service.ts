@@ -2,6 +2,7 @@
 //
 // Not:   what messages mean (raft), when state is replaced (member), the ways to peers (peer-transport).
 import type { Logger } from "@lenj/base";
+import type { RpcDuplexStream, RpcHandlers, RpcServerStream, RpcService, RpcStatus } from "@lenj/grpc";
 import {
   type ClusterInfoReply,
   type FetchStateRequest,
@@ -21,7 +22,6 @@ import {
   type SnapshotReply,
 } from "@lenj/proto/raft";
 import type { Message } from "@lenj/raft";
-import type { RpcDuplexStream, RpcHandlers, RpcServerStream, RpcService, RpcStatus } from "@lenj/rpc-server";
 import type { HashReport } from "../../core/compare-hashes.js";
 import { grpcStatus, toGrpcStatus } from "../../core/errors.js";
 import type { PeerAddress } from "../../replica/ports.js";

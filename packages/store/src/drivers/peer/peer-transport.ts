@@ -5,6 +5,7 @@
 
 import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { type Clock, type Logger, type Random, RunningClock } from "@lenj/base";
+import type { ClientTLS } from "@lenj/grpc";
 import type {
   FetchStateRequest,
   LeasesRenewReply,
@@ -15,7 +16,6 @@ import type {
   SnapshotChunk,
 } from "@lenj/proto/raft";
 import type { Message, SnapMessage } from "@lenj/raft";
-import type { ClientTLS } from "@lenj/rpc-server";
 import type { HashReport } from "../../core/compare-hashes.js";
 import { storeErrorOfText } from "../../core/errors.js";
 import type { PeerAddress, PeerTransport } from "../../replica/ports.js";
