@@ -129,7 +129,7 @@ say "and through its name: $(cat "$work/out")"
 
 # The commands of a lab of namespaces know this one, too.
 export LENJ_STATE="$LENJ_HOST_DIR"
-lenj() { PATH="$(dirname "$docker"):$PATH" node "$here/../packages/lab/dist/main.js" "$@"; }
+lenj() { PATH="$(dirname "$docker"):$PATH" node "$here/../packages/cli/dist/main.js" "$@"; }
 expect() { # expect TEXT COMMAND...: its output has the text
   text=$1
   shift
@@ -185,7 +185,7 @@ say "an experiment passed"
 # A fault is undone even if its command is killed.
 printf 'name: Killed\nduration: 10m\nfaults: [{ at: 0, pause: scheduler-1 }]\n' > "$work/killed.yaml"
 scheduler_is() { lenj status | grep "^scheduler-1  *$1"; }
-PATH="$(dirname "$docker"):$PATH" node "$here/../packages/lab/dist/main.js" experiment run "$work/killed.yaml" > "$work/killed" 2>&1 &
+PATH="$(dirname "$docker"):$PATH" node "$here/../packages/cli/dist/main.js" experiment run "$work/killed.yaml" > "$work/killed" 2>&1 &
 experiment=$!
 eventually "a paused scheduler" scheduler_is paused
 kill -KILL "$experiment"

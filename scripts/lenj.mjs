@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 
 // A checkout may have both, and its package may be of an older commit.
-const program = ["../packages/lab/dist/main.js", "../dist/install/packages/lab/dist/main.js"]
+const program = ["../packages/cli/dist/main.js", "../dist/install/packages/cli/dist/main.js"]
   .map((path) => new URL(path, import.meta.url))
   .find((path) => existsSync(path));
 if (program !== undefined) await import(program.href);

@@ -85,7 +85,7 @@ function runSuite({ name, workers }) {
     { cwd: root, stdio: ["ignore", "ignore", "inherit"], env },
   );
   for (const lab of readdirSync(folder).filter((entry) => entry.startsWith("lab-")))
-    spawnSync(process.execPath, [`${root}packages/lab/dist/main.js`, "--state", `${folder}/${lab}`, "down", "--purge"], {
+    spawnSync(process.execPath, [`${root}packages/cli/dist/main.js`, "--state", `${folder}/${lab}`, "down", "--purge"], {
       stdio: "ignore",
     });
   try {

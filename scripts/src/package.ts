@@ -27,17 +27,20 @@ interface Recipe {
   readonly assets: readonly string[];
 }
 
-const lab = (file: string): string => `packages/lab/${file}`;
-
 const recipes: readonly Recipe[] = [
   {
     name: "lenj",
     description: "Kubernetes clusters on one machine: separate processes, real containers, failures on request",
-    bin: { lenj: mainOf("lab"), ...Object.fromEntries(processes.map((name) => [`lenj-${name}`, mainOf(name)])) },
+    bin: { lenj: mainOf("cli"), ...Object.fromEntries(processes.map((name) => [`lenj-${name}`, mainOf(name)])) },
     programs: [...labPrograms, ...starters],
     assets: [
-      ...["dist/page", "dist/core/dashboard", "src/page/index.html", "src/page/style.css", "src/page/icon.svg"].map(lab),
-      ...["package.json", "src/images/web", "src/images/store", "src/drivers/capsule-init.sh", "src/envtest/bin"].map(lab),
+      ...["dist/page", "dist/model", "src/page/index.html", "src/page/style.css", "src/page/icon.svg"].map(
+        (file) => `packages/dashboard/${file}`,
+      ),
+      "packages/cli/package.json",
+      "packages/envtest/assets",
+      "packages/images/assets",
+      "packages/lab/src/backends/namespaces/nodes/drivers/node-init.sh",
       ...["proto", "examples", "docs", "README.md"],
     ],
   },

@@ -47,7 +47,7 @@ describeLab("the course", () => {
     async (lesson) => {
       const own = {
         LENJ_STATE: lab.state,
-        PATH: `${repository}node_modules/.bin:${process.env["PATH"]}:${repository}packages/lab/src/envtest/bin`,
+        PATH: `${repository}node_modules/.bin:${process.env["PATH"]}:${repository}packages/envtest/assets`,
       };
       for (const { commands, expected } of stepsOf(lesson)) {
         const { code, stdout, stderr } = await run("bash", ["-e", "-c", `eval "$(lenj env)"\n${commands}`], {

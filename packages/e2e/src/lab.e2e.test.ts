@@ -239,7 +239,7 @@ describeLab("a lab", () => {
           "--regid=65534",
           "--clear-groups",
           process.execPath,
-          `${repository}packages/lab/dist/main.js`,
+          `${repository}packages/cli/dist/main.js`,
           "--state",
           `${home}/lab`,
           ...args,

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 
 export const repository = fileURLToPath(new URL("../../../", import.meta.url));
-export const lenjProgram = `${repository}packages/lab/dist/main.js`;
+export const lenjProgram = `${repository}packages/cli/dist/main.js`;
 
 export interface Outcome {
   readonly code: number;

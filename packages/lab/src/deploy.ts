@@ -8,11 +8,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock } from "@lenj/base";
 import { createApiClient, formatKubeconfig, loadKubeconfig } from "@lenj/client";
 import { Command, InvalidArgumentError } from "commander";
-import { clusterObjects } from "./core/cluster-objects.js";
-import type { LabConfig, LabPaths } from "./core/topology.js";
-import { ensureObject } from "./drivers/ensure-object.js";
-import { findLab } from "./drivers/lab-state.js";
-import { ensureCredentials, makeNodeCredentials } from "./drivers/pki.js";
+import { ensureObject } from "./backends/drivers/ensure-object.js";
+import { findLab } from "./state/drivers/lab-state.js";
+import { ensureCredentials, makeNodeCredentials } from "./state/drivers/pki.js";
+import { clusterObjects } from "./topology/cluster-objects.js";
+import type { LabConfig, LabPaths } from "./topology/topology.js";
 
 const retryMs = 500;
 const exportedKeys = ["ca.crt", "admin.crt", "admin.key"];
@@ -61,7 +61,7 @@ program
   .description("lead connections to the cluster's Services for a program that is outside the network, until standard input ends")
   .requiredOption("--state <folder>", "where the cluster's credentials are kept")
   .action(async ({ state }: { state: string }) =>
-    (await import("./drivers/containers/entrance.js")).serveEntrance({ kubeconfigs: `${state}/kubeconfigs` }),
+    (await import("./backends/compose/drivers/entrance.js")).serveEntrance({ kubeconfigs: `${state}/kubeconfigs` }),
   );
 
 program
@@ -70,7 +70,7 @@ program
   .argument("<device>", "the interface")
   .argument("<microseconds>", "for how long", parseCount)
   .action(async (device: string, microseconds: number) => {
-    const line = await (await import("./drivers/delay-line.js")).startDelayLine(device, microseconds / 1_000);
+    const line = await (await import("./backends/netem/drivers/delay-line.js")).startDelayLine(device, microseconds / 1_000);
     process.once("SIGTERM", () => void line.close());
     process.stdout.write(`${device} is slow\n`);
   });
@@ -80,9 +80,9 @@ program
   .description("inject, time and undo faults in a Compose lab for the lenj command that started this process")
   .requiredOption("--state <directory>", "the lab's state directory")
   .action(async ({ state }: { state: string }) => {
-    const lab = (await import("./drivers/lab-state.js")).readLab(state);
-    const control = new (await import("./drivers/containers/container-control.js")).ContainerControl(lab);
-    (await import("./drivers/containers/fault-process.js")).serveFaults(lab, (path, parameters) => control.change(path, parameters));
+    const lab = (await import("./state/drivers/lab-state.js")).readLab(state);
+    const control = new (await import("./backends/compose/drivers/container-control.js")).ContainerControl(lab);
+    (await import("./backends/compose/drivers/fault-process.js")).serveFaults(lab, (path, parameters) => control.change(path, parameters));
   });
 
 interface CredentialsOptions {
@@ -168,9 +168,9 @@ async function addAddons({ kubeconfig }: { kubeconfig: string }): Promise<void> 
 
 async function runRegistry({ folder, address, port }: { folder: string; address: string; port: number }): Promise<void> {
   const [{ ensureOwnImages }, { ImageStore }, { serveRegistry }] = await Promise.all([
-    import("./images/build.js"),
-    import("./images/image-store.js"),
-    import("./images/registry.js"),
+    import("@lenj/images/drivers/build"),
+    import("@lenj/images/drivers/image-store"),
+    import("@lenj/images/drivers/registry"),
   ]);
   const made = await ensureOwnImages(new ImageStore(folder));
   for (const name of made) process.stdout.write(`made ${name}\n`);

@@ -1,16 +1,6 @@
 #!/usr/bin/env node
-// The `lenj` command.
-import { createProgram } from "./program/index.js";
+// Deprecated location of the `lenj` command, kept for scripts that run this file. The command is in packages/cli.
+import { pathToFileURL } from "node:url";
+import { programOf } from "@lenj/base/programs";
 
-// Whoever read the output has seen enough: `lenj events | head`.
-process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code !== "EPIPE") throw error;
-  process.exit();
-});
-
-try {
-  await createProgram().parseAsync();
-} catch (error) {
-  process.stderr.write(`lenj: ${error instanceof Error ? error.message : String(error)}\n`);
-  process.exitCode = 1;
-}
+await import(pathToFileURL(programOf("cli")).href);

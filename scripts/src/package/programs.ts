@@ -15,17 +15,17 @@ export const processes = [
   "store",
 ] as const;
 
-const inLab = (names: readonly string[]): string[] => names.map((name) => `packages/lab/dist/${name}.js`);
+const inPackage = (name: string, files: readonly string[]): string[] => files.map((file) => `packages/${name}/dist/${file}.js`);
 
 /** Those that take other programs' places, and start the right one. */
-export const starters: readonly string[] = inLab(["envtest/etcd", "envtest/kube-apiserver", "envtest/kubectl"]);
+export const starters: readonly string[] = inPackage("envtest", ["bin/etcd", "bin/kube-apiserver", "bin/kubectl"]);
 
 /** Commands of `lenj` that import hundreds of files. */
-export const heavyCommands: readonly string[] = inLab(["commands/up", "commands/why"]);
+export const heavyCommands: readonly string[] = inPackage("cli", ["commands/up", "commands/why"]);
 
 /** Those that only a lab starts. */
 export const labPrograms: readonly string[] = [
-  ...inLab(["supervise", "together", "balance", "machine-side", "machines", "press", "deploy"]),
+  ...inPackage("lab", ["bin/supervise", "bin/combined", "bin/balancer", "bin/host-helper", "bin/remote-hosts", "bin/stress", "deploy"]),
   "packages/kubelet/dist/drivers/pretend/main.js",
   mainOf("node-autoscaler"),
 ];

@@ -2,7 +2,7 @@
 //
 // A build ends with a bundle of each program (dist/programs), which starts with a fifth of the work of its compiled files. Whoever compiles a
 // single package afterwards gets the compiled files again.
-import { existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 
@@ -49,4 +49,19 @@ export function onBundled(begun: Date): void {
 /** 0 for what is not there. */
 function changedMs(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+/** The full path of an executable on the PATH or in the sbin directories. */
+export function findProgram(name: string): string | undefined {
+  const directories = [...(process.env["PATH"] ?? "").split(":"), "/usr/sbin", "/sbin"];
+  return directories
+    .map((directory) => `${directory}/${name}`)
+    .find((path) => {
+      try {
+        accessSync(path, constants.X_OK);
+        return true;
+      } catch {
+        return false;
+      }
+    });
 }

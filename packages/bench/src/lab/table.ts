@@ -17,7 +17,7 @@ import { familyOf, memoryOf, startedWith } from "./processes.js";
 
 const parts = ["install", "lab", "compact", "one-process"];
 const root = fileURLToPath(new URL("../../../../", import.meta.url));
-const program = `${root}/packages/lab/dist/main.js`;
+const program = `${root}/packages/cli/dist/main.js`;
 const manifest = `${root}/examples/deployment.yaml`;
 const flags = {
   only: listFlag(`Parts to run, of ${parts.join(", ")}; default: all`, parts),
@@ -69,7 +69,7 @@ async function measureLab(
   try {
     row("lenj up, the first time", up(), "s");
     await sleep(settleMs);
-    const family = [...familyOf(Number(readFileSync(`${state}/world.pid`, "utf8"))), ...startedWith(`machine-side.js\0${state}\0`)];
+    const family = [...familyOf(Number(readFileSync(`${state}/world.pid`, "utf8"))), ...startedWith(`host-helper.js\0${state}\0`)];
     const before = usageOf(family).cpuSeconds;
     await sleep(idle * 1_000);
     row("idle: share of one processor", ((usageOf(family).cpuSeconds - before) / idle) * 100, "%");

@@ -1,0 +1,158 @@
+// What the `lenj` command's arguments mean.
+
+import { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "@lenj/lab/text/units";
+import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/published-port";
+import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
+import { InvalidArgumentError } from "commander";
+
+/** Each real node has a /24 of the pod network and an address in 10.200.1.0/24. */
+const nodesMax = 250;
+/** Longer timers overflow. */
+const durationMsMax = 24 * 86_400_000;
+const nodeMemoryBytesMin = 64 * 2 ** 20;
+
+export function parseNodeCount(text: string): number {
+  const count = parseCount(text);
+  if (count > nodesMax) throw new InvalidArgumentError(`Must be at most ${nodesMax}. For more nodes, use --pretend-nodes.`);
+  return count;
+}
+
+export function parsePort(text: string): number {
+  if (!/^\d{1,5}$/.test(text) || Number(text) < 1 || Number(text) > 65_535)
+    throw new InvalidArgumentError("Must be a port from 1 to 65535.");
+  return Number(text);
+}
+
+export function parseCPUs(text: string): number {
+  const cpus = readCPUs(text);
+  if (cpus === undefined || cpus < 0.01) throw new InvalidArgumentError("Must be at least 10m of a CPU, such as 2, 0.5 or 500m.");
+  return cpus;
+}
+
+export function parseNodeMemory(text: string): number {
+  const bytes = parseBytes(text);
+  if (bytes < nodeMemoryBytesMin) throw new InvalidArgumentError(`Must be at least 64Mi, but is ${bytes} bytes. Give a unit, such as 2Gi.`);
+  return bytes;
+}
+
+export function parsePretendNodes(text: string): number {
+  if (!/^\d{1,4}$/.test(text) || Number(text) > 1_000) throw new InvalidArgumentError("Must be a whole number from 0 to 1000.");
+  return Number(text);
+}
+
+export function parseCount(text: string): number {
+  if (!/^\d+$/.test(text) || Number(text) < 1) throw new InvalidArgumentError("Must be a whole number of at least 1.");
+  return Number(text);
+}
+
+export function parseAPIServers(text: string): number {
+  if (!/^[1-5]$/.test(text)) throw new InvalidArgumentError("Must be a whole number from 1 to 5.");
+  return Number(text);
+}
+
+export function parseDNSReplicas(text: string): number {
+  if (!/^[1-3]$/.test(text)) throw new InvalidArgumentError("Must be a whole number from 1 to 3.");
+  return Number(text);
+}
+
+export function parseReplicas(text: string): number {
+  if (!["1", "3", "5"].includes(text)) throw new InvalidArgumentError("Must be 1, 3 or 5.");
+  return Number(text);
+}
+
+/** Of `x60`. */
+export function parseRate(text: string): number {
+  const rate = Number(/^x(\d{1,3})$/.exec(text)?.[1]);
+  if (!(rate >= 2 && rate <= 600)) throw new InvalidArgumentError("Must be from x2 to x600.");
+  return rate;
+}
+
+/** "2025-03-09T04:00:00Z", in milliseconds since 1970. */
+export function parseTimeMs(text: string): number {
+  // RFC 3339 allows a space for the T.
+  const isTime = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/.test(text);
+  const timeMs = isTime ? Date.parse(text.replace(" ", "T")) : Number.NaN;
+  if (Number.isNaN(timeMs))
+    throw new InvalidArgumentError("Must be a time with its zone, such as 2025-03-09T04:00:00Z or 2025-03-30T01:30+01:00.");
+  return timeMs;
+}
+
+export type IPFamily = "ipv4" | "ipv6";
+
+/** "ipv4" or "ipv4,ipv6": hosts of a lab always have IPv4 addresses. */
+export function parseIPFamilies(text: string): IPFamily[] {
+  if (text !== "ipv4" && text !== "ipv4,ipv6") throw new InvalidArgumentError("Must be ipv4 or ipv4,ipv6.");
+  return text.split(",") as IPFamily[];
+}
+
+export function parseRuntime(text: string): string {
+  if (text !== "embedded" && text !== "containerd") throw new InvalidArgumentError("Must be embedded or containerd.");
+  return text;
+}
+
+export function parseSeconds(text: string): number {
+  const seconds = (readDurationMs(text) ?? -1) / 1_000;
+  if (!Number.isInteger(seconds) || seconds < 0)
+    throw new InvalidArgumentError("Must be a duration in whole seconds, such as 10s or 1m30s.");
+  return seconds;
+}
+
+/** In milliseconds. */
+export function parseLifetime(text: string): number {
+  const durationMs = readDurationMs(text) ?? -1;
+  if (durationMs < 0) throw new InvalidArgumentError("Must be a duration, such as 500ms, 10s or 1m30s.");
+  return durationMs;
+}
+
+/** A duration that a timer waits for. */
+export function parseMilliseconds(text: string): number {
+  const durationMs = parseLifetime(text);
+  if (durationMs > durationMsMax) throw new InvalidArgumentError("Must be at most 576h.");
+  return durationMs;
+}
+
+/** In milliseconds; `-5m` is behind. */
+export function parseSkew(text: string): number {
+  const skewMs = readDurationMs(text);
+  if (skewMs === undefined) throw new InvalidArgumentError("Must be a duration, such as 30s or -5m.");
+  return Math.round(skewMs);
+}
+
+export function parsePercent(text: string): number {
+  const match = /^(\d+(?:\.\d+)?)%?$/.exec(text);
+  if (match === null || Number(match[1]) > 100) throw new InvalidArgumentError("Must be a percentage, such as 5%.");
+  return Number(match[1]);
+}
+
+/** In bits a second. */
+export function parseBits(text: string): number {
+  const bits = readBitsPerSecond(text);
+  if (bits === undefined) throw new InvalidArgumentError("Must be a rate, such as 500kbit or 1.5mbit.");
+  return bits;
+}
+
+/** "8080:30080" or "8080:shop/web:80", gathered from each time that the flag is given. */
+export function parsePublished(text: string, previous: readonly PublishedPort[] = []): PublishedPort[] {
+  const published = publishedPortOf(text);
+  if (published === undefined)
+    throw new InvalidArgumentError("Must be PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:30080 or 8080:shop/web:80.");
+  return [...previous, published];
+}
+
+/** "small,max=5,cpu=2", gathered; "none" ends them. */
+export function parseGroups(text: string, previous: readonly string[] = []): string[] {
+  if (text === "none") return [];
+  try {
+    const { name } = parseNodeGroup(text);
+    if (previous.some((other) => parseNodeGroup(other).name === name)) throw new Error(`node group ${name} is given twice`);
+  } catch (error) {
+    throw new InvalidArgumentError((error as Error).message);
+  }
+  return [...previous, text];
+}
+
+export function parseBytes(text: string): number {
+  const bytes = readBytes(text);
+  if (bytes === undefined) throw new InvalidArgumentError("Must be a quantity of bytes, such as 512Mi, 1.5Gi or 500M.");
+  return bytes;
+}

@@ -1,0 +1,40 @@
+// What the shell's completion asks for: names of commands, and of what is in the lab.
+
+import { listSnapshots } from "@lenj/lab/snapshots/drivers/snapshots";
+import { readLab } from "@lenj/lab/state/drivers/lab-state";
+import { planTopology } from "@lenj/lab/topology/topology";
+import type { Command } from "commander";
+import { type CommandShape, complete } from "../completion.js";
+import type { ProgramContext } from "./context.js";
+
+export function completeWords(program: Command, words: readonly string[], context: ProgramContext): string {
+  return complete(shapeOf(program), words, (argument) => candidates(argument, context))
+    .map((word) => `${word}\n`)
+    .join("");
+}
+
+function candidates(argument: string, context: ProgramContext): readonly string[] {
+  const fixed: Readonly<Record<string, readonly string[]>> = { state: ["on", "off"], shell: ["bash", "zsh", "fish"], what: ["nodes"] };
+  const known = fixed[argument];
+  if (known !== undefined) return known;
+  if (!["process", "node", "host", "a", "b", "snapshot"].includes(argument)) return [];
+  try {
+    const { config, paths } = readLab(context.state());
+    if (argument === "snapshot") return listSnapshots(paths).map(({ name }) => name);
+    const { processes, hosts } = planTopology(config, paths);
+    if (argument === "process") return processes.map(({ name }) => name);
+    return hosts.filter(({ kind }) => argument !== "node" || kind === "node").map(({ name }) => name);
+  } catch {
+    return []; // No lab here: nothing to name.
+  }
+}
+
+const shapeOf = (command: Command): CommandShape => ({
+  name: command.name(),
+  options: command.options.map((option) => ({
+    flags: [option.short, option.long].filter((flag) => flag !== undefined),
+    takesValue: option.required || option.optional,
+  })),
+  commands: command.commands.filter((inner) => inner.name() !== "complete").map(shapeOf),
+  arguments: command.registeredArguments.map((argument) => argument.name()),
+});

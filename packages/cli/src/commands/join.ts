@@ -1,0 +1,124 @@
+// `lenj join`: a node of this machine for a lab that runs on another one.
+import { hostname } from "node:os";
+import { SystemClock } from "@lenj/base";
+import { loadKubeconfig } from "@lenj/client";
+import { ControlClient } from "@lenj/lab/api/drivers/control-client";
+import { enterWorld, isRoot, leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
+import { parseToken } from "@lenj/lab/remote-hosts/discovery";
+import { discoverLab } from "@lenj/lab/remote-hosts/drivers/discover";
+import { addressTowards, askForLink, becomeNode, type Enrolment, remainNode, writeIdentity } from "@lenj/lab/remote-hosts/drivers/enrol";
+import { bringLink } from "@lenj/lab/remote-hosts/drivers/machine-keeper";
+import { linkDevice } from "@lenj/lab/remote-hosts/link";
+import { rememberLab } from "@lenj/lab/state/drivers/known-labs";
+import { findLab, type Lab, labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
+import { checkNewStateDirectory, createStateDirectory } from "@lenj/lab/state/drivers/state-directory";
+import type { LabConfig, Member } from "@lenj/lab/topology/topology";
+import { followStart } from "../drivers/follow-start.js";
+import { checkMachine } from "./up.js";
+
+export interface JoinOptions {
+  readonly state: string;
+  /** ADDRESS:PORT of the lab. Undefined: this machine joined before, and its node is started again. */
+  readonly server?: string;
+  readonly token?: string;
+  readonly hashes: readonly string[];
+  readonly nodeName?: string;
+}
+
+type Say = (text: string) => void;
+
+export async function join(options: JoinOptions): Promise<void> {
+  const startedMs = performance.now();
+  const say: Say = (text) => {
+    process.stdout.write(`[${((performance.now() - startedMs) / 1000).toFixed(1).padStart(5)} s] ${text}\n`);
+  };
+  if (!isRoot()) throw new Error("Only root can link this machine with the lab's network");
+  const existing = findLab(options.state);
+  if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
+  if (existing !== undefined && existing.config.member === undefined)
+    throw new Error(`${existing.paths.state} has a lab of this machine's own: choose another folder with --state`);
+  if (existing !== undefined && (await new ControlClient(existing).isUp()))
+    throw new Error(`This machine's node ${existing.config.member?.name} runs already: \`lenj down\` first to start it again`);
+  if (options.server === undefined && existing === undefined)
+    throw new Error("Say which lab to join: `lenj token create` there prints the whole command");
+  const lab = existing === undefined || options.server !== undefined ? await enrol(options, say) : await enrolAgain(existing);
+  await start(lab, say);
+}
+
+/** Nothing is written here before the lab has taken the node. */
+async function enrol({ state, server = "", hashes, ...options }: JoinOptions, say: Say): Promise<Lab> {
+  const [, address = "", port = ""] = /^([\d.]+):(\d{1,5})$/.exec(server) ?? [];
+  if (address === "") throw new Error(`Cannot join ${JSON.stringify(server)}: must be ADDRESS:PORT, as \`lenj token create\` prints it`);
+  const token = parseToken(options.token ?? "");
+  if (token === undefined) throw new Error("--token must be of the form abcdef.0123456789abcdef, as `lenj token create` prints it");
+  const name = (options.nodeName ?? hostname()).toLowerCase();
+  if (!/^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/.test(name))
+    throw new Error(`Cannot name a node ${JSON.stringify(name)}: choose a --node-name of small letters, digits and dashes`);
+  const config = await discoverLab(server, token, hashes);
+  say(`found the lab at ${server}`);
+  await checkMachine(say);
+  const enrolment = await becomeNode(config, name, new SystemClock());
+  say(`known there as ${name}`);
+  const undo = findLab(state) === undefined ? createStateDirectory(labPaths(state).state) : undefined;
+  return settle(enrolment, { name, lab: { address, port: Number(port) }, ca: config.caData }, state).catch((error: unknown) => {
+    undo?.();
+    throw error;
+  });
+}
+
+async function enrolAgain({ config: { member }, paths }: Lab): Promise<Lab> {
+  const { name, lab } = member as Member;
+  const { grpcServer: _, ...known } = await loadKubeconfig(`${paths.kubeconfigs}/${name}`);
+  const config = { ...known, server: `https://${lab.address}:${lab.port}`, tlsServerName: "kubernetes" };
+  const enrolment = await remainNode(config, name, new SystemClock()).catch((error: Error) => {
+    throw new Error(`Cannot join ${lab.address}:${lab.port} again: ${error.message}`, { cause: error });
+  });
+  return settle(enrolment, { name, lab, ca: known.caData ?? "" }, paths.state);
+}
+
+/** Writes down what the lab gives to its node. */
+async function settle(
+  { client, identity }: Enrolment,
+  node: Pick<Member, "name" | "lab"> & { readonly ca: string },
+  state: string,
+): Promise<Lab> {
+  const { name, lab, ca } = node;
+  const clock = new SystemClock();
+  try {
+    const link = await askForLink(client, name, await addressTowards(lab), clock);
+    const paths = labPaths(state);
+    const made = { config: memberConfig(labIdentity(state), { name, link, lab }), paths };
+    writeLab(made);
+    await writeIdentity({ client, clock }, { name, link, identity, ca }, paths);
+    return made;
+  } finally {
+    await client.close();
+  }
+}
+
+const memberConfig = (id: string, member: Member): LabConfig => ({
+  id,
+  nodes: 0,
+  storeReplicas: 0,
+  ports: { apiserver: 0, grpc: 0, stores: [] },
+  containerRuntime: "embedded",
+  member,
+  ...(member.link.hasIPv6 === undefined ? {} : { hasIPv6: member.link.hasIPv6 }),
+  ...(member.link.clock === undefined ? {} : { clock: member.link.clock }),
+});
+
+async function start(lab: Lab, say: Say): Promise<void> {
+  const { link, lab: other, name } = lab.config.member as Member;
+  await leaveWorld(lab);
+  rememberLab(lab.config.id, lab.paths.state);
+  await enterWorld(lab, []);
+  await bringLink(lab, link, { local: await addressTowards(other), remote: other.address });
+  await new ControlClient(lab).post("/machine", { name: "lab", address: link.apiserver, link: linkDevice(link.id) });
+  say(`linked with ${other.address}`);
+  await followStart(lab, say);
+  process.stdout.write(`
+${name} takes pods now. Here:
+  npx lenj status        its processes
+  npx lenj down          stop it; \`lenj join\` starts it again
+`);
+}

@@ -1,0 +1,105 @@
+// `lenj kubeconfig merge`: the lab as a context in the user's own kubeconfig, until `remove` or `down --purge`.
+import { randomUUID } from "node:crypto";
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { homedir } from "node:os";
+import { dirname, resolve } from "node:path";
+import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { nameOfState } from "@lenj/lab/state/drivers/known-labs";
+import { type Lab, readLab, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { currentContext, hasForeignEntry, mergeKubeconfig, unmergeKubeconfig } from "../kubeconfig-merge.js";
+
+/** What was done, to undo it: in the lab's state folder. */
+interface Merged {
+  readonly file: string;
+  readonly context: string;
+  readonly before: string;
+}
+
+const recordOf = ({ paths }: Lab): string => `${paths.state}/merged-kubeconfig.json`;
+
+export function mergeIntoKubeconfig(options: { readonly state: string; readonly file?: string; readonly switch: boolean }): void {
+  const lab = readOwnLab(options.state);
+  const file = resolve(options.file ?? `${homedir()}/.kube/config`);
+  const name = nameOfState(lab.paths.state);
+  const context = `lenj-${name ?? lab.config.id.slice(0, 6)}`;
+  const earlier = readRecord(lab);
+  if (earlier !== undefined && earlier.file !== file) removeFromKubeconfig({ state: options.state });
+  let before = earlier?.file === file ? earlier.before : "";
+  change(file, (text) => {
+    if (earlier?.file !== file) {
+      if (hasForeignEntry(text, context)) throw new Error(`it has a cluster, user or context named ${context} that Lenj did not add`);
+      before = currentContext(text);
+    }
+    return mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), context, options.switch);
+  });
+  writeFileSync(recordOf(lab), JSON.stringify({ file, context, before } satisfies Merged));
+  process.stdout.write(`${context} is in ${file}${options.switch ? ", and the current context" : ""}\n`);
+}
+
+/** Does nothing when it is not there. */
+export function removeFromKubeconfig({ state }: { readonly state: string }): void {
+  const lab = readLab(state);
+  const merged = readRecord(lab);
+  if (merged === undefined) return;
+  if (existsSync(merged.file)) {
+    change(merged.file, (text) => unmergeKubeconfig(text, merged.context, merged.before));
+    process.stdout.write(`${merged.context} is out of ${merged.file} again\n`);
+  }
+  rmSync(recordOf(lab), { force: true });
+}
+
+/** The lab may have another port since its last start. */
+export function refreshKubeconfig(lab: Lab): void {
+  const merged = readRecord(lab);
+  if (merged === undefined || !existsSync(merged.file)) return;
+  change(merged.file, (text) => mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), merged.context, false));
+}
+
+function readRecord(lab: Lab): Merged | undefined {
+  return existsSync(recordOf(lab)) ? (JSON.parse(readFileSync(recordOf(lab), "utf8")) as Merged) : undefined;
+}
+
+/** Whole or not at all, and never beside kubectl, which locks by the same file. */
+function change(path: string, edit: (text: string) => string): void {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  const file = existsSync(path) ? realpathSync(path) : path;
+  const lock = `${file}.lock`;
+  try {
+    closeSync(openSync(lock, "wx"));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+    throw new Error(`Another program is changing ${file}; if none is, remove ${lock}`, { cause: error });
+  }
+  const draft = `${file}.lenj-${randomUUID()}`;
+  try {
+    const before = statSync(file, { throwIfNoEntry: false });
+    const text = before === undefined ? "" : readUserText(file);
+    let changed: string;
+    try {
+      changed = edit(text);
+    } catch (error) {
+      throw new Error(`Cannot change ${file}: ${(error as Error).message}`, { cause: error });
+    }
+    writeFileSync(draft, changed, { mode: 0o600, flag: "wx", flush: true });
+    chmodSync(draft, before === undefined ? 0o600 : before.mode & 0o777);
+    // Under sudo the file stays its owner's.
+    if (before !== undefined && process.getuid?.() === 0) chownSync(draft, before.uid, before.gid);
+    renameSync(draft, file);
+  } finally {
+    rmSync(draft, { force: true });
+    rmSync(lock, { force: true });
+  }
+}

@@ -1,0 +1,24 @@
+// `lenj list`: the user's labs.
+
+import { knownLabs, nameOfState } from "@lenj/lab/state/drivers/known-labs";
+import { readLab, readWorldPid } from "@lenj/lab/state/drivers/lab-state";
+import { plural } from "@lenj/lab/topology/topology";
+import { formatTable } from "../table.js";
+
+export function list(): void {
+  const rows = knownLabs().map((state) => {
+    const lab = readLab(state);
+    const isUp = readWorldPid(lab) !== undefined;
+    const { member, ports, nodes } = lab.config;
+    return [
+      nameOfState(state) ?? "-",
+      isUp ? "up" : "down",
+      member === undefined ? plural(nodes, "node") : `node ${member.name}`,
+      member === undefined ? `127.0.0.1:${ports.apiserver}` : `${member.lab.address}:${member.lab.port}`,
+      state,
+    ];
+  });
+  process.stdout.write(
+    rows.length === 0 ? "No labs: start one with `lenj up`\n" : formatTable(["NAME", "STATE", "SIZE", "API-SERVER", "FOLDER"], rows),
+  );
+}

@@ -1,0 +1,36 @@
+// `lenj logs` and `lenj events`: what a process wrote, what happened to the lab, and with --follow what comes next.
+import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { refuseContainers } from "@lenj/lab/api/drivers/control-of";
+import { fabricProcesses, logFileOf } from "@lenj/lab/backends/namespaces/drivers/supervisor";
+import { eventFileOf } from "@lenj/lab/events/drivers/event-log";
+import { readLab } from "@lenj/lab/state/drivers/lab-state";
+import { planTopology } from "@lenj/lab/topology/topology";
+
+interface ShowOptions {
+  readonly state: string;
+  readonly follow: boolean;
+  readonly tail: string;
+}
+
+export async function logs(name: string, options: ShowOptions): Promise<void> {
+  const lab = readLab(options.state);
+  refuseContainers(lab, "docker compose logs");
+  const { config, paths } = lab;
+  const names = ["supervisor", ...planTopology(config, paths).processes.map((spec) => spec.name), ...fabricProcesses];
+  if (!names.includes(name)) throw new Error(`Unknown process ${JSON.stringify(name)}: must be one of ${names.join(", ")}`);
+  const file = logFileOf(paths, name);
+  if (!existsSync(file)) throw new Error(`${name} has written nothing yet`);
+  await show(file, options);
+}
+
+export async function events(options: ShowOptions): Promise<void> {
+  const file = eventFileOf(readLab(options.state).paths);
+  if (!existsSync(file)) throw new Error("Nothing has happened yet");
+  await show(file, options);
+}
+
+async function show(file: string, { follow, tail }: ShowOptions): Promise<void> {
+  const child = spawn("tail", ["-n", tail === "-1" ? "+1" : tail, ...(follow ? ["-F"] : []), file], { stdio: "inherit" });
+  await new Promise<void>((resolve) => child.once("exit", () => resolve()));
+}

@@ -1,0 +1,108 @@
+// `lenj token create`: lets another machine's node into a running lab, and says what to type there.
+import { randomInt } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { isIPv4 } from "node:net";
+import { networkInterfaces } from "node:os";
+import { delay, SystemClock } from "@lenj/base";
+import { type ApiClient, createApiClient, isNotFound, loadKubeconfig, resources } from "@lenj/client";
+import { kubeletVersion } from "@lenj/kubelet/identity";
+import { ControlClient } from "@lenj/lab/api/drivers/control-client";
+import { refuseContainers } from "@lenj/lab/api/drivers/control-of";
+import { ensureObject } from "@lenj/lab/backends/drivers/ensure-object";
+import { isRoot } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
+import { clusterInfoKey, formatToken, hashOfAuthority, isSigned } from "@lenj/lab/remote-hosts/discovery";
+import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
+import { clusterInfo, joinRules, tokenSecret } from "@lenj/lab/remote-hosts/join-objects";
+import { type Lab, readOwnLab, writeLab } from "@lenj/lab/state/drivers/lab-state";
+import type { LabConfig } from "@lenj/lab/topology/topology";
+import type { corev1 } from "@lenj/proto/k8s";
+
+const signedMsMax = 30_000;
+const pollMs = 100;
+
+export interface TokenOptions {
+  readonly state: string;
+  /** ADDRESS or ADDRESS:PORT of this machine. */
+  readonly address?: string;
+  readonly ttlMs: number;
+}
+
+export async function createToken({ state, address, ttlMs }: TokenOptions): Promise<void> {
+  const lab = readOwnLab(state);
+  refuseContainers(lab, "docker compose up -d --scale node=1");
+  if (!isRoot()) throw new Error("Only root can link the lab's network with another machine: run `lenj up` and this as root");
+  // Says so where the lab is down.
+  await new ControlClient(lab).look();
+  const clock = new SystemClock();
+  const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock });
+  try {
+    const { address: host, port } = await openDoor(lab, address);
+    const ca = readFileSync(`${lab.paths.pki}/ca.crt`, "utf8");
+    for (const entry of joinRules()) await ensureObject(client, entry);
+    await publish(client, clusterInfo({ server: `https://${host}:${port}`, ca, version: kubeletVersion }));
+    const token = { id: randomText(6), secret: randomText(16) };
+    await client.create(resources.secrets, tokenSecret(token, clock.wallMs() + ttlMs));
+    const deadlineMs = clock.monotonicMs() + signedMsMax;
+    while (!isSigned(await client.get<corev1.ConfigMap>(resources.configMaps, clusterInfoKey), token)) {
+      if (clock.monotonicMs() > deadlineMs)
+        throw new Error("The controller-manager does not sign the token: `lenj status` says what is not well");
+      await delay(clock, pollMs);
+    }
+    process.stdout.write(`lenj join ${host}:${port} --token ${formatToken(token)} --discovery-token-ca-cert-hash ${hashOfAuthority(ca)}\n`);
+  } finally {
+    await client.close();
+  }
+}
+
+/** Lets other machines reach the api-server from now on, also after the lab was down. */
+async function openDoor(lab: Lab, asked: string | undefined): Promise<NonNullable<LabConfig["joinAddress"]>> {
+  const known = lab.config.joinAddress;
+  const wanted = asked === undefined ? known : parseAddress(asked, lab.config.ports.apiserver);
+  const chosen = wanted ?? { address: ownAddress(), port: lab.config.ports.apiserver };
+  if (known?.address === chosen.address && known.port === chosen.port) return known;
+  if (known !== undefined)
+    throw new Error(
+      `Other machines join this lab at ${known.address}:${known.port}, which cannot change: leave out --address, or make another lab`,
+    );
+  writeLab({ ...lab, config: { ...lab.config, joinAddress: chosen } });
+  try {
+    await startJoinHelper(lab);
+  } catch (error) {
+    writeLab(lab);
+    throw new Error(
+      `Other machines cannot be let in at ${chosen.address}:${chosen.port}: ${(error as Error).message}; choose another --address`,
+      {
+        cause: error,
+      },
+    );
+  }
+  return chosen;
+}
+
+function parseAddress(text: string, port: number): { address: string; port: number } {
+  const [, address = "", given] = /^([\d.]+)(?::(\d{1,5}))?$/.exec(text) ?? [];
+  if (!isIPv4(address) || Number(given ?? port) > 65_535)
+    throw new Error(`--address must be an IPv4 address of this machine with an optional port, got ${JSON.stringify(text)}`);
+  return { address, port: Number(given ?? port) };
+}
+
+function ownAddress(): string {
+  const found = Object.values(networkInterfaces())
+    .flatMap((entries) => entries ?? [])
+    .find(({ family, internal }) => family === "IPv4" && !internal);
+  if (found === undefined) throw new Error("This machine has no address that others could reach: choose one with --address");
+  return found.address;
+}
+
+async function publish(client: ApiClient, wanted: corev1.ConfigMap): Promise<void> {
+  try {
+    await client.get(resources.configMaps, clusterInfoKey);
+    await client.patch(resources.configMaps, clusterInfoKey, { type: "merge", body: { data: wanted.data } });
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    await client.create(resources.configMaps, wanted);
+  }
+}
+
+const letters = "abcdefghijklmnopqrstuvwxyz0123456789";
+const randomText = (length: number): string => Array.from({ length }, () => letters[randomInt(letters.length)]).join("");

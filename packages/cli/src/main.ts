@@ -1,0 +1,16 @@
+#!/usr/bin/env node
+// The `lenj` command.
+import { createProgram } from "./commands/program.js";
+
+// Whoever read the output has seen enough: `lenj events | head`.
+process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  if (error.code !== "EPIPE") throw error;
+  process.exit();
+});
+
+try {
+  await createProgram().parseAsync();
+} catch (error) {
+  process.stderr.write(`lenj: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.exitCode = 1;
+}

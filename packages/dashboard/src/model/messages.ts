@@ -1,0 +1,66 @@
+// What the dashboard's page is told, one JSON message after the other.
+import type { LabStatus } from "@lenj/lab/api/control";
+import type { Happening } from "./story.js";
+
+export type DashboardMessage =
+  | ({ readonly type: "look" } & Look)
+  | { readonly type: "pods"; readonly changed: readonly PodView[]; readonly gone: readonly string[] }
+  | { readonly type: "nodes"; readonly nodes: readonly NodeView[] }
+  | { readonly type: "story"; readonly happenings: readonly Happening[] };
+
+/** The lab at one moment. */
+export interface Look {
+  readonly atMs: number;
+  /** Absent while the lab is down. */
+  readonly status?: LabStatus;
+  /** In words, with the command that helps. */
+  readonly problems: readonly string[];
+  readonly rates: readonly HostRate[];
+}
+
+export interface HostRate {
+  readonly from: string;
+  readonly to: string;
+  readonly bytesPerSecond: number;
+}
+
+export interface NodeView {
+  readonly name: string;
+  readonly isReady: boolean;
+  readonly isCordoned: boolean;
+  readonly isPretend: boolean;
+}
+
+export type PodState = "waiting" | "starting" | "running" | "ready" | "ending" | "failed" | "done";
+
+/** In the order in which a pod goes through them. */
+export const podSteps = ["created", "scheduled", "sandbox", "started", "ready"] as const;
+export type PodStep = (typeof podSteps)[number];
+
+export interface PodView {
+  readonly id: string;
+  readonly namespace: string;
+  readonly name: string;
+  /** Empty until it has one. */
+  readonly node: string;
+  readonly state: PodState;
+  /** "ReplicaSet web-5d9c"; empty for a pod of nobody. */
+  readonly owner: string;
+  /** Why it does not go on, in the cluster's words. */
+  readonly trouble: string;
+  /** When it took each step, in milliseconds since 1970. */
+  readonly times: Readonly<Partial<Record<PodStep, number>>>;
+}
+
+/** How one write went through the cluster; times in milliseconds since the request left. */
+export interface WriteTrace {
+  readonly command: string;
+  readonly key: string;
+  readonly revision: string;
+  readonly leader: string;
+  /** Replicas in the order in which they had it; none where they cannot be asked (containers). */
+  readonly replicas: readonly { readonly name: string; readonly atMs: number }[];
+  readonly answeredMs: number;
+  /** When a client that watches was told by the api-server. */
+  readonly watchedMs: number;
+}

@@ -1,0 +1,22 @@
+// `kube-apiserver` as envtest starts it, with whatever flags of upstream's a project adds.
+import { pathToFileURL } from "node:url";
+import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
+import { apiserverUsage, isAskedForHelp } from "../drivers/usage.js";
+import { splitFlags } from "../known-flags.js";
+
+if (isAskedForHelp(process.argv)) process.stdout.write(apiserverUsage);
+else {
+  const [{ apiserverFlags }, { parseFlags }] = await Promise.all([import("@lenj/apiserver/options"), import("@lenj/component-base")]);
+  const { known, unknown } = splitFlags(process.argv.slice(2), new Set([...Object.keys(apiserverFlags), "v", "log-format", "version"]));
+  for (const flag of unknown.filter((argument) => argument.startsWith("-")))
+    process.stderr.write(`Warning: ${flag} changes nothing here\n`);
+  const { values, given } = parseFlags(apiserverFlags, known);
+  if (["1", "true"].includes(process.env["LENJ_ENVTEST_CONTROLLERS"] ?? "") && values.certDir !== "" && !given.has("token-auth-file")) {
+    const { admitControllers, startControllers } = await import("../drivers/controllers.js");
+    const { flag, token } = admitControllers(values.certDir);
+    known.push(flag);
+    void startControllers(`https://127.0.0.1:${values.securePort}`, token);
+  }
+  process.argv.splice(2, Number.POSITIVE_INFINITY, ...known);
+  await import(pathToFileURL(ownProgram("apiserver")).href);
+}

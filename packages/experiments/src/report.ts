@@ -1,0 +1,97 @@
+// An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
+import { plural } from "@lenj/lab/topology/topology";
+import type { Experiment } from "./experiment.js";
+import { seconds, type Verdict, type Violation } from "./judge.js";
+import type { ExperimentRecord, TimelineEntry } from "./record.js";
+
+export interface Outcome {
+  readonly experiment: Experiment;
+  readonly record: ExperimentRecord;
+  readonly verdict: Verdict;
+}
+
+export const formatMoment = (atMs: number): string => `${(atMs / 1_000).toFixed(1).padStart(6)} s`;
+
+export function formatEntry({ atMs, subject, text }: TimelineEntry): string {
+  return `${formatMoment(atMs)}  ${subject} ${text}`;
+}
+
+/** What was measured and checked, one line each. */
+export function formatFigures(verdict: Verdict): string[] {
+  return [
+    `faults injected: ${verdict.faultsInjected}`,
+    ...verdict.requests.map(
+      ({ name, requests, failed, longestOutageMs, medianMs, p99Ms }) =>
+        `requests to ${name}: ${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}${failed === requests ? "" : `; half within ${Math.round(medianMs)} ms, 99 % within ${Math.round(p99Ms)} ms`}`,
+    ),
+    ...(verdict.writes === undefined
+      ? []
+      : [
+          `writes: ${verdict.writes.acknowledged} acknowledged, ${verdict.writes.conflicts} conflicts, ${verdict.writes.unknown} with unknown outcome, ${verdict.writes.refused} refused; longest gap ${seconds(verdict.writes.longestGapMs)}`,
+          `checked for consistency: these writes, ${verdict.writes.reads} reads, ${verdict.writes.watchEvents} watch events`,
+        ]),
+    ...(verdict.healedAfterMs === undefined
+      ? []
+      : [`healthy ${seconds(verdict.healedAfterMs)} after the end: the lab and ${plural(verdict.workloadsChecked, "workload")}`]),
+    ...verdict.notChecked.map((text) => `not checked: ${text}`),
+  ];
+}
+
+/** What the command prints after the timeline. */
+export function formatText({ experiment, record, verdict }: Outcome): string {
+  const lines = [
+    ...["", ...formatFigures(verdict), ""],
+    ...verdict.violations.flatMap((violation) => [...formatViolation(violation), ""]),
+    ...verdict.inconclusive.flatMap((text) => [`UNPROVEN: ${text}`, ""]),
+    `${verdict.result}: ${experiment.name}${verdict.passed ? "" : ` (again with the same choices: --seed ${record.seed})`}`,
+  ];
+  return lines.map((line) => `${line}\n`).join("");
+}
+
+function formatViolation({ atMs, text, causes }: Violation): string[] {
+  return [
+    `${formatMoment(atMs)}  BROKEN: ${text}`,
+    ...(causes.length === 0 ? [] : ["  before it:", ...causes.map((entry) => `  ${formatEntry(entry)}`)]),
+  ];
+}
+
+export function formatJSON({ experiment, record, verdict }: Outcome): string {
+  const { seed, startedAt, timeline, endedMs } = record;
+  return `${JSON.stringify({ name: experiment.name, seed, startedAt, durationMs: endedMs, ...verdict, timeline }, null, 2)}\n`;
+}
+
+/** One test case: violations are its failures. An inconclusive run is an error, because CI systems treat a skipped test as green. */
+export function formatJUnit({ experiment, record, verdict }: Outcome): string {
+  const time = (record.endedMs / 1_000).toFixed(3);
+  const failures = verdict.violations.map(
+    (violation) => `    <failure message="${escapeXML(violation.text)}">${escapeXML(formatViolation(violation).join("\n"))}</failure>`,
+  );
+  const errors = verdict.inconclusive.map((text) => `    <error type="INCONCLUSIVE" message="${escapeXML(text)}"/>`);
+  const output = `    <system-out>${escapeXML(formatFigures(verdict).join("\n"))}</system-out>`;
+  const name = escapeXML(experiment.name);
+  const testcase = [
+    `  <testcase classname="lenj.experiment" name="${name}" time="${time}">`,
+    ...failures,
+    ...errors,
+    output,
+    "  </testcase>",
+  ];
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    `<testsuite name="${name}" tests="1" failures="${Number(verdict.result === "FAILED")}" errors="${Number(verdict.result === "INCONCLUSIVE")}" time="${time}" timestamp="${record.startedAt}">`,
+    ...testcase,
+    "</testsuite>",
+    "",
+  ].join("\n");
+}
+
+/** For XML and HTML, in text and in attributes; characters that XML cannot hold are replaced. */
+export function escapeXML(text: string): string {
+  const replaced = text.replace(/[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, "\ufffd");
+  return replaced
+    .replaceAll("&", "&amp;")
+    .replaceAll("<", "&lt;")
+    .replaceAll(">", "&gt;")
+    .replaceAll('"', "&quot;")
+    .replaceAll("'", "&#39;");
+}

@@ -1,0 +1,65 @@
+// Why a node is not Ready or takes no pods. Pure.
+import { resources } from "@lenj/client";
+import { problemsOf } from "@lenj/lab/status/problems";
+import type { corev1 } from "@lenj/proto/k8s";
+import { type Cause, conditionCauses, warningCauses } from "./cause.js";
+import type { ClusterView } from "./view.js";
+
+export const isFake = (node: corev1.Node | undefined): boolean => node?.metadata?.labels?.["lenj.dev/pretend"] === "true";
+
+const readyOf = ({ status }: corev1.Node): corev1.NodeCondition | undefined => status?.conditions?.find(({ type }) => type === "Ready");
+
+export function whyNode(node: corev1.Node, view: ClusterView): Cause {
+  const name = node.metadata?.name ?? "";
+  const ready = readyOf(node);
+  const pods = view
+    .list<corev1.Pod>(resources.pods)
+    .filter(({ spec, status }) => spec?.nodeName === name && status?.phase !== "Succeeded" && status?.phase !== "Failed");
+  const pressure = conditionCauses(node.status?.conditions, {
+    MemoryPressure: "True",
+    DiskPressure: "True",
+    PIDPressure: "True",
+    NetworkUnavailable: "True",
+  });
+  const taints = (node.spec?.taints ?? []).map(({ key, value, effect }) => ({
+    text: `it has the taint ${key}${value ? `=${value}` : ""}:${effect}`,
+  }));
+  return {
+    text: `node ${name} is reported ${ready?.status === "True" ? "Ready" : "not Ready"}, with ${pods.length} of at most ${node.status?.allocatable?.["pods"] ?? 0} pods`,
+    ...(ready?.lastTransitionTime !== undefined && { since: ready.lastTransitionTime }),
+    causes: [
+      ...(isFake(node) ? [{ text: "it is a fake node: its pods run no containers" }] : []),
+      ...(ready === undefined ? [{ text: "its kubelet has never reported a status" }] : []),
+      ...conditionCauses(ready && [ready], ready?.status === "True" ? {} : { Ready: ready?.status ?? "" }),
+      ...labCauses(name, view),
+      ...pressure,
+      ...(node.spec?.unschedulable === true ? [{ text: "it is cordoned", remedies: [`kubectl uncordon ${name}`] }] : []),
+      ...taints,
+      ...warningCauses(node, view),
+    ],
+  };
+}
+
+/** What about a pod's node makes the pod's own status untrustworthy. */
+export function nodeCauses(name: string, view: ClusterView): Cause[] {
+  const node = view.get<corev1.Node>(resources.nodes, undefined, name);
+  if (node === undefined) return [{ text: `its node ${name} does not exist any more` }];
+  const ready = readyOf(node);
+  const causes = labCauses(name, view);
+  if (ready === undefined || ready.status === "True") return causes;
+  return [
+    { text: `its node ${name} is not ready since ${ready.lastTransitionTime ?? "?"}: ${ready.message ?? ready.reason ?? ""}`, causes },
+  ];
+}
+
+/** The lab knows of a fault at once; the API only after the node's grace period. */
+function labCauses(name: string, { lab }: ClusterView): Cause[] {
+  if (lab === undefined) return [];
+  const isOwn = (subject: string): boolean => subject === name || subject.startsWith(`${name}/`);
+  const peers = lab.cuts.flatMap(([a, b]) => (a === name ? [b] : b === name ? [a] : []));
+  return [
+    ...problemsOf(lab).filter((problem) => isOwn(problem.split(" ")[0] ?? "") && problem !== `${name} is not Ready`),
+    ...(peers.length > 0 ? [`${name} is partitioned from ${peers.join(", ")}: \`lenj heal ${name}\``] : []),
+    ...(lab.hardships ?? []).flatMap(([subject, text]) => (isOwn(subject) ? [`${subject} ${text} (an injected fault)`] : [])),
+  ].map((text) => ({ text }));
+}

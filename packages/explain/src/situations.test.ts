@@ -1,0 +1,203 @@
+// Broken situations in which `lenj why` and `lenj place` must name the cause, and never report that all is well.
+import { SeededRandom } from "@lenj/base";
+import type { LabStatus } from "@lenj/lab/api/control";
+import { formatCause, outputSourcesOf } from "./cause.js";
+import { explain } from "./index.js";
+import { findLine } from "./log-line.js";
+import { placeAll } from "./place.js";
+import { withPodsToCome } from "./pods-to-come.js";
+import { readSnapshot } from "./snapshot.js";
+import { ClusterView } from "./view.js";
+
+const object = (apiVersion: string, kind: string, metadata: string, rest = ""): string =>
+  `---\napiVersion: ${apiVersion}\nkind: ${kind}\nmetadata: { ${metadata} }\n${rest}\n`;
+const isReady = 'conditions: [{ type: Ready, status: "True" }]';
+const nodes =
+  object("v1", "Node", "name: real, uid: real", `status: { allocatable: { pods: "10" }, ${isReady} }`) +
+  object("v1", "Node", 'name: fake, labels: { lenj.dev/pretend: "true" }', `status: { ${isReady} }`);
+const pod = ({ container = "", spec = "", status = isReady, node = "real", metadata = "" } = {}): string =>
+  object(
+    ...["v1", "Pod", `name: web, uid: p, labels: { app: web }, ${metadata}`],
+    `spec: { nodeName: ${node}, containers: [{ name: main, image: "web:1", ${container} }], ${spec} }\nstatus: { phase: Running, ${status} }`,
+  );
+const serving = pod({ container: "ports: [{ name: http, containerPort: 8080 }]" });
+const service = (targetPort: string | number): string =>
+  object("v1", "Service", "name: web, uid: s", `spec: { selector: { app: web }, ports: [{ port: 80, targetPort: ${targetPort} }] }`);
+const workload = (apiVersion: string, kind: string, spec = "", podSpec = ""): string =>
+  object(
+    ...[apiVersion, kind, "name: web"],
+    `spec: { selector: { matchLabels: { app: web } }, template: { spec: { containers: [{ name: main }], ${podSpec} } }, ${spec} }`,
+  );
+const viewOf = (text: string, onIgnored?: (what: string) => void): ClusterView =>
+  readSnapshot([{ name: "x.yaml", text: nodes + text }], onIgnored);
+const why = (about: string, text: string, lab?: LabStatus): string =>
+  formatCause(explain(about, "default", new ClusterView(viewOf(text).objects, lab)), () => "a line");
+const poweredOff: LabStatus = {
+  id: "",
+  phase: "ready",
+  processes: [],
+  apiAnswers: true,
+  cuts: [],
+  links: [],
+  nodes: [{ name: "real", power: "off", ready: true, address: "" }],
+};
+
+describe("lenj why", () => {
+  it("names a closed readiness gate", () => {
+    expect(why("pod/web", pod({ spec: "readinessGates: [{ conditionType: example.com/lb }]", status: "" }))).toContain(
+      "the readiness gate example.com/lb is closed: no controller has set that condition",
+    );
+  });
+
+  it("names an OOM kill and the limit", () => {
+    const status = "containerStatuses: [{ name: main, state: { terminated: { exitCode: 137, reason: OOMKilled } } }]";
+    expect(why("pod/web", pod({ container: "resources: { limits: { memory: 32Mi } }", status }))).toContain(
+      "it exited with code 137 (OOMKilled: its memory limit is 32Mi)",
+    );
+  });
+
+  it("quotes the last output of a crashing init container, without its control characters", () => {
+    const status =
+      "initContainerStatuses: [{ name: init, state: { waiting: { reason: CrashLoopBackOff } }, lastState: { terminated: { exitCode: 1 } } }]";
+    const cause = explain("pod/web", "default", viewOf(pod({ spec: "initContainers: [{ name: init }]", status })));
+    const sources = outputSourcesOf(cause);
+    expect(sources).toEqual([{ namespace: "default", pod: "web", container: "init", previous: false }]);
+    expect(formatCause(cause, () => undefined, new Map(sources.map((source) => [source, ["no \x1b[2Jdatabase"]])))).toMatch(
+      /- init container init waits: CrashLoopBackOff; it exited with code 1.*\n {4}\| no \ufffd\[2Jdatabase\n/,
+    );
+  });
+
+  it("gives a hint for ErrImageNeverPull", () => {
+    const status = "containerStatuses: [{ name: main, state: { waiting: { reason: ErrImageNeverPull } } }]";
+    expect(why("pod/web", pod({ status }))).toContain("the node lacks web:1: load it under exactly that name with `lenj image load");
+  });
+
+  it("says that nothing runs on a fake node, also of a Deployment and a Service that look healthy", () => {
+    const owner = (uid: string): string => `ownerReferences: [{ uid: ${uid}, controller: true }]`;
+    const text =
+      pod({ node: "fake", metadata: owner("r") }) +
+      object("apps/v1", "ReplicaSet", `name: web, uid: r, ${owner("d")}`) +
+      object("apps/v1", "Deployment", "name: web, uid: d", "status: { replicas: 1, updatedReplicas: 1, availableReplicas: 1 }");
+    for (const about of ["pod/web", "deployment/web", "service/web", "node/fake"])
+      expect(why(about, text + service(80))).toContain("fake node");
+    expect(why("pod/web", text)).not.toContain("runs on");
+  });
+
+  it("does not believe a Ready status from a node that is powered off", () => {
+    for (const about of ["pod/web", "service/web", "node/real"])
+      expect(why(about, serving + service(8080), poweredOff)).toContain("real is powered off");
+  });
+
+  it("names the label that no node has for a DaemonSet", () => {
+    expect(why("ds/web", workload("apps/v1", "DaemonSet", "", "nodeSelector: { disk: ssd }"))).toBe(
+      "daemonset web has 0 of 0 pods, 0 ready\n  - no node has the label disk=ssd of its nodeSelector\n",
+    );
+  });
+
+  it("names a targetPort that the pods do not declare", () => {
+    expect(why("service/web", serving + service(9090))).toContain(
+      "targetPort 9090/TCP, which is not among the ports that 1 of them declare: 8080/TCP",
+    );
+  });
+
+  it("says of a sound Service what it did not check, and quotes no log", () => {
+    const slice = object("discovery.k8s.io/v1", "EndpointSlice", "name: a, labels: { kubernetes.io/service-name: web }", "endpoints: [{}]");
+    expect(why("service/web", serving + service(8080) + slice)).toMatch(
+      /^service web: 1 of 1 pods with app=web are ready\n {2}not checked: .*\n$/,
+    );
+  });
+
+  it("notices ready pods that no EndpointSlice lists", () => {
+    const slice = object("discovery.k8s.io/v1", "EndpointSlice", "name: a, labels: { kubernetes.io/service-name: web }", "endpoints: null");
+    expect(why("service/web", serving + service(8080) + slice)).toContain("no EndpointSlice lists them as ready");
+  });
+
+  it.each([
+    ["podSelector: {}", "denies all traffic"],
+    ["ingress: [{ ports: [{ port: 80 }] }]", "denies all traffic"],
+    ["ingress: [{ ports: [{ port: 8080, protocol: UDP }] }]", "denies all traffic"],
+    ["ingress: [{ from: [{ podSelector: {} }], ports: [{ port: http }] }]", "allows only the listed peers"],
+    ["ingress: [{ ports: [{ port: 8000, endPort: 9000 }] }]", undefined],
+    ["ingress: [{}]", undefined],
+    ["policyTypes: [Egress]", undefined],
+    ["podSelector: { matchLabels: { app: other } }", undefined],
+  ])("judges a Service behind the NetworkPolicy { %s }", (spec, verdict) => {
+    const policy = object("networking.k8s.io/v1", "NetworkPolicy", "name: guard", `spec: { ${spec} }`);
+    expect(/NetworkPolicy guard (.*) to port 8080\/TCP/.exec(why("service/web", serving + service("http") + policy))?.[1]).toBe(verdict);
+  });
+
+  it("names what holds a Terminating namespace", () => {
+    const text =
+      object("v1", "Namespace", 'name: old, deletionTimestamp: "2026-01-02T03:04:05Z"') +
+      object("v1", "ConfigMap", "name: held, namespace: old, finalizers: [example.com/keep]");
+    expect(why("ns/old", text)).toContain(
+      "Terminating, since 2026-01-02T03:04:05Z\n  - configmaps/held waits for its finalizers: example.com/keep",
+    );
+  });
+
+  it("names what is wrong with a node", () => {
+    const conditions = '[{ type: Ready, status: Unknown, message: silent }, { type: DiskPressure, status: "True", message: full }]';
+    const text = object("v1", "Node", "name: real", `spec: { unschedulable: true }\nstatus: { conditions: ${conditions} }`);
+    expect(why("node/real", text)).toMatch(
+      /not Ready.*\n {2}- Ready is Unknown: silent\n {2}- DiskPressure is True: full\n {2}- it is cordoned/,
+    );
+  });
+
+  it("names everything that an Ingress lacks, and its warnings", () => {
+    const path = (name: string, port: number): string =>
+      `{ pathType: Prefix, backend: { service: { name: ${name}, port: { number: ${port} } } } }`;
+    const rules = `[{ http: { paths: [${path("wep", 80)}, ${path("web", 81)}, ${path("web", 80)}] } }]`;
+    const ingress = object(
+      "networking.k8s.io/v1",
+      "Ingress",
+      "name: web, uid: i",
+      `spec: { ingressClassName: kong, tls: [{ secretName: cert }], rules: ${rules} }`,
+    );
+    const warning = (name: string): string =>
+      object("v1", "Event", `name: ${name}`, `involvedObject: { uid: i }\ntype: Warning\nreason: Unsupported\nmessage: annotation ${name}`);
+    const text = why("ingress/web", ingress + service(80) + warning("one") + warning("two"));
+    for (const cause of [
+      ...["has no address", "there is no IngressClass kong", "its TLS Secret cert does not exist", "annotation one", "annotation two"],
+      ...['Service wep does not exist. Did you mean "web"?', "Service web has no port 81; it has 80", "service web has no endpoints"],
+    ])
+      expect(text).toContain(cause);
+  });
+
+  it("quotes no log line about an earlier object of the same name", () => {
+    const log = JSON.stringify({ time: "2026-01-01T00:00:00.500Z", message: "Bound pod", pod: "a/web" });
+    const since = (time: string): string | undefined => findLine(log, { process: "", fields: { pod: ["a/web"] }, since: time });
+    expect([since("2026-01-01T00:00:00Z"), since("2026-01-01T00:00:01Z")]).toEqual([expect.stringContaining("Bound pod"), undefined]);
+  });
+});
+
+describe("lenj place", () => {
+  const place = (text: string): string[] => placeAll(withPodsToCome(viewOf(text)), new SeededRandom(1)).map((cause) => cause.text);
+
+  it.each([
+    [workload("v1", "Deployment"), "Cannot read x.yaml:12: unknown kind Deployment in v1. Its apiVersion is apps/v1."],
+    [workload("extensions/v1beta1", "Deployment"), "unknown kind Deployment in extensions/v1beta1"],
+    [workload("apps/v1", "deployment"), 'unknown kind deployment in apps/v1. Did you mean "Deployment"?'],
+    [object("v1", "POD", "name: a"), 'Did you mean "Pod"?'],
+    [workload("apps/v1", "Deployment", "replicas: 2000000000"), "2000000000 pods to place; the limit is 20000"],
+    [workload("apps/v1", "StatefulSet", "replicas: 2000000000"), "the limit is 20000"],
+    [workload("batch/v1", "Job", "parallelism: 2000000000"), "the limit is 20000"],
+    [workload("apps/v1", "Deployment", "replicas: -1"), "it asks for -1 pods"],
+    [serving + object("apps/v1", "Deployment", "name: other"), "Deployment default/other: spec.selector is required"],
+    [object("batch/v1", "Job", "name: other"), "its pod template has no containers"],
+  ])("refuses input %#", (text, problem) => {
+    expect(() => place(text)).toThrow(problem);
+  });
+
+  it("reports the kinds and fields that it ignores", () => {
+    const ignored: string[] = [];
+    viewOf(workload("argoproj.io/v1alpha1", "Rollout") + workload("apps/v1", "Deployment", "replica: 5"), (what) => ignored.push(what));
+    expect(ignored).toEqual(["the unknown kind Rollout in argoproj.io/v1alpha1", 'the unknown field "spec.replica" of Deployment web']);
+  });
+
+  it("reports pods that will not run although no scheduler refuses them", () => {
+    expect(place(pod({ node: "typo" }) + workload("apps/v1", "DaemonSet", "", "nodeSelector: { disk: ssd }"))).toEqual([
+      "pod default/web names the node typo, which is in no file",
+      "daemonset default/web fits no node",
+    ]);
+  });
+});

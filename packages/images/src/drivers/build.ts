@@ -1,0 +1,240 @@
+// Lenj's own small images, made from what is on the machine: nothing has to be pulled for a first pod.
+import { spawnSync } from "node:child_process";
+import { createHash, type Hash } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import type { Readable } from "node:stream";
+import { fileURLToPath } from "node:url";
+import { type Pack, pack } from "tar-stream";
+import { type Descriptor, type ImageStore, type Manifest, mediaTypes } from "./image-store.js";
+import { pauseExecutable } from "./pause-elf.js";
+import { type ProgramFiles, readStoreProgram } from "./store-program.js";
+
+export const pauseImage = "lenj.local/pause:1";
+export const webImage = "lenj.local/web";
+export const webVersions = ["1", "2"] as const;
+export const storeImage = "lenj.local/store:1";
+/** An image changes with what it is made of: another program, another list of files. */
+const recipeLabel = "dev.lenj.recipe";
+/** The names under which upstream's kubelets and runtimes look for their sandbox image. */
+const pauseAliases = [pauseImage, "registry.k8s.io/pause:3.6", "registry.k8s.io/pause:3.9", "registry.k8s.io/pause:3.10"];
+
+const architecture = process.arch === "x64" ? "amd64" : process.arch;
+const epoch = new Date(0);
+const searchPath = "PATH=/usr/local/bin:/usr/bin:/bin";
+
+/** Programs of the machine that the web image takes along where they exist: enough to look around inside a pod. */
+const programs = [
+  "sh",
+  "cat",
+  "ls",
+  "sleep",
+  "env",
+  "echo",
+  "id",
+  "mkdir",
+  "rm",
+  "touch",
+  "head",
+  "tail",
+  "wc",
+  "date",
+  "hostname",
+  "grep",
+  "kill",
+  "ps",
+  "stty",
+  "dd",
+  "true",
+  "false",
+  // `kubectl cp` runs tar in both directions, and test to learn whether its destination is a folder.
+  "tar",
+  "test",
+  "tr",
+  "tty",
+  "which",
+  "cp",
+  "mv",
+  "ln",
+  "chmod",
+  "cut",
+  "sed",
+  "sort",
+  "find",
+  "seq",
+  "stat",
+  "df",
+];
+
+/** Builds whatever image the store lacks. Returns the names that it made. */
+export async function ensureOwnImages(store: ImageStore): Promise<string[]> {
+  // The images are the machine's node binary and what is listed here: another node or list means other images.
+  const recipe = createHash("sha256")
+    .update(programs.join())
+    .update(readApplication("web/server.mjs"))
+    .update(readApplication("web/wget.mjs"));
+  let made: Promise<Descriptor[]> | undefined;
+  const webLayers = (): Promise<Descriptor[]> => (made ??= Promise.all([layerOf(store, addBase), layerOf(store, addApplication)]));
+  return [
+    ...(await ensurePause(store)),
+    ...(await ensureWeb(store, webLayers, recipe.copy())),
+    ...(await ensureStore(store, webLayers, recipe)),
+  ];
+}
+
+async function ensurePause(store: ImageStore): Promise<string[]> {
+  const names = store.names();
+  if (pauseAliases.every((name) => names[name] !== undefined)) return [];
+  const image = await buildImage(store, [await layerOf(store, (tar) => addFile(tar, "pause", pauseExecutable(), 0o755))], {
+    Entrypoint: ["/pause"],
+  });
+  for (const name of pauseAliases) store.setName(name, image);
+  return [pauseImage];
+}
+
+async function ensureWeb(store: ImageStore, webLayers: () => Promise<Descriptor[]>, recipe: Hash): Promise<string[]> {
+  const mark = `${webImage}:node-${process.version}-${recipe.digest("hex").slice(0, 8)}`;
+  if (store.names()[mark] !== undefined) return [];
+  const layers = await webLayers();
+  const made: string[] = [];
+  for (const version of webVersions) {
+    const image = await buildImage(store, layers, {
+      Env: [searchPath, `VERSION=${version}`, "PORT=8080"],
+      Cmd: ["node", "/app/server.mjs"],
+      WorkingDir: "/app",
+      ExposedPorts: { "8080/tcp": {} },
+    });
+    store.setName(`${webImage}:${version}`, image);
+    if (version === webVersions.at(-1)) store.setName(`${webImage}:latest`, image);
+    store.setName(mark, image);
+    made.push(`${webImage}:${version}`);
+  }
+  return made;
+}
+
+/** The database of examples/database.yaml: the store of this Lenj on top of the web image. */
+async function ensureStore(store: ImageStore, webLayers: () => Promise<Descriptor[]>, recipe: Hash): Promise<string[]> {
+  const program = readStoreProgram();
+  for (const content of [readApplication("store/etcdctl.mjs"), ...program.files.values()]) recipe.update(content);
+  const wanted = `node-${process.version}-${recipe.digest("hex")}`;
+  if (recipeOf(store, store.names()[storeImage]) === wanted) return [];
+  const image = await buildImage(store, [...(await webLayers()), await layerOf(store, (tar) => addStore(tar, program))], {
+    Env: [searchPath],
+    Entrypoint: ["lenj-store"],
+    ExposedPorts: { "2379/tcp": {}, "2380/tcp": {} },
+    Labels: { [recipeLabel]: wanted },
+  });
+  store.setName(storeImage, image);
+  return [storeImage];
+}
+
+/** What an image was made of; undefined: there is none, or somebody else made it. */
+function recipeOf(store: ImageStore, image: Descriptor | undefined): string | undefined {
+  if (image === undefined) return undefined;
+  const { config } = JSON.parse(store.readBlob(image.digest).toString("utf8")) as Manifest;
+  if (config === undefined) return undefined;
+  const found = JSON.parse(store.readBlob(config.digest).toString("utf8")) as { config?: { Labels?: Record<string, string> } };
+  return found.config?.Labels?.[recipeLabel];
+}
+
+function addBase(tar: Pack): void {
+  const found = [process.execPath, ...programs.flatMap((name) => findProgram(name) ?? [])];
+  const files = new Set([...found, ...librariesOf(found)]);
+  for (const library of ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"].map(findLibrary))
+    if (library !== undefined) files.add(library);
+  for (const folder of [
+    "tmp",
+    "etc",
+    "app",
+    "usr",
+    "usr/bin",
+    "usr/local",
+    "usr/local/bin",
+    "proc",
+    "sys",
+    "dev",
+    "run",
+    "var",
+    "var/run",
+  ]) {
+    tar.entry({ name: `${folder}/`, type: "directory", mode: folder === "tmp" ? 0o1777 : 0o755, mtime: epoch });
+  }
+  for (const link of ["bin", "lib", "lib64", "sbin"])
+    tar.entry({ name: link, type: "symlink", linkname: link === "sbin" ? "usr/bin" : `usr/${link}`, mtime: epoch });
+  for (const file of [...files].sort()) addFile(tar, imagePath(file), readFileSync(file), 0o755);
+  addFile(tar, "etc/passwd", Buffer.from("root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n"), 0o644);
+  addFile(tar, "etc/group", Buffer.from("root:x:0:\nnogroup:x:65534:\n"), 0o644);
+  addFile(tar, "etc/nsswitch.conf", Buffer.from("passwd: files\ngroup: files\nhosts: files dns\n"), 0o644);
+}
+
+/** Programs all go to /usr/bin; libraries stay where the loader looks for them, below /usr. */
+function imagePath(file: string): string {
+  if (file === process.execPath) return "usr/bin/node";
+  const inRoot = file.replace(/^\//, "");
+  if (/^(usr\/)?s?bin\//.test(inRoot)) return `usr/bin/${inRoot.split("/").at(-1)}`;
+  return inRoot.startsWith("usr/") ? inRoot : `usr/${inRoot}`;
+}
+
+const readApplication = (name: string): Buffer => readFileSync(fileURLToPath(new URL(`../../assets/${name}`, import.meta.url)));
+
+function addApplication(tar: Pack): void {
+  addFile(tar, "app/server.mjs", readApplication("web/server.mjs"), 0o644);
+  // Node tells ES modules by their ending, which a command does not carry.
+  addFile(tar, "app/wget.mjs", readApplication("web/wget.mjs"), 0o755);
+  tar.entry({ name: "usr/local/bin/wget", type: "symlink", linkname: "/app/wget.mjs", mtime: epoch });
+}
+
+function addStore(tar: Pack, { main, files }: ProgramFiles): void {
+  for (const [path, content] of files) addFile(tar, `opt/lenj/${path}`, content, 0o644);
+  addFile(tar, "usr/local/bin/lenj-store", Buffer.from(`#!/bin/sh\nexec node /opt/lenj/${main} "$@"\n`), 0o755);
+  addFile(tar, "usr/local/lib/etcdctl.mjs", readApplication("store/etcdctl.mjs"), 0o755);
+  tar.entry({ name: "usr/local/bin/etcdctl", type: "symlink", linkname: "/usr/local/lib/etcdctl.mjs", mtime: epoch });
+}
+
+function findProgram(name: string): string | undefined {
+  return ["/usr/bin", "/bin", "/usr/sbin", "/sbin"].map((folder) => `${folder}/${name}`).find((path) => existsSync(path));
+}
+
+function findLibrary(name: string): string | undefined {
+  return [
+    "/lib/x86_64-linux-gnu",
+    "/usr/lib/x86_64-linux-gnu",
+    "/lib/aarch64-linux-gnu",
+    "/usr/lib/aarch64-linux-gnu",
+    "/lib64",
+    "/usr/lib64",
+    "/usr/lib",
+  ]
+    .map((folder) => `${folder}/${name}`)
+    .find((path) => existsSync(path));
+}
+
+/** Static programs and scripts have none. One shell for all: a process is started far sooner from there than from here. */
+function librariesOf(files: readonly string[]): string[] {
+  const { stdout } = spawnSync("sh", ["-c", 'for file; do ldd "$file"; done', "sh", ...files], { encoding: "utf8" });
+  return [...(stdout ?? "").matchAll(/(?:=> )?(\/\S+) \(0x/g)].map((match) => match[1] as string);
+}
+
+async function layerOf(store: ImageStore, fill: (tar: Pack) => void): Promise<Descriptor> {
+  const tar = pack();
+  const stored = store.putStream(tar as unknown as Readable, mediaTypes.layerTar);
+  fill(tar);
+  tar.finalize();
+  return stored;
+}
+
+function addFile(tar: Pack, name: string, bytes: Buffer, mode: number): void {
+  tar.entry({ name, mode, mtime: epoch, size: bytes.length }, bytes);
+}
+
+async function buildImage(store: ImageStore, layers: readonly Descriptor[], config: Record<string, unknown>): Promise<Descriptor> {
+  // Layers are stored uncompressed, so a layer's digest is also its diff id.
+  const image = {
+    architecture,
+    os: "linux",
+    created: epoch.toISOString(),
+    config,
+    rootfs: { type: "layers", diff_ids: layers.map((layer) => layer.digest) },
+  };
+  const configDescriptor = store.putJSON(image, mediaTypes.config);
+  return store.putJSON({ schemaVersion: 2, mediaType: mediaTypes.manifest, config: configDescriptor, layers }, mediaTypes.manifest);
+}

@@ -1,0 +1,109 @@
+// The registry on the lab's network: the read side of the OCI distribution protocol over plain HTTP.
+//
+// Runtimes use it as a mirror of every registry: the query parameter `ns` says which one they mean, and basic authentication
+// carries a pod's credentials for that registry. Kubelets ask /preloaded?image=NAME which images count as present on their node.
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { pipeline } from "node:stream";
+import { requestURL } from "@lenj/component-base";
+import { isSha256 } from "@lenj/runtime/core";
+import { ImageStore } from "./image-store.js";
+import { findPreloaded, lookUpManifest, type Pull } from "./manifest-lookup.js";
+import type { PodLogin } from "./pull-requests.js";
+
+export interface RegistryOptions {
+  readonly address: string;
+  readonly port: number;
+  readonly folder: string;
+  /** What to do about a missing image that no registry was asked for. */
+  readonly advice?: string;
+  /** Pulls an image from its own registry. */
+  readonly fetch?: Pull;
+}
+
+/** Serves the images of a directory. Returns the function that stops the server. */
+export async function serveRegistry(options: RegistryOptions): Promise<() => Promise<void>> {
+  const store = new ImageStore(options.folder);
+  const server = createServer((request, response) => {
+    answer(store, request, response, options).catch((error: unknown) => {
+      if (response.headersSent) response.destroy();
+      else sendError(response, error instanceof RangeError ? 400 : 500, "UNKNOWN", error instanceof Error ? error.message : String(error));
+    });
+  });
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", reject);
+    server.listen(options.port, options.address, resolve);
+  });
+  return () =>
+    new Promise((resolve) => {
+      server.close(() => resolve());
+      server.closeAllConnections();
+    });
+}
+
+async function answer(store: ImageStore, request: IncomingMessage, response: ServerResponse, options: RegistryOptions): Promise<void> {
+  const url = requestURL(request);
+  const [, repository, kind, reference = ""] = /^\/v2\/(.+)\/(manifests|blobs)\/([^/]+)$/.exec(url.pathname) ?? [];
+  if (request.method !== "GET" && request.method !== "HEAD")
+    sendError(response, 405, "UNSUPPORTED", "This registry is read-only: use `lenj image load`");
+  else if (url.pathname === "/v2/" || url.pathname === "/v2")
+    response.writeHead(200, { "docker-distribution-api-version": "registry/2.0" }).end();
+  else if (url.pathname === "/preloaded") {
+    const found = findPreloaded(store, url.searchParams.get("image") ?? "");
+    response.writeHead(found === undefined ? 404 : 200, { "content-type": "application/json" }).end(JSON.stringify(found ?? {}));
+  } else if (kind === "blobs") sendBlob(store, request, response, reference, "application/octet-stream");
+  else if (kind === "manifests") {
+    const path = `${repository}${reference.includes(":") ? "@" : ":"}${reference}`;
+    await sendManifest(store, request, response, { path, namespace: url.searchParams.get("ns") }, options);
+  } else sendError(response, 404, "NAME_UNKNOWN", "repository name not known to registry");
+}
+
+async function sendManifest(
+  store: ImageStore,
+  request: IncomingMessage,
+  response: ServerResponse,
+  { path, namespace }: { readonly path: string; readonly namespace: string | null },
+  { fetch, advice }: RegistryOptions,
+): Promise<void> {
+  // Without a registry's name, any stored name with that ending matches, and there is nobody to ask.
+  const name =
+    namespace === null ? (Object.keys(store.names()).find((known) => `/${known}`.endsWith(`/${path}`)) ?? path) : `${namespace}/${path}`;
+  const result = await lookUpManifest(store, { name, login: loginOf(request) }, namespace === null ? undefined : fetch);
+  if ("manifest" in result) sendBlob(store, request, response, result.manifest.digest, result.manifest.mediaType);
+  else if (result.failure === "disabled")
+    sendError(response, 404, "MANIFEST_UNKNOWN", [`${name}: not found`, advice].filter(Boolean).join(": "));
+  else if (result.failure === "not-found") sendError(response, 404, "MANIFEST_UNKNOWN", result.message);
+  // containerd sends a pod's credentials only when it is challenged.
+  else if (result.failure === "denied")
+    sendError(response.setHeader("www-authenticate", 'Basic realm="lenj"'), 401, "UNAUTHORIZED", result.message);
+  // Runtimes do not retry this status, and the helper has done so already.
+  else sendError(response, 502, "UNKNOWN", result.message);
+}
+
+function loginOf(request: IncomingMessage): PodLogin | undefined {
+  const encoded = /^Basic (.+)$/i.exec(request.headers.authorization ?? "")?.[1];
+  if (encoded === undefined) return undefined;
+  const [username = "", ...password] = Buffer.from(encoded, "base64").toString("utf8").split(":");
+  return { username, password: password.join(":") };
+}
+
+function sendBlob(store: ImageStore, request: IncomingMessage, response: ServerResponse, digest: string, mediaType: string): void {
+  if (!isSha256(digest) || !store.hasBlob(digest)) return sendError(response, 404, "BLOB_UNKNOWN", "blob unknown to registry");
+  const size = store.blobSize(digest);
+  // Runtimes resume with this form of range. Any other gets the whole blob, which HTTP allows.
+  const from = Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? "")?.[1] ?? 0);
+  const start = from < size ? from : 0;
+  response.writeHead(start === 0 ? 200 : 206, {
+    "content-type": mediaType,
+    "content-length": size - start,
+    "docker-content-digest": digest,
+    ...(start === 0 ? {} : { "content-range": `bytes ${start}-${size - 1}/${size}` }),
+  });
+  if (request.method === "HEAD") response.end();
+  else pipeline(store.streamBlob(digest, start), response, () => {});
+}
+
+function sendError(response: ServerResponse, status: number, code: string, message: string): void {
+  // containerd shows only the status line of a failed request, so the message is there too.
+  const reason = message.replace(/[^\x20-\x7e]/g, "?").slice(0, 1_000);
+  response.writeHead(status, reason, { "content-type": "application/json" }).end(JSON.stringify({ errors: [{ code, message }] }));
+}

@@ -1,0 +1,64 @@
+// What the `lenj` command and the supervisor say to each other, as JSON over HTTP on a unix socket.
+import type { LinkQuality } from "@lenj/faults";
+import type { ProcessPhase } from "../backends/namespaces/process-state.js";
+import type { StoreStatus } from "../status/store-status.js";
+
+export interface ProcessStatus {
+  readonly name: string;
+  readonly kind: string;
+  readonly state: ProcessPhase;
+  /** As the asking program's pid namespace sees it; null while not running. */
+  readonly pid: number | null;
+  readonly restarts: number;
+  /** Store replicas only: "leader", "follower", "candidate", "preCandidate" or "unknown". */
+  readonly role?: string;
+  /** Store replicas that answer. `lag`: entries that another one knows to be committed and this one has not applied. */
+  readonly store?: StoreStatus & { readonly lag: number };
+  readonly lastExit?: string;
+}
+
+export interface NodeStatus {
+  readonly name: string;
+  readonly power: "on" | "off";
+  readonly ready: boolean;
+  readonly address: string;
+}
+
+export interface LabStatus {
+  readonly id: string;
+  /** "starting" until everything was Ready once. */
+  readonly phase: "starting" | "ready" | "failed";
+  readonly processes: readonly ProcessStatus[];
+  readonly nodes: readonly NodeStatus[];
+  /** Whether the api-server answers; while it does not, nobody knows how the nodes are. */
+  readonly apiAnswers: boolean;
+  /** Present while the file system of the state directory has no free space. */
+  readonly isDiskFull?: true;
+  /** Two hosts that do not hear each other; with "one-way", only the second does not hear the first. */
+  readonly cuts: readonly (readonly [string, string, "one-way"?])[];
+  /** Hosts whose link was made slow, lossy or narrow. */
+  readonly links: readonly ({ readonly host: string } & LinkQuality)[];
+  /** What else is hard on purpose, and for whom: "store-1", "has a disk that is full". */
+  readonly hardships?: readonly (readonly [string, string])[];
+  /** The hosts that a partition or a link fault can name. Absent: every process and node is a host, as in a Compose lab. */
+  readonly hosts?: readonly string[];
+  /** One sentence for each fault whose undo failed and is being retried. */
+  readonly failedUndos?: readonly string[];
+}
+
+/** One step of coming up. The last event of a start is "ready" or "failed". */
+export type ProgressEvent =
+  | { readonly type: "step"; readonly text: string; readonly elapsedMs: number }
+  | { readonly type: "ready"; readonly elapsedMs: number }
+  | { readonly type: "failed"; readonly error: string };
+
+/** What `up` tells the supervisor it starts. */
+export interface SupervisorStart {
+  readonly type: "start";
+  readonly state: string;
+  /** Names of the listeners handed over, in the order of the messages that follow. */
+  readonly listeners: readonly string[];
+}
+
+/** The response header of `GET /session` that holds the session's ID. */
+export const sessionHeader = "lenj-session";

@@ -1,0 +1,85 @@
+// What is wrong on purpose with the network between containers.
+//
+// Owns:  the rules in the containers' networks, and the file that remembers them. Rules end with a container's life, and so do its faults.
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { isUnknownDiscipline } from "../../netem/link-plan.js";
+import { delayArguments, leavingDelayMs, type NetworkFaults, networkRules } from "../network-rules.js";
+import { addressOf, type Container, lasting, nameOf } from "../status.js";
+import { type ContainerEngine, firstLine } from "./engine.js";
+
+export class ContainerNetwork {
+  readonly #file: string;
+  #changing: Promise<unknown> = Promise.resolve();
+
+  constructor(readonly engine: ContainerEngine) {
+    this.#file = `${engine.state}/faults.json`;
+  }
+
+  get faults(): NetworkFaults {
+    return existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, "utf8")) as NetworkFaults) : { cuts: [], links: [] };
+  }
+
+  /** One change begins when the one before it is done. */
+  change(next: (before: NetworkFaults) => NetworkFaults): Promise<void> {
+    const done = this.#changing.then(() => this.#set(next(this.faults)));
+    this.#changing = done.catch(() => {}); // Whoever asked for the change hears of its failure.
+    return done;
+  }
+
+  /** The network that they were in ended with it. */
+  forget(name: string): void {
+    const { cuts, links } = this.faults;
+    this.#write({ cuts: cuts.filter(([host]) => host !== name), links: links.filter(({ host }) => host !== name) });
+  }
+
+  async #set(faults: NetworkFaults): Promise<void> {
+    const containers = lasting(await this.engine.containers());
+    const addresses = new Map(containers.map((container) => [nameOf(container), addressOf(container)]));
+    const before = this.faults;
+    const hostsOf = ({ cuts, links }: NetworkFaults): string[] => [...cuts.map(([host]) => host), ...links.map(({ host }) => host)];
+    const changed = new Set([...hostsOf(before), ...hostsOf(faults)]);
+    for (const container of containers.filter((one) => changed.has(nameOf(one)) && one.State.Status === "running")) {
+      const name = nameOf(container);
+      if (leavingDelayMs(name, before) !== leavingDelayMs(name, faults)) await this.#delay(container, faults);
+      const rulesOf = (some: NetworkFaults): string => networkRules(name, some, (other) => addresses.get(other) || undefined);
+      if (rulesOf(before) !== rulesOf(faults)) await this.#inNetworkOf(container, "nft", rulesOf(faults));
+    }
+    this.#write(faults);
+  }
+
+  async #delay(container: Container, faults: NetworkFaults): Promise<void> {
+    const line = (await this.engine.docker("ps", "--quiet", `--filter=label=${delayLabelOf(container)}`)).trim();
+    if (line !== "") await this.engine.docker("stop", line);
+    try {
+      await this.#inNetworkOf(container, "tc", ...delayArguments(nameOf(container), faults));
+    } catch (error) {
+      if (!isUnknownDiscipline(error)) throw error;
+      await startDelayContainer(container, leavingDelayMs(nameOf(container), faults));
+    }
+  }
+
+  /** The container itself has no right to change its network: one that ends at once, in the same network, has it. */
+  #inNetworkOf({ Id, Config }: Container, program: string, ...args: readonly string[]): Promise<string> {
+    const once = ["run", "--rm", `--network=container:${Id}`, "--cap-add=NET_ADMIN", `--entrypoint=${program}`];
+    return this.engine.docker(...once, Config.Image, ...args);
+  }
+
+  #write(faults: NetworkFaults): void {
+    writeFileSync(this.#file, JSON.stringify(faults));
+  }
+}
+
+const delayLabelOf = ({ Id }: Container): string => `dev.lenj.delays=${Id}`;
+
+/** For kernels without netem. It outlives this command, and ends with its host, among whose processes it runs. */
+async function startDelayContainer(host: Container, delayMs: number): Promise<void> {
+  const client = spawn("docker", [
+    ...["run", "--rm", "--sig-proxy=false", `--name=lenj-delay-${randomBytes(4).toString("hex")}`, `--label=${delayLabelOf(host)}`],
+    ...[`--network=container:${host.Id}`, `--pid=container:${host.Id}`, "--cap-add=NET_ADMIN", "--device=/dev/net/tun"],
+    ...[host.Config.Image, "packages/lab/dist/deploy.js", "delay", "eth0", String(Math.round(delayMs * 1_000))],
+  ]);
+  await firstLine(client, `Cannot slow the link of ${nameOf(host)}`);
+  client.kill("SIGKILL");
+}

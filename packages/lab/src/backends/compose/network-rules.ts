@@ -1,0 +1,70 @@
+// Cuts between containers and bad links, as rules of nft in a container's own network. Pure.
+
+import type { LinkQuality } from "@lenj/faults";
+import type { LabStatus } from "../../api/control.js";
+import { planShaping } from "../netem/link-plan.js";
+import type { Cut } from "./status.js";
+
+/** What is wrong with a lab's network on purpose. */
+export interface NetworkFaults {
+  readonly cuts: readonly Cut[];
+  readonly links: LabStatus["links"];
+}
+
+/** Stands for all other hosts. */
+export const everybody = "all others";
+const table = "inet lenj_faults";
+/** So much may come at once on a narrow link. */
+const burstBytes = 65_536;
+
+/**
+ * The whole table of `host`. A node also passes on what its pods say. `addressOf` is undefined for hosts that are gone, which nobody hears
+ * anyway.
+ */
+export function networkRules(host: string, { cuts, links }: NetworkFaults, addressOf: (name: string) => string | undefined): string {
+  const link = links.find((one) => one.host === host);
+  const rules = [
+    ...cuts.filter(([a]) => a === host).flatMap((cut) => cutRules(cut, addressOf)),
+    ...(link === undefined ? [] : linkRules(link)),
+  ];
+  const chains = Object.entries({ heard: "input", said: "output", passed: "forward", arrives: "prerouting", leaves: "postrouting" }).map(
+    ([chain, hook]) => `add chain ${table} ${chain} { type filter hook ${hook} priority -300; }`,
+  );
+  const anew = rules.length === 0 ? [] : [`add table ${table}`, ...chains, ...rules.map((rule) => `add rule ${table} ${rule} drop`)];
+  return [`add table ${table}`, `delete table ${table}`, ...anew].join("; ");
+}
+
+function cutRules([, other, oneWay]: Cut, addressOf: (name: string) => string | undefined): string[] {
+  const address = other === everybody ? undefined : addressOf(other);
+  if (other !== everybody && address === undefined) return [];
+  const [from, to] = address === undefined ? ['iifname != "lo"', 'oifname != "lo"'] : [`ip saddr ${address}`, `ip daddr ${address}`];
+  return [`said ${to}`, `passed ${to}`, ...(oneWay === undefined ? [`heard ${from}`, `passed ${from}`] : [])];
+}
+
+function linkRules({ lossPercent, rateBits }: LinkQuality): string[] {
+  const bad = [
+    ...(lossPercent === undefined ? [] : [`numgen random mod 10000 < ${Math.round(lossPercent * 100)}`]),
+    ...(rateBits === undefined ? [] : [`limit rate over ${Math.ceil(rateBits / 8)} bytes/second burst ${burstBytes} bytes`]),
+  ];
+  return bad.flatMap((rule) => [`arrives iifname "eth0" ${rule}`, `leaves oifname "eth0" ${rule}`]);
+}
+
+/** Only what leaves a host can be held up in its own network: it waits for both ways, so that answers take as long as on a slow link. */
+export function leavingDelayMs(host: string, { links }: NetworkFaults): number {
+  return 2 * (links.find((link) => link.host === host)?.delayMs ?? 0);
+}
+
+/** Arguments of `tc` in the host's own network. */
+export function delayArguments(host: string, faults: NetworkFaults): string[] {
+  const delayMs = leavingDelayMs(host, faults);
+  const slow = delayMs === 0 ? undefined : planShaping("eth0", { delayMs });
+  return slow ?? ["qdisc", "replace", "dev", "eth0", "root", "noqueue"];
+}
+
+/** What is left after `lenj heal [a] [b]`. */
+export function healed(cuts: readonly Cut[], host: string | undefined, other: string | undefined): Cut[] {
+  if (host === undefined) return [];
+  return cuts.filter(
+    ([a, b]) => !(other === undefined ? a === host || b === host : (a === host && b === other) || (a === other && b === host)),
+  );
+}

@@ -1,0 +1,72 @@
+// A lab of containers (deploy/docker-compose.yml) as the engine sees it, in the words of any lab. Pure.
+import type { LabStatus, NodeStatus, ProcessStatus } from "../../api/control.js";
+import type { StoreStatus } from "../../status/store-status.js";
+import type { ProcessPhase } from "../namespaces/process-state.js";
+
+/** What is read of `docker inspect`. */
+export interface Container {
+  readonly Id: string;
+  readonly RestartCount: number;
+  readonly State: { readonly Status: string; readonly Pid: number; readonly ExitCode: number };
+  readonly Config: { readonly Image: string; readonly Hostname: string; readonly Labels: Readonly<Record<string, string>> };
+  readonly Mounts: readonly { readonly Name?: string; readonly Destination: string }[];
+  readonly NetworkSettings: { readonly Networks: Readonly<Record<string, { readonly IPAddress?: string }>> };
+}
+
+export type Cut = LabStatus["cuts"][number];
+
+export interface Seen {
+  readonly containers: readonly Container[];
+  /** Of replicas that answer. */
+  readonly stores: ReadonlyMap<string, StoreStatus>;
+  /** Undefined: the api-server does not answer. */
+  readonly readyNodes: ReadonlySet<string> | undefined;
+  readonly cuts: readonly Cut[];
+  readonly links: LabStatus["links"];
+}
+
+/** They do their work once and end. */
+const oneShots = new Set(["credentials", "addons"]);
+
+export const serviceOf = ({ Config }: Container): string => Config.Labels["com.docker.compose.service"] ?? "";
+export const addressOf = ({ NetworkSettings }: Container): string =>
+  Object.values(NetworkSettings.Networks).find(({ IPAddress }) => IPAddress)?.IPAddress ?? "";
+export const isNode = (container: Container): boolean => /^node(-\d+)?$/.test(serviceOf(container));
+/** As in a lab of namespaces; a registry has no host of that name there. */
+export const nameOf = (container: Container): string => (serviceOf(container) === "registry" ? "registry" : container.Config.Hostname);
+
+export const lasting = (containers: readonly Container[]): Container[] =>
+  containers.filter((container) => !oneShots.has(serviceOf(container))).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+
+export function statusOfContainers(id: string, { containers, stores, readyNodes, cuts, links }: Seen): LabStatus {
+  const all = lasting(containers);
+  const lead = Math.max(0, ...[...stores.values()].map(({ commit }) => commit));
+  const processes = all
+    .filter((container) => !isNode(container))
+    .map((container): ProcessStatus => {
+      const { State, RestartCount } = container;
+      const name = nameOf(container);
+      const store = stores.get(name);
+      const state = phaseOf(State.Status);
+      return {
+        name,
+        kind: name.replace(/-\d+$/, ""),
+        state,
+        pid: State.Pid === 0 ? null : State.Pid,
+        restarts: RestartCount,
+        ...(store !== undefined && { role: store.role, store: { ...store, lag: Math.max(0, lead - store.applied) } }),
+        ...(state !== "running" && state !== "paused" && { lastExit: `exit code ${State.ExitCode}` }),
+      };
+    });
+  const nodes = all.filter(isNode).map((container): NodeStatus => {
+    const name = nameOf(container);
+    const power = container.State.Status === "running" || container.State.Status === "paused" ? "on" : "off";
+    return { name, power, ready: readyNodes?.has(name) === true, address: addressOf(container) };
+  });
+  return { id, phase: "ready", processes, nodes, apiAnswers: readyNodes !== undefined, cuts, links };
+}
+
+function phaseOf(status: string): ProcessPhase {
+  if (status === "running" || status === "paused") return status;
+  return status === "restarting" ? "backoff" : "held";
+}

@@ -1,0 +1,232 @@
+// One process of the lab: started, watched, started again, told to stop.
+//
+// Owns:  the child process, its log file and its restart timer.
+// P1. What runs is looked up, not remembered: signals may come from anywhere.
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync, mkdirSync, openSync, readSync, renameSync, statSync } from "node:fs";
+import { constants } from "node:os";
+import { dirname } from "node:path";
+import type { ProcessSpec } from "../../../topology/topology.js";
+import { lastWords } from "../exit-reason.js";
+import { childrenOf, observeProcess } from "../nodes/drivers/node-sandbox.js";
+import { applyExit, applyStart, isKilledByUser, newRecord, type ProcessPhase, type ProcessRecord } from "../process-state.js";
+
+/** A log past this size is kept once as <name>.log.1 when its process starts. */
+const logBytesMax = 32 * 1024 * 1024;
+/** As much of a log's end is searched for the reason of a death. */
+const lastWordsBytesMax = 256 * 1024;
+/** How long a program may take to appear behind the shell that starts it. */
+const appearMsMax = 2_000;
+const appearPollMs = 5;
+
+export interface ProcessOptions {
+  readonly spec: Pick<ProcessSpec, "name">;
+  readonly logFile: string;
+  /** Those that it opens itself. */
+  readonly otherLogFiles?: readonly string[];
+  /** The command that runs the process where it belongs; asked anew at every start. Throws while its node is off. */
+  readonly command: () => { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean };
+  /** Told of every start and end, in words. */
+  readonly onEvent: (text: string) => void;
+}
+
+export class SupervisedProcess {
+  #record: ProcessRecord = newRecord;
+  #child: ChildProcess | undefined;
+  #exited: Promise<void> = Promise.resolve();
+  #entersPidNamespace = false;
+  #stopping = false;
+  #restart: NodeJS.Timeout | undefined;
+  #logOffset = 0;
+
+  constructor(readonly options: ProcessOptions) {}
+
+  get record(): ProcessRecord {
+    return this.#record;
+  }
+
+  /** As it is now; a process that somebody stopped is paused. */
+  get phase(): ProcessPhase {
+    const { phase } = this.#record;
+    if (phase !== "running") return phase;
+    const pid = this.pid();
+    return pid !== undefined && observeProcess(pid) === "stopped" ? "paused" : "running";
+  }
+
+  /** The program's pid as the supervisor sees it; undefined while it is not running. */
+  pid(): number | undefined {
+    const pid = this.#child?.pid;
+    if (pid === undefined || !this.#isAlive()) return undefined;
+    // The shell that waits for it stays outside the pid namespace.
+    const program = this.#entersPidNamespace ? childrenOf(pid)[0] : pid;
+    return program === undefined || observeProcess(program) === "gone" ? undefined : program;
+  }
+
+  /** Starts the process, or lets it go on when it is paused. False when it runs already; it is not held any more then. */
+  start(): boolean {
+    clearTimeout(this.#restart);
+    this.#record = { ...this.#record, held: false };
+    if (this.#isAlive()) {
+      if (this.phase !== "paused") return false;
+      this.resume();
+      return true;
+    }
+    this.#stopping = false;
+    const { program, args, env, entersPidNamespace } = this.options.command();
+    this.#entersPidNamespace = entersPidNamespace;
+    const log = this.#openLog();
+    const child = spawn(program, args, { stdio: ["ignore", log, log], env, cwd: "/" });
+    if (log !== "ignore") closeSync(log);
+    this.#child = child;
+    this.#record = applyStart(this.#record, performance.now());
+    this.options.onEvent("started");
+    this.#exited = new Promise((resolve) => {
+      const onEnd = (exit: string): void => {
+        if (this.#child === child) this.#onExit(exit);
+        resolve();
+      };
+      child.once("error", (error) => onEnd(error.message));
+      child.once("exit", (code, signal) => onEnd(signal ?? describeExit(code ?? 0, entersPidNamespace)));
+    });
+    return true;
+  }
+
+  /** With `hold` the process is not started again when it ends. Throws Error when it does not run. */
+  async kill(signal: NodeJS.Signals, hold: boolean): Promise<void> {
+    const pid = await this.#appeared();
+    if (pid === undefined) {
+      if (!hold || this.#record.phase !== "backoff") throw this.#notRunning();
+      clearTimeout(this.#restart);
+      this.#record = { ...this.#record, phase: "held", held: true };
+      return;
+    }
+    this.#record = { ...this.#record, held: hold, killedAtMs: performance.now() };
+    process.kill(pid, signal);
+    // One that is paused has to go on to hear of it.
+    this.#trySignal("SIGCONT");
+  }
+
+  async pause(hold: boolean): Promise<void> {
+    const pid = await this.#appeared();
+    if (pid === undefined) throw this.#notRunning();
+    process.kill(pid, "SIGSTOP");
+    this.#record = { ...this.#record, held: hold };
+  }
+
+  resume(): void {
+    const pid = this.pid();
+    if (pid === undefined) throw this.#notRunning();
+    process.kill(pid, "SIGCONT");
+    this.#record = { ...this.#record, held: false };
+  }
+
+  /** Ends the process in order, and by force after `graceMs`. It is not started again. */
+  async stop(graceMs: number, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
+    this.#stopping = true;
+    clearTimeout(this.#restart);
+    if (!this.#isAlive()) {
+      this.#record = { ...this.#record, phase: "stopped" };
+      return;
+    }
+    const force = setTimeout(() => this.#trySignal("SIGKILL"), graceMs);
+    // Its shell alone would leave behind a program that it is just starting.
+    if (graceMs > 0) await this.#appeared();
+    this.#trySignal(signal);
+    this.#trySignal("SIGCONT");
+    await this.#exited;
+    clearTimeout(force);
+  }
+
+  #isAlive(): boolean {
+    return this.#child !== undefined && !hasExited(this.#child);
+  }
+
+  /** The program's pid, once it has one; undefined when the process does not run. */
+  async #appeared(): Promise<number | undefined> {
+    const deadlineMs = performance.now() + appearMsMax;
+    while (this.#isAlive() && this.pid() === undefined && performance.now() < deadlineMs)
+      await new Promise((resolve) => setTimeout(resolve, appearPollMs));
+    return this.pid();
+  }
+
+  #notRunning(): Error {
+    const { name } = this.options.spec;
+    const { phase } = this.#record;
+    return new Error(
+      phase === "backoff"
+        ? `${name} is not running: it ended (${this.#record.lastExit}) and starts again in a moment`
+        : `${name} is not running (${phase}): start it with \`lenj start ${name}\``,
+    );
+  }
+
+  #trySignal(signal: NodeJS.Signals): void {
+    try {
+      const pid = this.pid() ?? this.#child?.pid;
+      if (pid !== undefined && this.#isAlive()) process.kill(pid, signal);
+    } catch {
+      // It ended between the look and the signal.
+    }
+  }
+
+  #onExit(exit: string): void {
+    const nowMs = performance.now();
+    const isAsked = this.#stopping || isKilledByUser(this.#record, nowMs);
+    const reason = isAsked ? undefined : this.#lastWords();
+    const described = reason === undefined ? exit : `${exit}: ${reason}`;
+    const { record, restartInMs } = applyExit(this.#record, described, nowMs, this.#stopping);
+    this.#record = record;
+    this.options.onEvent(
+      `ended (${described}${isAsked ? ", as asked" : ""})${restartInMs === undefined ? "" : `; starts again in ${restartInMs} ms`}`,
+    );
+    if (restartInMs === undefined) return;
+    this.#restart = setTimeout(() => {
+      try {
+        this.start();
+      } catch {
+        // The node was powered off meanwhile; power on starts its processes.
+        this.#record = { ...this.#record, phase: "stopped" };
+      }
+    }, restartInMs);
+  }
+
+  #lastWords(): string | undefined {
+    const { logFile } = this.options;
+    const size = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
+    const bytes = Buffer.alloc(Math.min(Math.max(0, size - this.#logOffset), lastWordsBytesMax));
+    if (bytes.length === 0) return undefined;
+    const log = openSync(logFile, "r");
+    try {
+      readSync(log, bytes, 0, bytes.length, size - bytes.length);
+    } finally {
+      closeSync(log);
+    }
+    const text = bytes.toString("utf8");
+    const isWhole = size - bytes.length <= this.#logOffset;
+    return lastWords(isWhole ? text : text.slice(text.indexOf("\n") + 1));
+  }
+
+  /** A process runs without a log rather than not at all. */
+  #openLog(): number | "ignore" {
+    const { logFile, otherLogFiles = [] } = this.options;
+    try {
+      mkdirSync(dirname(logFile), { recursive: true });
+      for (const file of [logFile, ...otherLogFiles])
+        if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > logBytesMax) renameSync(file, `${file}.1`);
+      this.#logOffset = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
+      return openSync(logFile, "a");
+    } catch (error) {
+      this.options.onEvent(`has no log: ${(error as Error).message}`);
+      return "ignore";
+    }
+  }
+}
+
+function hasExited(child: ChildProcess): boolean {
+  return child.exitCode !== null || child.signalCode !== null || child.pid === undefined;
+}
+
+/** A shell says by a code above 128 which signal ended its child. */
+function describeExit(code: number, isOfShell: boolean): string {
+  const signal = isOfShell ? Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0] : undefined;
+  return signal ?? `exit code ${code}`;
+}

@@ -1,0 +1,65 @@
+// The lab's own way into its Services: a proxy on the fabric itself, so that the supervisor reaches a cluster IP as a node does.
+//
+// Owns:  the proxy's process. It runs only while somebody needs it.
+
+import { readPage } from "../../../../status/drivers/read-page.js";
+import type { LabConfig, LabPaths } from "../../../../topology/topology.js";
+import { fabric, nodeName } from "../../../../topology/topology.js";
+import type { SupervisedProcess } from "../../drivers/supervised-process.js";
+
+const proxyHealthPort = 10256;
+const readyMsMax = 30_000;
+const pollMs = 50;
+const stopGraceMs = 2_000;
+
+export class Gateway {
+  readonly #process: SupervisedProcess;
+  readonly #healthPort: number;
+  readonly #readyMsMax: number;
+  #users = 0;
+
+  /** `healthPort`: of the process, on 127.0.0.1. `readyMsMax`: it is given up, and ended, when it is not ready by then. */
+  constructor(process: SupervisedProcess, options: { readonly healthPort?: number; readonly readyMsMax?: number } = {}) {
+    this.#process = process;
+    this.#healthPort = options.healthPort ?? proxyHealthPort;
+    this.#readyMsMax = options.readyMsMax ?? readyMsMax;
+  }
+
+  /** Flags of its proxy. It acts for the first node's: what a proxy may read is the same for all. */
+  static argsOf(paths: Pick<LabPaths, "kubeconfigs">, { hasIPv6 }: Pick<LabConfig, "hasIPv6"> = {}): string[] {
+    return [
+      `--kubeconfig=${paths.kubeconfigs}/${nodeName(1)}-proxy`,
+      "--hostname-override=gateway",
+      `--cluster-cidr=${[fabric.podCIDR, ...(hasIPv6 === true ? [fabric.podCIDRIPv6] : [])].join()}`,
+      `--healthz-bind-address=127.0.0.1:${proxyHealthPort}`,
+    ];
+  }
+
+  /** Resolves when Services can be reached. Each `acquire` wants a `release`. */
+  async acquire(): Promise<void> {
+    this.#users++;
+    this.#process.start();
+    const deadlineMs = performance.now() + this.#readyMsMax;
+    while (!(await this.#isReady())) {
+      if (performance.now() > deadlineMs) {
+        await this.release();
+        const { name } = this.#process.options.spec;
+        throw new Error(`The lab's Services cannot be reached yet: \`lenj status\` says what is not well, \`lenj logs ${name}\` why`);
+      }
+      await new Promise((resolve) => setTimeout(resolve, pollMs));
+    }
+  }
+
+  async release(): Promise<void> {
+    this.#users = Math.max(0, this.#users - 1);
+    if (this.#users === 0) await this.close();
+  }
+
+  async close(): Promise<void> {
+    await this.#process.stop(stopGraceMs);
+  }
+
+  async #isReady(): Promise<boolean> {
+    return (await readPage(`http://127.0.0.1:${this.#healthPort}/readyz`)) !== undefined;
+  }
+}

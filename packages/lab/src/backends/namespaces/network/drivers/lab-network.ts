@@ -1,0 +1,256 @@
+// The lab's network: a bridge in the supervisor's own network namespace, one namespace with an address for every host.
+//
+// Owns:  the bridge, the hosts' namespaces (in a private /run/netns), and the rules that cut hosts off from each other.
+// Not:   what a node does inside its namespace.
+// F1. No interface leads out of the fabric but what the user asked for: links to other machines that joined, and the way out through this one,
+//     without which no host has a default route.
+// F2. Every host hangs on the bridge by an interface of its own, so a cut between two hosts is one rule on a pair of interfaces.
+// F3. A slow link belongs to its host: it is as slow after the host was off and on again.
+import type { LinkQuality } from "@lenj/faults";
+import { run, tryRun } from "../../../../host/drivers/run.js";
+import type { Host } from "../../../../topology/topology.js";
+import { addressIPv6Of, fabric } from "../../../../topology/topology.js";
+import { type DelayLine, startDelayLine } from "../../../netem/drivers/delay-line.js";
+import { formatLossRules, isUnknownDiscipline, planShaping } from "../../../netem/link-plan.js";
+import { type HostFlow, parseFlows } from "../host-flows.js";
+
+/** Pairs of hosts beyond these are not counted. */
+const flowsMax = 65_535;
+
+export interface FabricOptions {
+  readonly partAddress?: string | undefined;
+  readonly hasIPv6?: boolean;
+  readonly hasOutside?: boolean;
+}
+
+interface LinkEnd {
+  readonly device: string;
+  /** Undefined: the bridge's. */
+  readonly namespace?: string;
+}
+
+/** Arguments of `tc`, for the namespace of that end. */
+const at = ({ namespace }: LinkEnd, args: readonly string[]): string[] => [...(namespace === undefined ? [] : ["-n", namespace]), ...args];
+
+export class Fabric {
+  readonly #interfaces = new Map<string, string>();
+  readonly #attached = new Set<string>();
+  readonly #links = new Map<string, LinkQuality>();
+  readonly #delayLines = new Map<string, DelayLine[]>();
+
+  private constructor(
+    readonly hasIPv6: boolean,
+    readonly hasOutside: boolean,
+  ) {}
+
+  /**
+   * Makes the bridge and the hosts' namespaces. The calling process must be in a network namespace of the lab's own. `partAddress`: the
+   * bridge's, where the rest of the fabric, with its registry and gateway, is on another machine.
+   */
+  static async create(hosts: readonly Host[], { partAddress, hasIPv6 = false, hasOutside = false }: FabricOptions = {}): Promise<Fabric> {
+    const created = new Fabric(hasIPv6, hasOutside);
+    const [address, length] = [addressIPv6Of(fabric.address), fabric.prefixLengthIPv6];
+    const whole = [
+      `addr add ${fabric.address}/${fabric.prefixLength} dev ${fabric.bridge}`,
+      `addr add ${fabric.ingressAddress}/32 dev ${fabric.bridge}`,
+      `link set ${fabric.bridge} up`,
+      `route add local ${fabric.gatewayRange} dev lo`,
+      // For the gateway: packets need a route before its rules rewrite their destination.
+      `route add ${fabric.serviceCIDR} dev ${fabric.bridge} src ${fabric.address}`,
+      ...(hasIPv6
+        ? [
+            `addr add ${address}/${length} dev ${fabric.bridge} nodad`,
+            // Marked as deprecated, so that it is the source address only of connections that ask for it.
+            `addr add ${addressIPv6Of(fabric.ingressAddress)}/128 dev ${fabric.bridge} nodad preferred_lft 0`,
+            `route add ${fabric.serviceCIDRIPv6} dev ${fabric.bridge} src ${address}`,
+          ]
+        : []),
+    ];
+    await run("ip", ["-batch", "-"], {
+      input: [
+        "link set lo up",
+        `link add ${fabric.bridge} type bridge forward_delay 0`,
+        ...(partAddress === undefined
+          ? whole
+          : [`addr add ${partAddress}/${fabric.prefixLength} dev ${fabric.bridge}`, `link set ${fabric.bridge} up`]),
+      ].join("\n"),
+    });
+    await run("nft", ["-f", "-"], {
+      input: `table bridge lenj {
+  set blocked { type ifname . ifname; }
+  set unheard { type ifname; }
+  set unreached { type ifname; }
+  chain input { type filter hook input priority 0; policy accept; iifname @unheard drop; }
+  chain output { type filter hook output priority 0; policy accept; oifname @unreached drop; }
+  chain loss { }
+  chain forward { type filter hook forward priority 0; policy accept; iifname . oifname @blocked drop; jump loss; }
+}`,
+    });
+    // What gets through, counted by pair of interfaces. Kernels that cannot do so have a lab without it.
+    await tryRun("nft", ["-f", "-"], {
+      input: `table bridge lenj {
+  set flows { type ifname . ifname; size ${flowsMax}; flags dynamic; counter; }
+  chain forward { update @flows { iifname . oifname }; }
+}`,
+    });
+    await Promise.all(hosts.map((host) => created.attach(host)));
+    return created;
+  }
+
+  /** Makes a host's namespace and hangs it on the bridge. */
+  async attach(host: Host): Promise<void> {
+    if (!this.#interfaces.has(host.name)) this.#interfaces.set(host.name, `h${this.#interfaces.size}`);
+    const link = this.#interface(host.name);
+    await run("ip", ["netns", "add", host.name]);
+    await run("ip", ["-batch", "-"], {
+      input: [`link add ${link} type veth peer name eth0 netns ${host.name}`, `link set ${link} master ${fabric.bridge} up`].join("\n"),
+    });
+    const isNode = host.kind === "node";
+    await run("ip", ["-n", host.name, "-batch", "-"], {
+      input: [
+        "link set lo up",
+        ...[host.address, ...(host.aliases ?? [])].map((address) => `addr add ${address}/${fabric.prefixLength} dev eth0`),
+        "link set eth0 up",
+        ...(host.range === undefined ? [] : [`route add local ${host.range} dev lo`]),
+        // Locally made packets need a route before the service rules rewrite their destination.
+        isNode ? `route add ${fabric.serviceCIDR} dev eth0 src ${host.address}` : `route add ${fabric.widePodCIDR} via ${fabric.address}`,
+        ...(this.hasIPv6 ? ipv6LinesOf(host) : []),
+        ...(this.hasOutside ? [`route add default via ${fabric.address}`] : []),
+      ].join("\n"),
+    });
+    this.#attached.add(host.name);
+    const quality = this.#links.get(host.name);
+    if (quality !== undefined) await this.#shape(host.name, quality);
+  }
+
+  /** Takes a link to a host on another machine, which came into this namespace, for that host's interface. */
+  async adopt(name: string, link: string): Promise<void> {
+    await run("ip", ["link", "set", link, "master", fabric.bridge, "up"]);
+    this.#interfaces.set(name, link);
+    this.#attached.add(name);
+  }
+
+  /** Removes a host's namespace with everything in it. */
+  async detach(name: string): Promise<void> {
+    if (!this.#interfaces.has(name)) return;
+    this.#attached.delete(name);
+    await this.#closeDelayLines(name);
+    await tryRun("ip", ["link", "del", this.#interface(name)]);
+    await tryRun("ip", ["netns", "del", name]);
+  }
+
+  /** Nothing passes the host's link any more, until it is attached anew. */
+  async unplug(name: string): Promise<void> {
+    if (this.#attached.has(name)) await tryRun("ip", ["link", "set", this.#interface(name), "down"]);
+  }
+
+  /** Drops everything that `a` sends to `b`. */
+  async cut(a: string, b: string): Promise<void> {
+    await this.#element("add", a, b);
+  }
+
+  /** Lets what `a` sends to `b` through again. */
+  async heal(a: string, b: string): Promise<void> {
+    await this.#element("add", a, b);
+    await this.#element("delete", a, b);
+  }
+
+  async healAll(): Promise<void> {
+    await run("nft", ["flush", "set", "bridge", "lenj", "blocked"]);
+  }
+
+  /** Drops the traffic between a host and the bridge's own address, where the ingress, load balancers and experiments send from. */
+  async setIsolated(name: string, mode: "both-ways" | "one-way" | undefined): Promise<void> {
+    const element = (verb: string, set: string): string => `${verb} element bridge lenj ${set} { "${this.#interface(name)}" }`;
+    const sets = { unheard: mode !== undefined, unreached: mode === "both-ways" };
+    // Deleting an element that is absent fails, so it is added first.
+    const commands = Object.entries(sets).flatMap(([set, isIn]) => [element("add", set), ...(isIn ? [] : [element("delete", set)])]);
+    await run("nft", ["-f", "-"], { input: commands.join("\n") });
+  }
+
+  /** What each host sent to each other one since it was attached, in bytes; empty where the kernel does not count it. */
+  async flows(): Promise<HostFlow[]> {
+    const { code, stdout } = await tryRun("nft", ["-j", "list", "set", "bridge", "lenj", "flows"]);
+    const hosts = new Map([...this.#interfaces].map(([host, link]) => [link, host]));
+    return code === 0 ? parseFlows(stdout, hosts) : [];
+  }
+
+  /** Makes a host's link slow, lossy or narrow, both ways; undefined: as good as it was. */
+  async setLink(name: string, quality: LinkQuality | undefined): Promise<void> {
+    for (const end of this.#ends(name)) await tryRun("tc", at(end, ["qdisc", "del", "dev", end.device, "root"]));
+    await this.#closeDelayLines(name);
+    this.#links.delete(name);
+    if (quality !== undefined) {
+      if (this.#attached.has(name)) await this.#shape(name, quality);
+      this.#links.set(name, quality);
+    }
+    const losses = [...this.#links].flatMap(([host, { lossPercent }]) =>
+      lossPercent === undefined ? [] : [[this.#interface(host), lossPercent] as const],
+    );
+    await run("nft", ["-f", "-"], { input: formatLossRules(new Map(losses)) });
+  }
+
+  /** Links that are worse than they were made. */
+  get links(): ReadonlyMap<string, LinkQuality> {
+    return this.#links;
+  }
+
+  async #shape(name: string, quality: LinkQuality): Promise<void> {
+    for (const end of this.#ends(name)) await this.#shapeEnd(name, end, quality);
+  }
+
+  async #shapeEnd(name: string, end: LinkEnd, quality: LinkQuality): Promise<void> {
+    const args = planShaping(end.device, quality);
+    if (args === undefined) return;
+    try {
+      await run("tc", at(end, args));
+    } catch (cause) {
+      if (!isUnknownDiscipline(cause)) throw cause;
+      const { delayMs, ...rest } = quality;
+      if (delayMs === undefined) throw new Error(`Cannot shape the link of ${name}: this machine's kernel has no sch_tbf`, { cause });
+      await this.#shapeEnd(name, end, rest);
+      const line = await startDelayLine(end.device, delayMs, end.namespace);
+      this.#delayLines.set(name, [...(this.#delayLines.get(name) ?? []), line]);
+    }
+  }
+
+  async #closeDelayLines(name: string): Promise<void> {
+    const lines = this.#delayLines.get(name) ?? [];
+    this.#delayLines.delete(name);
+    await Promise.all(lines.map((line) => line.close()));
+  }
+
+  /** Where packets to a host and from it leave for its link. */
+  #ends(name: string): LinkEnd[] {
+    return [{ device: this.#interface(name) }, { device: "eth0", namespace: name }];
+  }
+
+  /** Lets the control plane reach the pods of a node (webhooks, proxying). */
+  async routePods(podCIDRs: readonly string[], nodeAddress: string): Promise<void> {
+    for (const podCIDR of podCIDRs)
+      await run("ip", ["route", "replace", podCIDR, "via", podCIDR.includes(":") ? addressIPv6Of(nodeAddress) : nodeAddress]);
+  }
+
+  #element(verb: "add" | "delete", a: string, b: string): Promise<string> {
+    const [left, right] = [this.#interface(a), this.#interface(b)];
+    return run("nft", [verb, "element", "bridge", "lenj", "blocked", `{ "${left}" . "${right}" }`]);
+  }
+
+  #interface(host: string): string {
+    const link = this.#interfaces.get(host);
+    if (link === undefined)
+      throw new Error(`Unknown host ${JSON.stringify(host)}: must be one of ${[...this.#interfaces.keys()].join(", ")}`);
+    return link;
+  }
+}
+
+/** For `ip`, in the host's namespace. Nobody else can have the address, so it is usable at once. */
+function ipv6LinesOf({ address, kind }: Host): string[] {
+  const own = addressIPv6Of(address);
+  return [
+    `addr add ${own}/${fabric.prefixLengthIPv6} dev eth0 nodad`,
+    kind === "node"
+      ? `route add ${fabric.serviceCIDRIPv6} dev eth0 src ${own}`
+      : `route add ${fabric.podCIDRIPv6} via ${addressIPv6Of(fabric.address)}`,
+  ];
+}

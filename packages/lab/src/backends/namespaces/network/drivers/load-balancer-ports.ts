@@ -1,0 +1,58 @@
+// Tells the helper on the machine's side for which Services to listen there.
+//
+// Owns:  the way into Services, from the first of type LoadBalancer on.
+import type { ServerResponse } from "node:http";
+import type { Clock, Random } from "@lenj/base";
+import { type ApiClient, InformerFactory, resources } from "@lenj/client";
+import type { corev1 } from "@lenj/proto/k8s";
+import { changedPorts, portsOf, type ServicePort } from "../load-balancer-ports.js";
+import type { Gateway } from "./gateway.js";
+
+export class LoadBalancerPorts {
+  readonly #wanted = new Map<string, ServicePort>();
+  readonly #informers: InformerFactory;
+  #helper: ServerResponse | undefined;
+  #entered: Promise<void> | undefined;
+
+  constructor(
+    readonly gateway: Gateway,
+    ports: { readonly client: ApiClient; readonly clock: Clock; readonly random: Random },
+  ) {
+    this.#informers = new InformerFactory(ports);
+  }
+
+  watch(): void {
+    const onChange = (before: corev1.Service | undefined, after: corev1.Service | undefined): void => {
+      for (const port of changedPorts(before === undefined ? [] : portsOf(before), after === undefined ? [] : portsOf(after)))
+        this.#tell(port);
+    };
+    this.#informers.informer<corev1.Service>(resources.services, { fieldSelector: "spec.type=LoadBalancer" }).addHandler({
+      onAdd: (service) => onChange(undefined, service),
+      onUpdate: onChange,
+      onDelete: (service) => onChange(service, undefined),
+    });
+    this.#informers.start();
+  }
+
+  /** The helper reads ports from `response`, one a line, for as long as the lab lives. */
+  serve(response: ServerResponse): void {
+    this.#helper = response.writeHead(200, { "content-type": "application/json" });
+    response.flushHeaders();
+    for (const port of this.#wanted.values()) response.write(`${JSON.stringify(port)}\n`);
+  }
+
+  async close(): Promise<void> {
+    await this.#informers.close();
+  }
+
+  #tell(port: ServicePort): void {
+    if (port.to === undefined) this.#wanted.delete(port.name);
+    else this.#wanted.set(port.name, port);
+    this.#entered ??= this.gateway.acquire();
+    // One that is not ready in time is tried again with the next Service.
+    this.#entered.then(
+      () => this.#helper?.write(`${JSON.stringify(port)}\n`),
+      () => (this.#entered = undefined),
+    );
+  }
+}

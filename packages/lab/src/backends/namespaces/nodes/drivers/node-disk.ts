@@ -1,0 +1,19 @@
+// A node's own disk (`lenj up --node-disk`): a file system in a file, which the node's init mounts as the kubelet's folder.
+//
+// F1. The file has its name only when it is formatted. It takes of the machine's disk what was written to it, not its size.
+import { closeSync, existsSync, ftruncateSync, openSync, renameSync } from "node:fs";
+import { run } from "../../../../host/drivers/run.js";
+
+/** Before each power on. In the kubelet's folder, as capsule-init.sh has it: snapshots of the lab take that along. */
+export async function prepareNodeDisk(folder: string, sizeBytes: number): Promise<void> {
+  const file = `${folder}/kubelet/lenj-node.disk`;
+  if (existsSync(file)) return;
+  const blank = openSync(`${file}.new`, "w", 0o600);
+  try {
+    ftruncateSync(blank, sizeBytes);
+  } finally {
+    closeSync(blank);
+  }
+  await run("mkfs.ext4", ["-q", "-m", "0", `${file}.new`]);
+  renameSync(`${file}.new`, file);
+}

@@ -1,0 +1,45 @@
+// A lab's node on cgroup v2 with its controllers: `npm run test:kernel`.
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import type { Host } from "../../../../topology/topology.js";
+import { createNodeCgroup, detectCgroups, removeCgroups } from "./cgroups.js";
+import { Capsule } from "./node-sandbox.js";
+
+it("hands all controllers to the groups of its pods, and leaves no group behind", async () => {
+  const state = mkdtempSync(`${tmpdir()}/lenj-capsule-`);
+  const [labID, name, folder] = ["capsule-test", "lenj-capsule-test", `${state}/node`];
+  mkdirSync(folder);
+  execFileSync("ip", ["netns", "add", name]);
+  try {
+    const capsule = await Capsule.start({ labID, host: { name } as Host, folder, cgroups: detectCgroups(), limits: {} });
+    const { program, args } = capsule.command("sh", ["-c", "cd /sys/fs/cgroup; mkdir pods; cat pods/cgroup.type pods/cgroup.controllers"]);
+    const words = execFileSync(program, args, { encoding: "utf8" }).trim().split(/\s/);
+    await capsule.kill();
+    expect(words).toEqual(expect.arrayContaining(["domain", "cpu", "cpuset", "memory", "pids", "io"]));
+    expect(existsSync(`/sys/fs/cgroup/lenj-${labID}/${name}`)).toBe(false);
+  } finally {
+    removeCgroups(labID);
+    execFileSync("ip", ["netns", "del", name]);
+    rmSync(state, { recursive: true });
+  }
+}, 120_000);
+
+it("makes groups that can be joined below one with processes, as in a container, and says that it cannot limit them", async () => {
+  const crowded = "/sys/fs/cgroup/lenj-crowded";
+  writeFileSync("/sys/fs/cgroup/cgroup.subtree_control", "+cpu +cpuset +memory +pids");
+  mkdirSync(crowded);
+  const sleeper = spawn("sleep", ["600"]);
+  try {
+    writeFileSync(`${crowded}/cgroup.procs`, String(sleeper.pid));
+    const layout = { version: 2, hierarchies: [crowded] } as const;
+    const [file] = createNodeCgroup(layout, "test", "node-1", {});
+    execFileSync("sh", ["-c", `echo $$ > ${file}`]);
+    expect(() => createNodeCgroup(layout, "test", "node-2", { cpus: 1 })).toThrow("Cannot limit a node");
+  } finally {
+    sleeper.kill();
+    await once(sleeper, "exit");
+    removeCgroups("crowded");
+  }
+}, 120_000);

@@ -1,0 +1,37 @@
+// Holds up what leaves an interface, on kernels without netem.
+//
+// Owns:  the program that does it, and the rules that lead there. They go with it, however it ends: the link is whole again then.
+import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
+import { run, tryRun } from "../../../host/drivers/run.js";
+import { assembleDelayLine, formatDetour, formatDetourRemoval, tapOf } from "../delay-line.js";
+
+export interface DelayLine {
+  close(): Promise<void>;
+}
+
+/** `namespace`: the name of the network namespace that has the device; default: this process's own. */
+export async function startDelayLine(device: string, delayMs: number, namespace?: string): Promise<DelayLine> {
+  const enter = [...(namespace === undefined ? [] : [`--net=/run/netns/${namespace}`]), "--"];
+  const nft = [...enter, "nft", "-f", "-"];
+  const child = spawnProgram(assembleDelayLine(architecture(), device, delayMs), { through: ["nsenter", ...enter] });
+  const removeDetour = (): Promise<unknown> => tryRun("nsenter", nft, { input: formatDetourRemoval(device) });
+  const ended = new Promise((resolve) => child.once("close", resolve).once("error", resolve)).then(removeDetour);
+  const close = async (): Promise<void> => {
+    await removeDetour();
+    child.kill("SIGKILL");
+    await ended;
+  };
+  const hasTap = new Promise<true>((resolve) => child.stdout?.on("data", () => resolve(true)));
+  if ((await Promise.race([hasTap, ended])) !== true)
+    throw new Error("A delay takes a kernel with sch_netem, or else the right to use /dev/net/tun: there is neither");
+  try {
+    // Without an address it has nothing to say of its own.
+    await tryRun("nsenter", [...enter, "ip", "link", "set", tapOf(device), "addrgenmode", "none"]);
+    await run("nsenter", [...enter, "ip", "link", "set", tapOf(device), "up"]);
+    await run("nsenter", nft, { input: formatDetour(device) });
+  } catch (cause) {
+    await close();
+    throw new Error(`A delay takes a kernel with sch_netem, or else Linux 5.16 and nft 1.0.1: ${(cause as Error).message}`, { cause });
+  }
+  return { close };
+}

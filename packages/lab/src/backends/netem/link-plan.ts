@@ -1,0 +1,37 @@
+// Commands that make a host's link worse, and restore it. Pure.
+import type { LinkQuality } from "@lenj/faults";
+
+/** Loss that the bridge's rules make; in a chain of its own, written anew as a whole. */
+export function formatLossRules(lossPercentByInterface: ReadonlyMap<string, number>): string {
+  const rules = [...lossPercentByInterface].flatMap(([name, percent]) =>
+    ["iifname", "oifname"].map(
+      (side) => `add rule bridge lenj loss ${side} "${name}" numgen random mod 10000 < ${Math.round(percent * 100)} drop`,
+    ),
+  );
+  return ["flush chain bridge lenj loss", ...rules, ""].join("\n");
+}
+
+/**
+ * Arguments of `tc` for one end of a link; undefined: nothing to shape there. Only a delay needs the kernel's netem, which not every kernel
+ * has (delay-line.ts is for those); loss is left to the bridge's rules.
+ */
+export function planShaping(device: string, { delayMs, rateBits }: LinkQuality): string[] | undefined {
+  if (delayMs === undefined && rateBits === undefined) return undefined;
+  const discipline =
+    delayMs === undefined
+      ? ["tbf", "rate", `${rateBits}bit`, "burst", "32kb", "latency", "400ms"]
+      : ["netem", "delay", `${delayMs}ms`, ...(rateBits === undefined ? [] : ["rate", `${rateBits}bit`])];
+  return ["qdisc", "replace", "dev", device, "root", ...discipline];
+}
+
+/** Whether `tc` failed because the kernel lacks what it was asked for. */
+export const isUnknownDiscipline = (error: unknown): boolean => /qdisc kind is unknown/.test(String(error));
+
+/** "100 ms slower, losing 5 %, at 1 Mbit/s" */
+export function describeLink({ delayMs, lossPercent, rateBits }: LinkQuality): string {
+  return [
+    ...(delayMs === undefined ? [] : [`${delayMs} ms slower`]),
+    ...(lossPercent === undefined ? [] : [`losing ${lossPercent} %`]),
+    ...(rateBits === undefined ? [] : [`at ${rateBits / 1e6} Mbit/s`]),
+  ].join(", ");
+}

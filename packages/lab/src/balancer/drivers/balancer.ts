@@ -1,0 +1,131 @@
+// One address for several api-servers: passes on connections as they are, TLS and all, and leaves out who is not ready.
+//
+// Owns:  its listeners, the connections, the look at each server's /readyz.
+// Not:   which server is chosen and whose connections end (core/backends.ts).
+import { Agent, get } from "node:https";
+import { connect, createServer, type Server, type Socket } from "node:net";
+import { type Clock, delay, TaskGroup } from "@lenj/base";
+import { join } from "../../backends/namespaces/network/drivers/relay.js";
+import { Backends, type Readiness, readinessOf } from "../endpoints.js";
+
+const lookEveryMs = 700;
+const answerMs = 1_500;
+const connectMs = 1_000;
+
+export interface BalancerOptions {
+  readonly address: string;
+  /** Each is listened on, and is that of the servers too; the first has `/readyz`. */
+  readonly ports: readonly number[];
+  readonly servers: readonly string[];
+  /** PEM of who vouches for the servers. */
+  readonly ca: string;
+  readonly clock: Clock;
+}
+
+export class Balancer {
+  readonly #backends: Backends;
+  readonly #sockets = new Map<string, Set<Socket>>();
+  /** When each server last sent anything to anybody. */
+  readonly #heardMs = new Map<string, number>();
+  readonly #listeners: Server[] = [];
+  readonly #tasks = new TaskGroup();
+  readonly #agent: Agent;
+
+  private constructor(readonly options: BalancerOptions) {
+    this.#backends = new Backends(options.servers);
+    this.#agent = new Agent({ keepAlive: true, ca: options.ca });
+    for (const server of options.servers) this.#sockets.set(server, new Set());
+  }
+
+  /** Rejects with the listen error. */
+  static async start(options: BalancerOptions): Promise<Balancer> {
+    const balancer = new Balancer(options);
+    for (const port of options.ports) await balancer.#listen(port);
+    for (const server of options.servers) balancer.#tasks.run(`look at ${server}`, (signal) => balancer.#watch(server, signal));
+    return balancer;
+  }
+
+  async close(): Promise<void> {
+    for (const listener of this.#listeners) listener.close();
+    await this.#tasks.close();
+    this.#agent.destroy();
+    for (const server of this.#sockets.keys()) this.#cutOff(server);
+  }
+
+  async #listen(port: number): Promise<void> {
+    const listener = createServer({ noDelay: true }, (inside) => {
+      inside.on("error", () => inside.destroy());
+      void this.#passOn(inside, port);
+    });
+    this.#listeners.push(listener);
+    await new Promise<void>((resolve, reject) => {
+      listener.once("error", reject);
+      listener.listen(port, this.options.address, () => resolve());
+    });
+  }
+
+  async #passOn(inside: Socket, port: number): Promise<void> {
+    for (const server of this.#backends.inOrder) {
+      const outside = await dial(server, port);
+      if (outside === undefined) continue;
+      this.#backends.onOpened(server);
+      this.#sockets.get(server)?.add(outside);
+      outside.on("data", () => this.#heardMs.set(server, this.options.clock.monotonicMs()));
+      outside.once("close", () => {
+        this.#backends.onClosed(server);
+        this.#sockets.get(server)?.delete(outside);
+      });
+      if (inside.destroyed) outside.destroy();
+      else join(inside, outside);
+      return;
+    }
+    inside.destroy();
+  }
+
+  async #watch(server: string, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const startedMs = this.options.clock.monotonicMs();
+      const readiness = await this.#look(server);
+      // Who goes on sending is only late with this answer.
+      const isLate = readiness === "silent" && (this.#heardMs.get(server) ?? 0) > startedMs;
+      if (!isLate) for (const lost of this.#backends.observe(server, readiness)) this.#cutOff(lost);
+      await delay(this.options.clock, lookEveryMs, signal).catch(() => {}); // The loop's condition ends it.
+    }
+  }
+
+  #look(host: string): Promise<Readiness> {
+    return new Promise((resolve) => {
+      const signal = AbortSignal.timeout(answerMs);
+      const request = get({ host, port: this.options.ports[0], path: "/readyz", agent: this.#agent, signal }, (response) => {
+        let text = "";
+        response.setEncoding("utf8");
+        response.on("data", (chunk: string) => {
+          text += chunk;
+        });
+        response.on("end", () => resolve(readinessOf(response.statusCode ?? 0, text)));
+        response.on("error", () => resolve("silent"));
+      });
+      request.on("error", () => resolve("silent"));
+    });
+  }
+
+  #cutOff(server: string): void {
+    for (const socket of this.#sockets.get(server) ?? []) socket.destroy();
+  }
+}
+
+function dial(host: string, port: number): Promise<Socket | undefined> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, noDelay: true });
+    const timer = setTimeout(() => socket.destroy(new Error("i/o timeout")), connectMs);
+    const settle = (found: Socket | undefined): void => {
+      clearTimeout(timer);
+      resolve(found);
+    };
+    socket.once("connect", () => settle(socket));
+    socket.on("error", () => {
+      socket.destroy();
+      settle(undefined);
+    });
+  });
+}

@@ -1,0 +1,25 @@
+#!/usr/bin/env node
+// The process in front of a lab's api-servers where there are several.
+import { readFileSync } from "node:fs";
+import { listFlag, runComponent, stringFlag } from "@lenj/component-base";
+import { Balancer } from "../balancer/drivers/balancer.js";
+
+await runComponent({
+  name: "lenj-balancer",
+  description: "One address for several api-servers: leaves out who is not ready.",
+  flags: {
+    "listen-address": stringFlag("Address to listen on", "127.0.0.1"),
+    ports: listFlag("Ports to pass on; the first has /readyz", ["6443"]),
+    servers: listFlag("Addresses of the api-servers", []),
+    "ca-file": stringFlag("Authority of the servers' certificates", ""),
+  },
+  validate: ({ servers, caFile }) => [
+    ...(servers.length === 0 ? ["--servers is missing"] : []),
+    ...(caFile === "" ? ["--ca-file is missing"] : []),
+  ],
+  start: async ({ listenAddress, ports, servers, caFile }, { clock }) => {
+    const ca = readFileSync(caFile, "utf8");
+    const balancer = await Balancer.start({ address: listenAddress, ports: ports.map(Number), servers, ca, clock });
+    return { close: () => balancer.close() };
+  },
+});

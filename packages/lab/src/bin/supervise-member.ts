@@ -1,0 +1,63 @@
+// The supervisor of a machine that has a node of another machine's lab: its world holds that node alone.
+import { delay, SystemClock } from "@lenj/base";
+import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
+import { createLogger } from "@lenj/component-base";
+import { ImageWishes } from "@lenj/images/drivers/pull-requests";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { LabStatus } from "../api/control.js";
+import { serveControl } from "../api/drivers/control-server.js";
+import { isNodeReady, Progress } from "../backends/namespaces/drivers/bring-up.js";
+import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
+import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
+import { EventLog } from "../events/drivers/event-log.js";
+import type { Lab } from "../state/drivers/lab-state.js";
+import type { Member } from "../topology/topology.js";
+
+const pollMs = 200;
+
+const elsewhere = (): Promise<never> =>
+  Promise.reject(new Error("This machine has one node of another machine's lab: what is about the whole lab is done there"));
+
+/** `onListening`: the command may ask from then on. */
+export async function superviseMember({ config, paths }: Lab, onListening: () => void): Promise<void> {
+  const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
+  const { name } = config.member as Member;
+  const clock = new SystemClock();
+  const events = new EventLog(paths, clock);
+  events.add("lab", "starts");
+  const supervisor = new Supervisor(config, paths, events);
+  const progress = new Progress(clock);
+  const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/${name}`), { clock });
+  const readNode = (): Promise<corev1.Node | undefined> =>
+    client.get<corev1.Node>(resources.nodes, { name }, { signal: AbortSignal.timeout(2_000) }).catch(() => undefined);
+  const status = async (): Promise<LabStatus> => {
+    const node = await readNode();
+    return supervisor.status(progress.phase, new Map(), node && new Set(isNodeReady(node) ? [name] : []));
+  };
+  const stop = new AbortController();
+  const closeControl = await serveControl(`${paths.sockets}/control.sock`, {
+    supervisor,
+    status,
+    wishes: new ImageWishes(),
+    progress: () => progress.follow(),
+    stop: () => stop.abort(new Error("Asked to stop")),
+    ports: { serve: (response) => void response.writeHead(404).end() },
+    refusals: { refuse: elsewhere, accept: elsewhere },
+    scale: elsewhere,
+  });
+  endInOrder(stop, { supervisor, client, closeControl, events, logger });
+  onListening();
+  try {
+    await supervisor.buildWorld();
+    supervisor.startAll();
+    progress.step(`world: network and ${name}`);
+    for (let node = await readNode(); node === undefined || !isNodeReady(node); node = await readNode())
+      await delay(clock, pollMs, stop.signal);
+    progress.ready();
+    events.add("lab", "is ready");
+  } catch (error) {
+    if (stop.signal.aborted) return;
+    logger.error("Node failed to start", { error });
+    progress.failed(error instanceof Error ? error.message : String(error));
+  }
+}

@@ -1,0 +1,149 @@
+// Entry of the supervisor process, inside the lab's namespaces. `lenj up` starts it and hands it its listeners.
+import type { Server } from "node:net";
+import { SystemClock, SystemRandom } from "@lenj/base";
+import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
+import { createLogger } from "@lenj/component-base";
+import { ImageWishes } from "@lenj/images/drivers/pull-requests";
+import { serveRegistry } from "@lenj/images/drivers/registry";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { LabStatus, SupervisorStart } from "../api/control.js";
+import { serveControl } from "../api/drivers/control-server.js";
+import { bringUp, isNodeReady, Progress, readStores } from "../backends/namespaces/drivers/bring-up.js";
+import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
+import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
+import { Refusals } from "../backends/namespaces/faults/drivers/throttle.js";
+import { keepDNSEndpoints } from "../backends/namespaces/network/drivers/dns-endpoints.js";
+import { IngressOnDemand } from "../backends/namespaces/network/drivers/ingress.js";
+import { LoadBalancerPorts } from "../backends/namespaces/network/drivers/load-balancer-ports.js";
+import { publishedAddress } from "../backends/namespaces/network/drivers/published-services.js";
+import { relay } from "../backends/namespaces/network/drivers/relay.js";
+import { GroupNodes } from "../backends/namespaces/nodes/drivers/group-nodes.js";
+import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
+import { EventLog } from "../events/drivers/event-log.js";
+import { recordAnswers } from "../events/drivers/record-reactions.js";
+import { readLab } from "../state/drivers/lab-state.js";
+import { formatPublishedPort, publishedListener } from "../topology/published-port.js";
+import { fabric, nodesOf, plural } from "../topology/topology.js";
+import { superviseMember } from "./supervise-member.js";
+
+const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
+
+/** The lab's nodes have no way out, so what is not here has to be brought. */
+const imageAdvice =
+  "the lab's nodes reach no other registry; bring the image in with `lenj image pull NAME` or `lenj image load ARCHIVE` (from `docker save`)";
+
+async function main(start: SupervisorStart, listeners: readonly Server[]): Promise<void> {
+  const clock = new SystemClock();
+  // The command may ask from here on.
+  const onListening = (): void => void process.send?.({ type: "received" }, () => process.connected && process.disconnect());
+  const lab = readLab(start.state);
+  const { config, paths } = lab;
+  if (config.member !== undefined) return superviseMember(lab, onListening);
+  const events = new EventLog(paths, clock);
+  events.add("lab", "starts");
+  const supervisor = new Supervisor(config, paths, events);
+  const progress = new Progress(clock);
+  const stop = new AbortController();
+  const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/admin-inside`), { clock });
+
+  const refusals = new Refusals(client);
+  const status = async (): Promise<LabStatus> => {
+    const [stores, nodes] = await Promise.all([readStores(config), readyNodeNames()]);
+    return { ...supervisor.status(progress.phase, stores, nodes), hardships: [...supervisor.hardships.list(), ...refusals.list()] };
+  };
+  const readyNodeNames = async (): Promise<Set<string> | undefined> => {
+    try {
+      const { items } = await client.list<corev1.Node>(resources.nodes, {
+        labelSelector: "lenj.dev/pretend!=true",
+        signal: AbortSignal.timeout(2_000),
+      });
+      return new Set(items.filter(isNodeReady).map((node) => node.metadata?.name ?? ""));
+    } catch {
+      return undefined;
+    }
+  };
+  const wishes = new ImageWishes();
+  const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
+  supervisor.addCloser(() => ports.close());
+  const groupNodes = new GroupNodes({ supervisor, client, clock, signal: stop.signal });
+  const closeControl = await serveControl(`${paths.sockets}/control.sock`, {
+    supervisor,
+    wishes,
+    ports,
+    refusals,
+    client,
+    groupNodes,
+    status,
+    progress: () => progress.follow(),
+    stop: () => stop.abort(new Error("Asked to stop")),
+    scale: (nodes) => {
+      if (progress.phase !== "ready") throw new Error("The lab is not ready yet: `lenj status` says what is missing");
+      return scaleNodes({ supervisor, client, clock }, nodes);
+    },
+  });
+  onListening();
+  endInOrder(stop, { supervisor, client, closeControl, events, logger });
+
+  try {
+    await supervisor.buildWorld();
+    supervisor.addCloser(
+      await serveRegistry({
+        address: fabric.address,
+        port: fabric.registryPort,
+        folder: `${paths.state}/registry`,
+        advice: imageAdvice,
+        fetch: (request) => wishes.want(request),
+      }),
+    );
+    const published = config.published ?? [];
+    const ingress = new IngressOnDemand(supervisor.ingress, { client, clock, random: new SystemRandom(), logger });
+    supervisor.addCloser(() => ingress.close());
+    start.listeners.forEach((name, position) => {
+      const server = listeners[position] as Server;
+      if (name === "ingress-http" || name === "ingress-https")
+        return supervisor.addCloser(relay(server, () => ingress.locate(name === "ingress-http" ? 80 : 443)));
+      const target = published.find(({ port }) => publishedListener(port) === name)?.target;
+      if (target === undefined) supervisor.addRelay(name, server);
+      else supervisor.addCloser(relay(server, () => publishedAddress(client, target)));
+    });
+    progress.step(`world: network and ${plural(nodesOf(config).length, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
+    supervisor.startAll();
+    await bringUp({ supervisor, config, client, clock, progress, signal: stop.signal });
+    if (published.length > 0) {
+      await supervisor.gateway.acquire();
+      progress.step(`published on 127.0.0.1: ${published.map(formatPublishedPort).join(", ")}`);
+    }
+    supervisor.addCloser(recordAnswers({ status, client, clock, events, logs: paths.logs }));
+    void keepDNSEndpoints(config.dnsReplicas ?? 1, { client, clock, logger, signal: stop.signal });
+    progress.ready();
+    groupNodes.start().catch((error: unknown) => logger.warn("Nodes of groups that were ended stay in the cluster", { error }));
+    // A crash may have left some.
+    await refusals.clear();
+    ingress.watch();
+    ports.watch();
+    events.add("lab", "is ready");
+    logger.info("Lab ready");
+  } catch (error) {
+    if (stop.signal.aborted) return;
+    logger.error("Lab failed to start", { error });
+    progress.failed(error instanceof Error ? error.message : String(error));
+  }
+}
+
+/** Collects the start message and the listeners that follow it. */
+function receiveStart(): Promise<[SupervisorStart, Server[]]> {
+  return new Promise((resolve) => {
+    let start: SupervisorStart | undefined;
+    const listeners: Server[] = [];
+    process.on("message", (message: SupervisorStart | { type: "listener" }, handle) => {
+      if (message.type === "start") start = message;
+      else listeners.push(handle as Server);
+      if (start === undefined || listeners.length < start.listeners.length) return;
+      resolve([start, listeners]);
+    });
+  });
+}
+
+process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));
+process.on("unhandledRejection", (error) => logger.error("Unexpected rejection", { error }));
+await main(...(await receiveStart()));

@@ -1,0 +1,40 @@
+// What happened to a lab, one line each: faults that the user made, and what its processes did. `lenj events` shows it.
+import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, statSync } from "node:fs";
+import type { Clock } from "@lenj/base";
+import type { LabPaths } from "../../topology/topology.js";
+
+/** Past this size the file is kept once as events.log.1 when the lab starts. */
+const bytesMax = 8 * 1024 * 1024;
+/** While the disk is full, this many of the latest events wait in memory. */
+const unwrittenMax = 1_000;
+
+export const eventFileOf = (paths: LabPaths): string => `${paths.logs}/events.log`;
+
+/** All of it, or what came after its first `from` bytes. */
+export const readEvents = (paths: LabPaths, from = 0): string =>
+  existsSync(eventFileOf(paths)) ? readFileSync(eventFileOf(paths)).subarray(from).toString("utf8") : "";
+
+export class EventLog {
+  readonly #file: string;
+  #unwritten: string[] = [];
+
+  constructor(
+    paths: LabPaths,
+    private readonly clock: Clock,
+  ) {
+    this.#file = eventFileOf(paths);
+    mkdirSync(paths.logs, { recursive: true });
+    if ((statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0) > bytesMax) renameSync(this.#file, `${this.#file}.1`);
+  }
+
+  /** `subject`: the process or host that it happened to, or "lab". Never throws: a full disk must not stop the caller from repairing the lab. */
+  add(subject: string, text: string): void {
+    this.#unwritten.push(`${new Date(this.clock.wallMs()).toISOString()}  ${subject.padEnd(20)}  ${text}\n`);
+    try {
+      appendFileSync(this.#file, this.#unwritten.join(""));
+      this.#unwritten = [];
+    } catch {
+      this.#unwritten = this.#unwritten.slice(-unwrittenMax);
+    }
+  }
+}

@@ -1,0 +1,15 @@
+// What a lab runs for each of its processes.
+import { isBundle, programFile, programOf } from "@lenj/base/programs";
+import { nodeFlagsOf, type ProgramKind } from "../../topology/node-flags.js";
+
+/** The file to run for a kind of process: store, apiserver, kubelet, … */
+export function ownProgram(kind: string): string {
+  if (kind === "pretend-nodes") return programFile("kubelet/dist/drivers/pretend/main.js");
+  if (kind === "balancer") return programFile("lab/dist/bin/balancer.js");
+  return programOf(kind);
+}
+
+/** What Node.js is given to run `file`, in which these components are. */
+export function nodeArgs(kinds: readonly ProgramKind[], file: string): string[] {
+  return [...nodeFlagsOf(kinds, !isBundle(file)), file];
+}

@@ -1,0 +1,111 @@
+// How a node of this machine gets its name and place in another machine's lab: by certificates that the cluster's signers issue, and by a Node
+// that says where the machine is. Upstream: kubelet TLS bootstrap.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
+import { type Clock, delay } from "@lenj/base";
+import { type ApiClient, type ClientConfig, createApiClient, formatKubeconfig, isApiError, isNotFound, resources } from "@lenj/client";
+import type { KeyedCertificate } from "@lenj/component-base/pki";
+import { type CertificateWish, clientCertificateOf, requestCertificate, servingCertificateOf } from "@lenj/kubelet/identity";
+import type { corev1 } from "@lenj/proto/k8s";
+import { apiserverPorts, type LabPaths } from "../../topology/topology.js";
+import { proxyUser } from "../approval.js";
+import { linkAnnotation, type MachineLink, machineAnnotation, machineLabel, parseLink } from "../link.js";
+
+const stepMsMax = 30_000;
+const pollMs = 200;
+
+const proxyCertificate: CertificateWish = {
+  signerName: "kubernetes.io/kube-apiserver-client",
+  usages: ["digital signature", "client auth"],
+  subject: { commonName: proxyUser },
+};
+
+export interface Enrolment {
+  readonly client: ApiClient;
+  readonly identity: KeyedCertificate;
+}
+
+/** Makes this machine known as a node. `config`: with the token. Throws Error where the name is taken or the token lets nobody in. */
+export async function becomeNode(config: ClientConfig, name: string, clock: Clock): Promise<Enrolment> {
+  const unnamed = await createApiClient(config, { clock });
+  try {
+    const found = await unnamed.get<corev1.Node>(resources.nodes, { name }).catch(unlessMissing);
+    if (found !== undefined)
+      throw new Error(`The lab has a node ${name}: choose another --node-name, or \`kubectl delete node ${name}\` first if it is gone`);
+    const { token: _, ...rest } = config;
+    return await enrolmentOf(unnamed, rest, name, clock);
+  } catch (error) {
+    if (isApiError(error) && error.code === 401)
+      throw new Error("The lab does not take the token: it has expired or was deleted", { cause: error });
+    throw error;
+  } finally {
+    await unnamed.close();
+  }
+}
+
+/** For a machine that joined before: by the name that it has, whatever became of the token. */
+export async function remainNode(config: ClientConfig, name: string, clock: Clock): Promise<Enrolment> {
+  const known = await createApiClient(config, { clock });
+  try {
+    return await enrolmentOf(known, config, name, clock);
+  } finally {
+    await known.close();
+  }
+}
+
+async function enrolmentOf(asker: ApiClient, config: ClientConfig, name: string, clock: Clock): Promise<Enrolment> {
+  const identity = await requestCertificate({ client: asker, clock }, clientCertificateOf(name), AbortSignal.timeout(stepMsMax));
+  const client = await createApiClient({ ...config, clientCertificateData: identity.cert, clientKeyData: identity.key }, { clock });
+  return { client, identity };
+}
+
+/** Says where this machine is; resolves with the link that the lab has made to it. */
+export async function askForLink(client: ApiClient, name: string, address: string, clock: Clock): Promise<MachineLink> {
+  const metadata = { name, annotations: { [machineAnnotation]: address }, labels: { [machineLabel]: "true" } };
+  const found = await client.get<corev1.Node>(resources.nodes, { name }).catch(unlessMissing);
+  if (found === undefined) await client.create<corev1.Node>(resources.nodes, { apiVersion: "v1", kind: "Node", metadata });
+  else await client.patch(resources.nodes, { name }, { type: "merge", body: { metadata } });
+  const deadlineMs = clock.monotonicMs() + stepMsMax;
+  for (;;) {
+    const text = (await client.get<corev1.Node>(resources.nodes, { name })).metadata?.annotations?.[linkAnnotation];
+    if (text !== undefined) return parseLink(text);
+    if (clock.monotonicMs() > deadlineMs)
+      throw new Error(`The lab did not link itself with ${address}: \`logs/machines.log\` in its folder has the reason`);
+    await delay(clock, pollMs);
+  }
+}
+
+/** Writes what the node's processes need to be known to the lab. */
+export async function writeIdentity(
+  { client, clock }: { readonly client: ApiClient; readonly clock: Clock },
+  node: { readonly name: string; readonly link: MachineLink; readonly identity: KeyedCertificate; readonly ca: string },
+  paths: LabPaths,
+): Promise<void> {
+  const { name, link, identity, ca } = node;
+  const request = (wish: CertificateWish): Promise<KeyedCertificate> =>
+    requestCertificate({ client, clock }, wish, AbortSignal.timeout(stepMsMax));
+  const [serving, proxy] = await Promise.all([request(servingCertificateOf(name, [link.address, "127.0.0.1"])), request(proxyCertificate)]);
+  for (const folder of [paths.pki, paths.kubeconfigs]) mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const write = (file: string, text: string): void => writeFileSync(file, text, { mode: 0o600 });
+  write(`${paths.pki}/ca.crt`, ca);
+  write(`${paths.pki}/${name}.key`, serving.key);
+  write(`${paths.pki}/${name}.crt`, serving.cert);
+  const [server, grpcServer] = [`https://${link.apiserver}:${apiserverPorts.rest}`, `${link.apiserver}:${apiserverPorts.grpc}`];
+  for (const [user, keyed] of [[name, identity] as const, [`${name}-proxy`, proxy] as const])
+    write(`${paths.kubeconfigs}/${user}`, formatKubeconfig({ cluster: "lenj", user, server, grpcServer, ca, ...keyed }));
+}
+
+/** This machine's address on the way to the lab's. */
+export function addressTowards({ address, port }: { readonly address: string; readonly port: number }): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host: address, port }, () => {
+      resolve(socket.localAddress ?? "");
+      socket.destroy();
+    });
+    socket.once("error", reject);
+  });
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
+}

@@ -1,0 +1,110 @@
+// The state folder of a lab: where everything is, and the configuration that outlives its processes.
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
+import type { LabConfig, LabPaths } from "../../topology/topology.js";
+
+export interface Lab {
+  readonly config: LabConfig;
+  readonly paths: LabPaths;
+}
+
+/** The lab's identity follows from where its state is, so that every command finds it again, also after a crash. */
+export function labIdentity(state: string): string {
+  return createHash("sha256").update(realPathOf(state)).digest("hex").slice(0, 10);
+}
+
+/** The same before and after the directory is created. */
+function realPathOf(path: string): string {
+  const absolute = resolve(path);
+  return existsSync(absolute) ? realpathSync(absolute) : join(realPathOf(dirname(absolute)), basename(absolute));
+}
+
+export function labPaths(state: string): LabPaths {
+  const real = realPathOf(state);
+  return {
+    state: real,
+    pki: `${real}/pki`,
+    logs: `${real}/logs`,
+    hosts: `${real}/hosts`,
+    kubeconfigs: `${real}/kubeconfigs`,
+    // The user's id would differ inside a user namespace.
+    sockets: `${tmpdir()}/lenj-${labIdentity(state)}`,
+  };
+}
+
+/** The lab in a state directory, if there is one. Throws Error for a lab.json that is not Lenj's. */
+export function findLab(state: string): Lab | undefined {
+  const paths = labPaths(state);
+  const file = `${paths.state}/lab.json`;
+  if (!existsSync(file)) return undefined;
+  const config = parseLabConfig(readFileSync(file, "utf8"));
+  if (config === undefined) throw new Error(`${file} is damaged or was not written by Lenj. Choose another directory with --state.`);
+  return { config, paths };
+}
+
+function parseLabConfig(text: string): LabConfig | undefined {
+  try {
+    const config = JSON.parse(text) as LabConfig;
+    const isOwn = /^[0-9a-f]{10}$/.test(config.id) || (typeof config.id === "string" && Array.isArray(config.ports.stores));
+    return isOwn ? config : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The lab in a state directory. Throws Error when there is none. */
+export function readLab(state: string): Lab {
+  const lab = findLab(state);
+  if (lab === undefined) throw new Error(`No lab in ${labPaths(state).state}: start one with \`lenj up\``);
+  return lab;
+}
+
+/** The value for $KUBECONFIG. That is a list separated by colons, so a path with a colon gets a link, which lasts until `lenj down`. */
+export function kubeconfigVariableOf({ state, sockets }: LabPaths): string {
+  if (!state.includes(":")) return `${state}/kubeconfig`;
+  mkdirSync(sockets, { recursive: true, mode: 0o700 });
+  if (!existsSync(`${sockets}/kubeconfig`)) symlinkSync(`${state}/kubeconfig`, `${sockets}/kubeconfig`);
+  return `${sockets}/kubeconfig`;
+}
+
+/** The same for who needs the whole lab. Throws Error where the folder has a node of another machine's. */
+export function readOwnLab(state: string): Lab {
+  const lab = readLab(state);
+  if (lab.config.member === undefined) return lab;
+  const { name, lab: home } = lab.config.member;
+  throw new Error(`${lab.paths.state} has only the node ${name}: do this on the machine of its lab, ${home.address}`);
+}
+
+export function writeLab(lab: Lab): void {
+  mkdirSync(lab.paths.state, { recursive: true, mode: 0o700 });
+  const file = `${lab.paths.state}/lab.json`;
+  writeFileSync(`${file}.tmp`, `${JSON.stringify(lab.config, null, 2)}\n`);
+  renameSync(`${file}.tmp`, file);
+}
+
+/** Changes a part of what is kept, whatever others have written of the rest meanwhile. */
+export function updateLab(paths: LabPaths, change: Partial<LabConfig>): void {
+  writeLab({ config: { ...readLab(paths.state).config, ...change }, paths });
+}
+
+/** Pid, in the machine's view, of the process that holds the lab's namespaces; undefined when none is alive. */
+export function readWorldPid(lab: Lab): number | undefined {
+  const file = `${lab.paths.state}/world.pid`;
+  if (!existsSync(file)) return undefined;
+  const pid = Number(readFileSync(file, "utf8"));
+  try {
+    // A recycled pid belongs to somebody else: only a command line with the lab's name is ours.
+    return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(worldMark(lab.config.id)) ? pid : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function writeWorldPid(lab: Lab, pid: number): void {
+  writeFileSync(`${lab.paths.state}/world.pid`, String(pid));
+}
+
+/** Stands in the command line of the process that holds the lab's namespaces. */
+export const worldMark = (id: string): string => `lenj-world-${id}`;

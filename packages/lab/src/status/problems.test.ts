@@ -1,0 +1,60 @@
+import type { LabStatus, ProcessStatus } from "../api/control.js";
+import { needsCommand, problemsOf } from "./problems.js";
+
+const process = (name: string, rest: Partial<ProcessStatus> = {}): ProcessStatus => ({
+  name,
+  kind: name.split("-")[0] ?? "",
+  state: "running",
+  pid: 7,
+  restarts: 0,
+  ...rest,
+});
+const store = { role: "follower", hasLeader: true } as NonNullable<ProcessStatus["store"]>;
+const status = (processes: ProcessStatus[], nodes: Partial<LabStatus["nodes"][number]>[] = []): LabStatus => ({
+  id: "x",
+  phase: "ready",
+  processes,
+  cuts: [],
+  links: [],
+  apiAnswers: true,
+  nodes: nodes.map((node) => ({ name: "node-1", power: "on", ready: true, address: "10.200.1.1", ...node })),
+});
+
+describe("problemsOf()", () => {
+  it("has nothing to say of a healthy lab, whatever died before", () => {
+    expect(problemsOf(status([process("store-1", { store, lastExit: "SIGKILL" }), process("dns-1")], [{}]))).toEqual([]);
+  });
+
+  it("tells a replica that cannot come back from one that is only away, and names the command", () => {
+    const lost = "exit code 1: Failed to start: member 1f has already been bootstrapped";
+    expect(
+      problemsOf(
+        status([
+          process("store-1", { state: "backoff", pid: null, lastExit: lost }),
+          process("store-2", { store: { ...store, hasLeader: false } }),
+          process("store-3", { state: "held", pid: null, lastExit: "SIGKILL" }),
+        ]),
+      ),
+    ).toEqual([
+      `store-1 cannot come back as the member that it was (${lost}): \`lenj replace store-1\` makes a new one in its place`,
+      "store-2 knows no leader",
+      "store-3 is down (SIGKILL): `lenj start store-3`",
+    ]);
+  });
+
+  it("says of a node without power only that", () => {
+    const off = process("node-1/kubelet", { state: "stopped", pid: null });
+    expect(problemsOf(status([off], [{ power: "off", ready: false }]))).toEqual(["node-1 is powered off: `lenj power on node-1`"]);
+  });
+
+  it("tells what passes by itself from what waits for somebody", () => {
+    const problems = problemsOf(
+      status([
+        process("store-1", { state: "backoff", pid: null, lastExit: "SIGKILL" }),
+        process("store-2", { store: { ...store, hasLeader: false } }),
+        process("scheduler-1", { state: "paused" }),
+      ]),
+    );
+    expect(problems.map(needsCommand)).toEqual([false, false, true]);
+  });
+});
