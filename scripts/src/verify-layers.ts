@@ -148,7 +148,8 @@ function checkFile(pkg: Package, path: string): void {
     const specifier = named ?? called ?? bare ?? "";
     if (specifier.startsWith("@lenj/")) checkImport(pkg, shown, specifier, isTest);
   }
-  if (path.includes("/src/core/") && pkg.layer === 5 && !isTest) checkBans(shown, text, { bans: coreBans, place: "a core" });
+  if (path.includes("/core/") && (pkg.layer === 5 || pkg.folder === "scheduler-framework") && !isTest)
+    checkBans(shown, text, { bans: coreBans, place: "a core" });
   else if (pkg.layer < composingLayer && !isTest && !edges.test(path))
     checkBans(shown, text, { bans: packageBans, place: "a package's inside" });
 }

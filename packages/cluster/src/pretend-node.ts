@@ -1,5 +1,5 @@
 // A node of a cluster in a test: a real kubelet whose pods do as the test says.
-import { PretendNode as Node, NodeWatch, type PodBehaviour, type PretendNodePorts } from "@lenj/kubelet/pretend";
+import { PretendNode as Node, NodeWatch, type PodBehaviour, type PretendNodePorts } from "@lenj/fake-nodes";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export { NodeWatch, type PodBehaviour, type PretendNodePorts };

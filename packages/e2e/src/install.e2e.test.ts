@@ -55,7 +55,7 @@ describe("an installed package", () => {
 
   it("finds envtest's commands and starts each process's program", () => {
     expect(run(`${run("npx", "lenj", "envtest", "path").trim()}/etcd`, "--help")).toContain("--unsafe-no-fsync");
-    const pretendNodes = `${folder}/node_modules/lenj/packages/kubelet/dist/drivers/pretend/main.js`;
+    const pretendNodes = `${folder}/node_modules/lenj/packages/fake-nodes/dist/main.js`;
     expect(run(process.execPath, pretendNodes, "--help")).toContain("Usage");
     for (const name of ["apiserver", "controller-manager", "dns", "kubelet", "proxy", "runtime", "scheduler", "store"])
       expect(run(`${folder}/node_modules/.bin/lenj-${name}`, "--help")).toContain("Usage");

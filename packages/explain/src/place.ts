@@ -15,8 +15,8 @@ import {
   preemptionObstacle,
   priorityOf,
   schedulePod,
-} from "@lenj/scheduler/core";
-import { defaultPlugins } from "@lenj/scheduler/plugins";
+} from "@lenj/scheduler-framework";
+import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import type { Cause } from "./cause.js";
 import { daemonSetFit } from "./daemon-set.js";
 import { isLive, whyHeldBack, whyUnscheduled } from "./pod.js";

@@ -2,8 +2,8 @@
 import { claimNamesOf } from "@lenj/api/volume-matching";
 import { objectName, resources } from "@lenj/client";
 import type { corev1, policyv1, storagev1 } from "@lenj/proto/k8s";
-import { explainPlacement, type NodeSnapshot, type NodeVerdict, type PreemptionPlan, priorityOf } from "@lenj/scheduler/core";
-import { defaultPlugins } from "@lenj/scheduler/plugins";
+import { explainPlacement, type NodeSnapshot, type NodeVerdict, type PreemptionPlan, priorityOf } from "@lenj/scheduler-framework";
+import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import { type Cause, sinceCreation, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
 import { containerCauses, readinessGateCauses } from "./containers.js";

@@ -1,8 +1,8 @@
 // A cluster as the scheduler's core wants to see it. Pure.
 import { resources } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { createNodeInfo, type DeviceUse, type NodeSnapshot, type PlacedPod, placePod } from "@lenj/scheduler/core";
-import { classOfResource, usesOf } from "@lenj/scheduler/plugins";
+import { createNodeInfo, type DeviceUse, type NodeSnapshot, type PlacedPod, placePod } from "@lenj/scheduler-framework";
+import { classOfResource, usesOf } from "@lenj/scheduler-framework/plugins";
 import { type ClusterView, deviceResources } from "./view.js";
 
 /** What pods were given that no object tells of. A snapshot follows additions. */

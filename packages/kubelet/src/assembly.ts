@@ -6,21 +6,22 @@ import { type Clock, Doorbell, delay, type Logger, type Random, TaskGroup } from
 import { type ApiClient, EventSink } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterView } from "./cluster-view.js";
-import type { KubeletConfig } from "./config.js";
-import { defaultImageGCPolicy } from "./core/images/image-gc.js";
-import { allocatable, allocatableAmounts, type NodeFacts, type NodeHealth, nodeLabels } from "./core/node/node-status.js";
-import { isMirrorPod, isStaticPod, podUID } from "./core/pod/identity.js";
-import { isMirrorOf, withMirrorStatus } from "./core/pod/static-pod.js";
-import type { CPUManager } from "./cpus/cpu-manager.js";
+import type { KubeletConfig } from "./config/config.js";
+import type { CPUManager } from "./cpu-manager/cpu-manager.js";
+import type { ContainerRuntime, ImageService, RuntimeControl, RuntimeObserver } from "./cri/container-runtime.js";
+import { NodePressure, type NodePressureOptions } from "./eviction/node-pressure.js";
+import { defaultImageGCPolicy } from "./images/core/image-gc.js";
 import { ImageCollector } from "./images/image-collector.js";
 import { ImageList } from "./images/image-list.js";
 import { type FindPreloaded, ImagePuller, type PullRecords } from "./images/image-puller.js";
-import type { MemoryManager } from "./memory/memory-manager.js";
+import type { MemoryManager } from "./memory-manager/memory-manager.js";
+import { allocatable, allocatableAmounts, type NodeFacts, type NodeHealth, nodeLabels } from "./node/core/node-status.js";
 import type { NodeMeter } from "./node/node-meter.js";
-import { NodePressure, type NodePressureOptions } from "./node/node-pressure.js";
 import { NodeReporter } from "./node/node-reporter.js";
 import { NodeShutdown } from "./node/node-shutdown.js";
 import { RuntimeHealth } from "./node/runtime-health.js";
+import { isMirrorPod, isStaticPod, podUID } from "./pods/core/identity.js";
+import { isMirrorOf, withMirrorStatus } from "./pods/core/static-pod.js";
 import { MirrorPods } from "./pods/mirror-pods.js";
 import { PodEvents } from "./pods/pod-events.js";
 import type { APIObjects, PodPorts } from "./pods/pod-ports.js";
@@ -29,7 +30,6 @@ import { StatusReporter, type StatusReporterOptions } from "./pods/status-report
 import { createPodProbes } from "./probes/pod-probes.js";
 import type { ProbeSet } from "./probes/probe-set.js";
 import type { Prober } from "./probes/prober.js";
-import type { ContainerRuntime, ImageService, RuntimeControl, RuntimeObserver } from "./runtime/container-runtime.js";
 import { kubeletVersion } from "./version.js";
 
 export { kubeletVersion };

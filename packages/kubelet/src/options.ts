@@ -1,10 +1,10 @@
 // Flags of the kubelet: upstream's names, units and defaults.
 import { hostname, networkInterfaces } from "node:os";
 import { boolFlag, durationFlag, type FlagValues, intFlag, listFlag, mapFlag, parseDuration, stringFlag } from "@lenj/component-base";
-import { isThreshold, parseThresholds, splitThresholds } from "./core/eviction/thresholds.js";
-import { parseReservedMemory, reservationProblems } from "./core/memory/reserved-memory.js";
-import { sysctlPatternProblem } from "./core/node/sysctls.js";
-import { milliUnits, parseAmount, wholeUnits } from "./core/resources/amount.js";
+import { milliUnits, parseAmount, wholeUnits } from "./cgroups/core/amount.js";
+import { isThreshold, parseThresholds, splitThresholds } from "./eviction/core/thresholds.js";
+import { parseReservedMemory, reservationProblems } from "./memory-manager/core/reserved-memory.js";
+import { sysctlPatternProblem } from "./node/core/sysctls.js";
 
 export const kubeletFlags = {
   kubeconfig: stringFlag("Path of the kubeconfig file that says how to reach the api-server; without it only static pods run"),

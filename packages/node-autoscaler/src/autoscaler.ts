@@ -8,7 +8,7 @@ import { type Clock, Doorbell, delay, type Logger, type Random, TaskGroup } from
 import { type ApiClient, EventSink, type Informer, InformerFactory, objectName, referenceTo, resources } from "@lenj/client";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { ClusterCache } from "@lenj/scheduler/assembly";
-import { createNodeInfo, type NodeSnapshot, priorityOf } from "@lenj/scheduler/core";
+import { createNodeInfo, type NodeSnapshot, priorityOf } from "@lenj/scheduler-framework";
 import { type Growth, planGrowth } from "./core/grow.js";
 import { groupLabel, type NodeGroup, pretendLabel, templateNode } from "./core/node-group.js";
 import { findUnneeded } from "./core/shrink.js";

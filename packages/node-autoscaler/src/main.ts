@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // lenj-node-autoscaler: groups of nodes that grow when pods cannot be placed, and shrink when nobody needs their nodes.
 import { runComponent, serveHealth } from "@lenj/component-base";
-import { PretendFleet } from "@lenj/kubelet/pretend-fleet";
+import { PretendFleet } from "@lenj/fake-nodes/fleet";
 import { Autoscaler, type NodeProvider } from "./autoscaler.js";
 import { labelsOf } from "./core/node-group.js";
 import { createLabNodes } from "./drivers/lab-nodes.js";

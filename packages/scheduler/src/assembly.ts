@@ -4,9 +4,9 @@
 // Not:   the client (its maker closes it), who leads (see main.ts).
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink, InformerFactory } from "@lenj/client";
+import type { Profile } from "@lenj/scheduler-framework/core/profiles";
+import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import type { Registry } from "prom-client";
-import type { Profile } from "./core/profiles.js";
-import { defaultPlugins } from "./plugins/index.js";
 import type { Extender } from "./scheduling/extender.js";
 import { SchedulingLoop } from "./scheduling/scheduling-loop.js";
 

@@ -1,10 +1,10 @@
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { boolFlag, durationFlag, type FlagValues, intFlag, parseDuration, stringFlag } from "@lenj/component-base";
+import { fieldsOf } from "@lenj/scheduler-framework/core/configuration-fields";
+import type { ExtenderSettings } from "@lenj/scheduler-framework/core/extender-settings";
+import { parseConfiguration } from "@lenj/scheduler-framework/core/profiles";
+import { configurablePlugins, defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import type { SchedulerSettings } from "./assembly.js";
-import { fieldsOf } from "./core/configuration-fields.js";
-import type { ExtenderSettings } from "./core/extender-settings.js";
-import { parseConfiguration } from "./core/profiles.js";
-import { configurablePlugins, defaultPlugins } from "./plugins/index.js";
 
 /** Flags of the scheduler; names and defaults are kube-scheduler's. */
 export const schedulerFlags = {

@@ -26,6 +26,6 @@ export const heavyCommands: readonly string[] = inPackage("cli", ["commands/up",
 /** Those that only a lab starts. */
 export const labPrograms: readonly string[] = [
   ...inPackage("lab", ["bin/supervise", "bin/combined", "bin/balancer", "bin/host-helper", "bin/remote-hosts", "bin/stress", "deploy"]),
-  "packages/kubelet/dist/drivers/pretend/main.js",
+  "packages/fake-nodes/dist/main.js",
   mainOf("node-autoscaler"),
 ];

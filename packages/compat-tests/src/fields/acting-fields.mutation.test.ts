@@ -38,8 +38,8 @@ it.concurrent.each(types)(
 );
 
 it("finds out a test that does not look at a field", async () => {
-  const row = { type: "core.v1.Container", field: "tty", kind: "acts", place: "kubelet/src/core/cri/container-config.ts" } as const;
-  const test = "kubelet/src/core/cri/cri-config.test.ts";
+  const row = { type: "core.v1.Container", field: "tty", kind: "acts", place: "kubelet/src/cri/core/container-config.ts" } as const;
+  const test = "kubelet/src/cri/core/cri-config.test.ts";
   expect(await problemOf({ ...row, test, words: "expands command" })).toBe(`${test} passes though ${row.place} ignores it`);
   expect(await problemOf({ ...row, field: "readinessProbe", test, words: "" })).toBe(`${row.place} does not read it`);
 });

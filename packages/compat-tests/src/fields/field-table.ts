@@ -22,7 +22,7 @@ const kinds: Readonly<Record<string, Row["kind"]>> = { "|": "acts", "!": "told",
 export function readRows(): Map<string, Row[]> {
   const rows = new Map<string, Row[]>();
   let type = "";
-  for (const line of readFileSync(`${packages}conformance/src/fields/acting-fields.txt`, "utf8").split("\n")) {
+  for (const line of readFileSync(`${packages}compat-tests/src/fields/acting-fields.txt`, "utf8").split("\n")) {
     if (line === "" || line.startsWith("#")) continue;
     const [, fields = "", sign = "", rest = ""] = /^ {2}([\w ]+) ([|!-]) (.+)$/.exec(line) ?? [];
     const kind = kinds[sign];

@@ -1,7 +1,7 @@
 // The device drivers that run on this node.
 
-import type { PreparedDevice } from "../core/devices/claims.js";
 import type { PluginInfo, PluginKind } from "../plugins/plugin-registry.js";
+import type { PreparedDevice } from "./core/claims.js";
 
 export interface ClaimIdentity {
   readonly namespace: string;

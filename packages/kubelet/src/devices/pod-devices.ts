@@ -6,9 +6,9 @@
 import { KeyedLock } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { claimProblem, driversOf, type PreparedDevice, podClaims } from "../core/devices/claims.js";
-import { podNamespace, podUID } from "../core/pod/identity.js";
+import { podNamespace, podUID } from "../pods/core/identity.js";
 import type { PodDevicesPort } from "../pods/pod-ports.js";
+import { claimProblem, driversOf, type PreparedDevice, podClaims } from "./core/claims.js";
 import type { ClaimIdentity, DeviceDriver } from "./device-drivers.js";
 
 export interface PreparedClaim extends ClaimIdentity {

@@ -5,13 +5,13 @@
 // Source: pkg/kubelet/images/image_gc_manager.go.
 import type { Clock, Logger } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { describeCRIError } from "../core/cri/errors.js";
-import type { cri } from "../core/cri/messages.js";
-import { type ImageGCPolicy, type ImageUse, planImageGC } from "../core/images/image-gc.js";
-import { podContainers } from "../core/pod/containers.js";
-import type { PodRuntimeState } from "../core/runtime-state.js";
+import type { ImageService } from "../cri/container-runtime.js";
+import { describeCRIError } from "../cri/core/errors.js";
+import type { cri } from "../cri/core/messages.js";
+import type { PodRuntimeState } from "../cri/core/runtime-state.js";
 import type { NodeMeter } from "../node/node-meter.js";
-import type { ImageService } from "../runtime/container-runtime.js";
+import { podContainers } from "../pods/core/containers.js";
+import { type ImageGCPolicy, type ImageUse, planImageGC } from "./core/image-gc.js";
 
 export interface ImageCollectorOptions {
   readonly cri: ImageService;

@@ -1,7 +1,7 @@
 // The images of this node, as the Node object shows them, listed now and then.
 import { type Clock, delay, type Logger } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { ImageService } from "../runtime/container-runtime.js";
+import type { ImageService } from "../cri/container-runtime.js";
 import type { ImageCollector } from "./image-collector.js";
 import type { PullRecords } from "./image-puller.js";
 

@@ -9,17 +9,17 @@ import { createHash } from "node:crypto";
 import type { Clock, Random } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { describeCRIError } from "../core/cri/errors.js";
-import type { cri as wire } from "../core/cri/messages.js";
-import { isKubeletCoreError } from "../core/errors.js";
-import { pullPolicyOf, withDefaultTag } from "../core/images/image-name.js";
-import { pullCredentials, type RegistryCredential } from "../core/images/pull-credentials.js";
-import { mayUseImage, type PulledRecord, type PullSecret, recordPull } from "../core/images/pull-records.js";
-import { Backoff } from "../core/pod/backoff.js";
-import { podNamespace, podUID } from "../core/pod/identity.js";
-import { formatTime } from "../core/time-text.js";
+import type { ImageService } from "../cri/container-runtime.js";
+import { describeCRIError } from "../cri/core/errors.js";
+import type { cri as wire } from "../cri/core/messages.js";
+import { Backoff } from "../pods/core/backoff.js";
+import { isKubeletCoreError } from "../pods/core/errors.js";
+import { podNamespace, podUID } from "../pods/core/identity.js";
+import { formatTime } from "../pods/core/time-text.js";
 import type { APIObjects, ImageFailure, PodImages, PulledImage } from "../pods/pod-ports.js";
-import type { ImageService } from "../runtime/container-runtime.js";
+import { pullPolicyOf, withDefaultTag } from "./core/image-name.js";
+import { pullCredentials, type RegistryCredential } from "./core/pull-credentials.js";
+import { mayUseImage, type PulledRecord, type PullSecret, recordPull } from "./core/pull-records.js";
 
 /** With what each image was pulled, kept across restarts of the kubelet. */
 export interface PullRecords {

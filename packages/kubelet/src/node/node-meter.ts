@@ -1,4 +1,4 @@
-import type { NodeSupply, PodUse } from "../core/eviction/eviction.js";
+import type { NodeSupply, PodUse } from "../eviction/core/eviction.js";
 
 /** What is left on the node, and what its pods use, measured when asked for. */
 export interface NodeMeter {

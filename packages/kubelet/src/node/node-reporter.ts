@@ -7,6 +7,7 @@
 import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
+import { formatMicroTime, formatTime } from "../pods/core/time-text.js";
 import {
   conditionEvents,
   hasNewResources,
@@ -16,8 +17,7 @@ import {
   nodeLabels,
   nodeStatus,
   statusPatch,
-} from "../core/node/node-status.js";
-import { formatMicroTime, formatTime } from "../core/time-text.js";
+} from "./core/node-status.js";
 
 export interface NodeReporterOptions {
   readonly client: ApiClient;

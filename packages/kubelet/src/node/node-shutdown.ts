@@ -3,10 +3,10 @@
 // Z1. Once begun it is never taken back: the machine goes down.
 // Z2. A group gets its time, for its volumes too, and no more; what does not end in it goes down with the machine.
 import { type Clock, delay, type Logger } from "@lenj/base";
-import { planShutdown, type ShutdownPeriod } from "../core/node/shutdown.js";
-import { podKey } from "../core/pod/identity.js";
-import type { PodVerdict } from "../core/pod/status.js";
-import type { EvictablePod } from "./node-pressure.js";
+import type { EvictablePod } from "../eviction/node-pressure.js";
+import { podKey } from "../pods/core/identity.js";
+import type { PodVerdict } from "../pods/core/status.js";
+import { planShutdown, type ShutdownPeriod } from "./core/shutdown.js";
 
 const pollMs = 100;
 const verdict: PodVerdict = {

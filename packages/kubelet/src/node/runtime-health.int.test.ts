@@ -5,7 +5,7 @@ import { Server, ServerCredentials, type sendUnaryData, status, type UntypedServ
 import { silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import * as wire from "@lenj/proto/cri";
-import { CRIClient } from "../drivers/cri/cri-client.js";
+import { CRIClient } from "../cri/drivers/cri-client.js";
 import { RuntimeHealth } from "./runtime-health.js";
 
 const answer =

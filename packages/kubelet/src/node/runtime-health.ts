@@ -6,11 +6,11 @@
 // Source: pkg/kubelet/runtime.go, updateRuntimeUp.
 import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { describeCRIError } from "../core/cri/errors.js";
-import type { cri as wire } from "../core/cri/messages.js";
-import type { NodeLimit } from "../core/node/node-status.js";
-import type { CgroupDriver } from "../core/resources/cgroup.js";
-import type { RuntimeControl, RuntimeObserver } from "../runtime/container-runtime.js";
+import type { CgroupDriver } from "../cgroups/core/cgroup.js";
+import type { RuntimeControl, RuntimeObserver } from "../cri/container-runtime.js";
+import { describeCRIError } from "../cri/core/errors.js";
+import type { cri as wire } from "../cri/core/messages.js";
+import type { NodeLimit } from "./core/node-status.js";
 
 /** A listing older than this means the runtime does not answer: the node is not ready. Upstream: relistThreshold. */
 const listHealthyWithinMs = 180_000;

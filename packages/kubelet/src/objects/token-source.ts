@@ -3,8 +3,8 @@
 import type { Clock, Random } from "@lenj/base";
 import { type ApiClient, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { authenticationv1, corev1 } from "@lenj/proto/k8s";
-import { podName, podNamespace, podUID } from "../core/pod/identity.js";
-import { formatTime, parseTime } from "../core/time-text.js";
+import { podName, podNamespace, podUID } from "../pods/core/identity.js";
+import { formatTime, parseTime } from "../pods/core/time-text.js";
 import type { GrantedToken, PodTokens } from "../pods/pod-ports.js";
 
 interface Issued {

@@ -1,11 +1,11 @@
 // What a container has mounted: its volumes, the pod's hosts file, a file for its last words. Upstream: makeMounts in kubelet_pods.go.
 import type { corev1 } from "@lenj/proto/k8s";
-import { type Draft, mountPropagation } from "../core/cri/draft.js";
-import type { cri } from "../core/cri/messages.js";
-import { KubeletCoreError } from "../core/errors.js";
-import { podUID } from "../core/pod/identity.js";
-import { isRecursiveReadOnly } from "../core/volumes/recursive-read-only.js";
-import { mountedSubPath } from "../core/volumes/sub-path.js";
+import { type Draft, mountPropagation } from "../cri/core/draft.js";
+import type { cri } from "../cri/core/messages.js";
+import { isRecursiveReadOnly } from "../volumes/core/recursive-read-only.js";
+import { mountedSubPath } from "../volumes/core/sub-path.js";
+import { KubeletCoreError } from "./core/errors.js";
+import { podUID } from "./core/identity.js";
 import type { PodPorts, ReadyVolume } from "./pod-ports.js";
 
 export interface MountsInput {

@@ -1,8 +1,8 @@
 // postStart and preStop hooks. Upstream: pkg/kubelet/lifecycle/handlers.go.
 import { delay, kubernetesRelease } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { describeCRIError } from "../core/cri/errors.js";
-import type { CommandResult } from "../runtime/container-runtime.js";
+import type { CommandResult } from "../cri/container-runtime.js";
+import { describeCRIError } from "../cri/core/errors.js";
 import type { PodPorts } from "./pod-ports.js";
 
 export interface HookInput {

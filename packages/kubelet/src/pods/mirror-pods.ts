@@ -8,8 +8,8 @@
 import { type Clock, Doorbell, type Logger, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { annotations, podKey, podUID } from "../core/pod/identity.js";
-import { isMirrorOf } from "../core/pod/static-pod.js";
+import { annotations, podKey, podUID } from "./core/identity.js";
+import { isMirrorOf } from "./core/static-pod.js";
 
 export interface MirrorPodsOptions {
   readonly client: ApiClient;

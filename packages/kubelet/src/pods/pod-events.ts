@@ -1,6 +1,6 @@
 import type { EventRecorder } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { isStaticPod } from "../core/pod/identity.js";
+import { isStaticPod } from "./core/identity.js";
 import type { PodEventRecorder } from "./pod-ports.js";
 
 /** Events about pods and their containers, in upstream's form. */

@@ -3,17 +3,17 @@
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Draft } from "../core/cri/draft.js";
-import type { cri } from "../core/cri/messages.js";
-import type { SeccompSettings } from "../core/cri/security-context.js";
-import type { PreparedDevice } from "../core/devices/claims.js";
-import type { DownwardFacts } from "../core/env/field-ref.js";
-import type { DNSSettings } from "../core/network/resolv-conf.js";
-import type { UserRange } from "../core/pod/user-range.js";
-import type { ProbeKind, ProbeVerdict } from "../core/probes/probe-worker.js";
-import type { CgroupDriver } from "../core/resources/cgroup.js";
-import type { VolumeError } from "../core/volumes/volume-error.js";
-import type { ContainerRuntime, RuntimeObserver } from "../runtime/container-runtime.js";
+import type { CgroupDriver } from "../cgroups/core/cgroup.js";
+import type { ContainerRuntime, RuntimeObserver } from "../cri/container-runtime.js";
+import type { Draft } from "../cri/core/draft.js";
+import type { cri } from "../cri/core/messages.js";
+import type { SeccompSettings } from "../cri/core/security-context.js";
+import type { PreparedDevice } from "../devices/core/claims.js";
+import type { ProbeKind, ProbeVerdict } from "../probes/core/probe-worker.js";
+import type { VolumeError } from "../volumes/core/volume-error.js";
+import type { DownwardFacts } from "./core/env/field-ref.js";
+import type { DNSSettings } from "./core/network/resolv-conf.js";
+import type { UserRange } from "./core/user-range.js";
 
 export interface PodSettings {
   readonly nodeName: string;

@@ -1,9 +1,9 @@
 // Stopping containers and whole pods: hooks, grace, order. Upstream: kuberuntime killContainer, killPod.
 import { delay } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { criErrorCode, criNotFound, describeCRIError } from "../core/cri/errors.js";
-import { secondsLeft, stopOrder } from "../core/pod/termination.js";
-import type { PodRuntimeState } from "../core/runtime-state.js";
+import { criErrorCode, criNotFound, describeCRIError } from "../cri/core/errors.js";
+import type { PodRuntimeState } from "../cri/core/runtime-state.js";
+import { secondsLeft, stopOrder } from "./core/termination.js";
 import { runHook } from "./lifecycle-hooks.js";
 import type { PodPorts } from "./pod-ports.js";
 

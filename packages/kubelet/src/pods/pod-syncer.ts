@@ -1,20 +1,23 @@
 // One sync of a pod that is to run: folders, cgroup, volumes, then the steps of its plan. Upstream: Kubelet.SyncPod, kuberuntime SyncPod.
 import type { Timer } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { containerResources } from "../core/cri/container-config.js";
-import type { Draft } from "../core/cri/draft.js";
-import { describeCRIError } from "../core/cri/errors.js";
-import type { cri as wire } from "../core/cri/messages.js";
-import { sandboxConfig } from "../core/cri/sandbox-config.js";
-import type { DownwardFacts } from "../core/env/field-ref.js";
-import { inOrderOfNode } from "../core/network/address-order.js";
-import { hostNetworkHostsFile, hostsFile, kernelHostname, podHostname } from "../core/network/hosts-file.js";
-import { podDNS } from "../core/network/resolv-conf.js";
-import type { Backoff } from "../core/pod/backoff.js";
-import { restartingAllContainers, type WaitingReason } from "../core/pod/container-status.js";
-import { findPodContainer, podContainers, shouldStart } from "../core/pod/containers.js";
-import { formatPod, podIdentity, podKey, podUID } from "../core/pod/identity.js";
-import { backoffKey, type ContainerFindings, type PodPlan, planPod, type ResetStep } from "../core/pod/plan.js";
+import { containerResources } from "../cri/core/container-config.js";
+import type { Draft } from "../cri/core/draft.js";
+import { describeCRIError } from "../cri/core/errors.js";
+import type { cri as wire } from "../cri/core/messages.js";
+import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state.js";
+import { sandboxConfig } from "../cri/core/sandbox-config.js";
+import { VolumeError } from "../volumes/core/volume-error.js";
+import { startContainer } from "./container-starter.js";
+import type { Backoff } from "./core/backoff.js";
+import { restartingAllContainers, type WaitingReason } from "./core/container-status.js";
+import { findPodContainer, podContainers, shouldStart } from "./core/containers.js";
+import type { DownwardFacts } from "./core/env/field-ref.js";
+import { formatPod, podIdentity, podKey, podUID } from "./core/identity.js";
+import { inOrderOfNode } from "./core/network/address-order.js";
+import { hostNetworkHostsFile, hostsFile, kernelHostname, podHostname } from "./core/network/hosts-file.js";
+import { podDNS } from "./core/network/resolv-conf.js";
+import { backoffKey, type ContainerFindings, type PodPlan, planPod, type ResetStep } from "./core/plan.js";
 import {
   isResized,
   memoryProblem,
@@ -24,12 +27,9 @@ import {
   restartsToResize,
   wholePod,
   withApplied,
-} from "../core/pod/resize.js";
-import { probeGraceSeconds } from "../core/pod/termination.js";
-import type { UserRange } from "../core/pod/user-range.js";
-import { latestContainer, type PodRuntimeState } from "../core/runtime-state.js";
-import { VolumeError } from "../core/volumes/volume-error.js";
-import { startContainer } from "./container-starter.js";
+} from "./core/resize.js";
+import { probeGraceSeconds } from "./core/termination.js";
+import type { UserRange } from "./core/user-range.js";
 import type { PodPorts, ReadyVolume } from "./pod-ports.js";
 import { stopContainer, stopContainers, stopPod } from "./pod-stopper.js";
 

@@ -11,16 +11,16 @@
 // Source: pkg/kubelet/pod_workers.go.
 import { Doorbell, delay } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { Backoff } from "../core/pod/backoff.js";
-import type { WaitingReason } from "../core/pod/container-status.js";
-import { podKey, podUID } from "../core/pod/identity.js";
-import { isTerminalPhase, podPhase } from "../core/pod/phase.js";
-import { appliedBefore, isResized, isResizing, type ResizeProblem, type ResizeState, withApplied } from "../core/pod/resize.js";
-import { type PodVerdict, podStatus } from "../core/pod/status.js";
-import { activeDeadlineMs, graceSeconds } from "../core/pod/termination.js";
-import { asksForMore } from "../core/pod/wish.js";
-import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../core/runtime-state.js";
-import { parseTime } from "../core/time-text.js";
+import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
+import { Backoff } from "./core/backoff.js";
+import type { WaitingReason } from "./core/container-status.js";
+import { podKey, podUID } from "./core/identity.js";
+import { isTerminalPhase, podPhase } from "./core/phase.js";
+import { appliedBefore, isResized, isResizing, type ResizeProblem, type ResizeState, withApplied } from "./core/resize.js";
+import { type PodVerdict, podStatus } from "./core/status.js";
+import { activeDeadlineMs, graceSeconds } from "./core/termination.js";
+import { parseTime } from "./core/time-text.js";
+import { asksForMore } from "./core/wish.js";
 import type { PodPorts } from "./pod-ports.js";
 import { stopPod } from "./pod-stopper.js";
 import { PodSyncer } from "./pod-syncer.js";

@@ -7,16 +7,16 @@
 // W4. A static pod starts only when the one of the same name before it has ended; one whose file came back, when nothing of it is left.
 // Source: pkg/kubelet/kubelet_pods.go HandlePodCleanups, kubelet.go HandlePodAdditions.
 import type { corev1 } from "@lenj/proto/k8s";
-import { criErrorCode, criNotFound } from "../core/cri/errors.js";
-import { type AdmitInput, admitPod, resizeProblem } from "../core/node/admit.js";
-import { choosePreempted, preempted } from "../core/node/preemption.js";
-import { planGarbage } from "../core/pod/garbage.js";
-import { isStaticPod, podKey, podUID } from "../core/pod/identity.js";
-import { isTerminalPhase } from "../core/pod/phase.js";
-import { isOtherGeneration } from "../core/pod/static-pod.js";
-import { type PodVerdict, rejectedStatus } from "../core/pod/status.js";
-import { graceSeconds } from "../core/pod/termination.js";
-import { hasEndedBetween, type PodRuntimeState } from "../core/runtime-state.js";
+import { criErrorCode, criNotFound } from "../cri/core/errors.js";
+import { hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
+import { type AdmitInput, admitPod, resizeProblem } from "../node/core/admit.js";
+import { choosePreempted, preempted } from "../node/core/preemption.js";
+import { planGarbage } from "./core/garbage.js";
+import { isStaticPod, podKey, podUID } from "./core/identity.js";
+import { isTerminalPhase } from "./core/phase.js";
+import { isOtherGeneration } from "./core/static-pod.js";
+import { type PodVerdict, rejectedStatus } from "./core/status.js";
+import { graceSeconds } from "./core/termination.js";
 import type { PodPorts } from "./pod-ports.js";
 import { stopPod } from "./pod-stopper.js";
 import { PodWorker } from "./pod-worker.js";

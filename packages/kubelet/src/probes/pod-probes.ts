@@ -1,6 +1,6 @@
 // The probes of this node's pods, joined to what workers and runtime know of them.
 import type { corev1 } from "@lenj/proto/k8s";
-import type { RuntimeObserver } from "../runtime/container-runtime.js";
+import type { RuntimeObserver } from "../cri/container-runtime.js";
 import { ProbeSet, type ProbeSetOptions } from "./probe-set.js";
 import { probeSubject } from "./probe-subject.js";
 

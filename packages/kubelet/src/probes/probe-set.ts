@@ -5,9 +5,9 @@
 // Q2. `onChange` is called after the new verdict can be read.
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { ProbeCounts, type ProbedPod } from "../core/probes/probe-counts.js";
-import { type ProbeKind, type ProbeSubject, type ProbeVerdict, ProbeWorker, probeDefaults } from "../core/probes/probe-worker.js";
 import type { PodProbes } from "../pods/pod-ports.js";
+import { ProbeCounts, type ProbedPod } from "./core/probe-counts.js";
+import { type ProbeKind, type ProbeSubject, type ProbeVerdict, ProbeWorker, probeDefaults } from "./core/probe-worker.js";
 import type { Prober } from "./prober.js";
 
 export interface ProbeSetOptions {

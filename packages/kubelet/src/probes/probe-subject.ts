@@ -1,6 +1,6 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import type { ProbeKind, ProbeSubject } from "../core/probes/probe-worker.js";
-import { latestContainer, type PodRuntimeState } from "../core/runtime-state.js";
+import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state.js";
+import type { ProbeKind, ProbeSubject } from "./core/probe-worker.js";
 import type { ProbeSet } from "./probe-set.js";
 
 /** The container a probe looks at, as it is now; undefined while there is none. */

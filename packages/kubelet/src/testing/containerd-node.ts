@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 
-import { runsSystemd } from "../drivers/cgroup/systemd.js";
+import { runsSystemd } from "../cgroups/drivers/systemd.js";
 
 const run = promisify(execFile);
 

@@ -1,7 +1,7 @@
 // Short ways to say what a pod asks for and what the runtime holds of it.
 import type { corev1 } from "@lenj/proto/k8s";
-import { hashContainer } from "../core/pod/container-hash.js";
-import type { ContainerRecord, PodRuntimeState, SandboxRecord } from "../core/runtime-state.js";
+import type { ContainerRecord, PodRuntimeState, SandboxRecord } from "../cri/core/runtime-state.js";
+import { hashContainer } from "../pods/core/container-hash.js";
 
 export function container(name: string, more: Partial<corev1.Container> = {}): corev1.Container {
   return { name, image: `${name}:1`, ...more };

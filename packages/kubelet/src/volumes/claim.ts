@@ -2,11 +2,11 @@
 import { limitCapacity, ownerProblem } from "@lenj/api/volume-matching";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { criErrorCode, isRefusal } from "../core/cri/errors.js";
-import { podName, podNamespace } from "../core/pod/identity.js";
-import { wholeUnits } from "../core/resources/amount.js";
-import { type CSISource, persistentSource } from "../core/volumes/csi/source.js";
+import { wholeUnits } from "../cgroups/core/amount.js";
+import { criErrorCode, isRefusal } from "../cri/core/errors.js";
+import { podName, podNamespace } from "../pods/core/identity.js";
 import type { APIObjects, ReadyVolume } from "../pods/pod-ports.js";
+import { type CSISource, persistentSource } from "./core/csi/source.js";
 import type { CSIVolumes } from "./csi/csi-volumes.js";
 import type { FileSystems, FileSystemVolume, VolumeGroup } from "./file-systems.js";
 import type { VolumePlugin, VolumeRequest } from "./plugin.js";

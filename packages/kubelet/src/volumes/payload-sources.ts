@@ -1,9 +1,9 @@
 // The objects and tokens that a volume's files are made from, fetched from the api-server.
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { podNamespace } from "../core/pod/identity.js";
-import { type PayloadSources, tokenKey, volumeReferences } from "../core/volumes/payload.js";
+import { podNamespace } from "../pods/core/identity.js";
 import type { APIObjects, PodTokens } from "../pods/pod-ports.js";
+import { type PayloadSources, tokenKey, volumeReferences } from "./core/payload.js";
 import type { VolumeRequest } from "./plugin.js";
 
 export interface ContentSources {

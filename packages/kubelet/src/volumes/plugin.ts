@@ -1,9 +1,9 @@
 // What a kind of volume has to be able to do, and the place that volumes are made in. drivers/volumes has both for a machine,
 // pretend/ for a node that has no disk.
 import type { corev1 } from "@lenj/proto/k8s";
-import type { DownwardFacts } from "../core/env/field-ref.js";
-import type { VolumePluginName } from "../core/volumes/plan.js";
+import type { DownwardFacts } from "../pods/core/env/field-ref.js";
 import type { PodVolumesPort, ReadyVolume } from "../pods/pod-ports.js";
+import type { VolumePluginName } from "./core/plan.js";
 
 export interface VolumeRequest {
   readonly volume: corev1.Volume;

@@ -5,11 +5,11 @@
 // V5. A volume that is set up stays usable when refreshing it fails: the pod runs on with what it has.
 // Source: pkg/volume, pkg/kubelet/volumemanager.
 import type { corev1 } from "@lenj/proto/k8s";
-import type { DownwardFacts } from "../core/env/field-ref.js";
-import { podUID } from "../core/pod/identity.js";
-import { planVolumes, type VolumePluginName, type VolumeStep, volumePlugin } from "../core/volumes/plan.js";
-import { VolumeError } from "../core/volumes/volume-error.js";
+import type { DownwardFacts } from "../pods/core/env/field-ref.js";
+import { podUID } from "../pods/core/identity.js";
 import type { PodVolumesPort, PreparedVolumes, ReadyVolume, SubPathMount } from "../pods/pod-ports.js";
+import { planVolumes, type VolumePluginName, type VolumeStep, volumePlugin } from "./core/plan.js";
+import { VolumeError } from "./core/volume-error.js";
 import type { VolumePlace, VolumeRequest } from "./plugin.js";
 
 /** Volumes of one pod that are worked on together: each may wait for the api-server or for a mount program. */

@@ -13,8 +13,8 @@ import {
   prepareFilters,
   rejectionBesideNominated,
   schedulePod,
-} from "@lenj/scheduler/core";
-import { defaultPlugins } from "@lenj/scheduler/plugins";
+} from "@lenj/scheduler-framework";
+import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import { type NodeGroup, templateNode } from "./node-group.js";
 
 export interface SizedGroup {

@@ -1,6 +1,6 @@
 import { SeededRandom } from "@lenj/base";
 import type { corev1, metav1 } from "@lenj/proto/k8s";
-import { createNodeInfo, type NodeInfo, type NodeSnapshot, placePod } from "@lenj/scheduler/core";
+import { createNodeInfo, type NodeInfo, type NodeSnapshot, placePod } from "@lenj/scheduler-framework";
 import { type Growth, planGrowth } from "./grow.js";
 import { parseNodeGroup, templateNode } from "./node-group.js";
 import { findUnneeded, noScaleDown, safeToEvict } from "./shrink.js";

@@ -4,7 +4,7 @@
 // S2. Pods that nobody would make again, or that say so themselves, keep their node.
 import type { Random } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { type NodeInfo, type NodeSnapshot, placePod } from "@lenj/scheduler/core";
+import { type NodeInfo, type NodeSnapshot, placePod } from "@lenj/scheduler-framework";
 import { loadOf, placeOn } from "./grow.js";
 
 export const safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict";

@@ -3,9 +3,9 @@ import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { parseDuration } from "@lenj/component-base";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
-import { parseExtenders } from "../core/extender-settings.js";
+import { parseExtenders } from "@lenj/scheduler-framework/core/extender-settings";
+import { node, pod } from "@lenj/scheduler-framework/testing/cluster";
 import { Extender } from "../scheduling/extender.js";
-import { node, pod } from "../testing/cluster.js";
 import { createExtenderTransport } from "./extender-http.js";
 
 type Body = Record<string, never> & { Nodes: { items: { metadata: { name: string } }[] } | null; NodeNames: string[] | null };

@@ -6,7 +6,7 @@
 import { type Clock, delay, type Logger } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, objectName, resources } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import type { NewClaim, Preparation } from "../core/framework.js";
+import type { NewClaim, Preparation } from "@lenj/scheduler-framework/core/framework";
 import { writeClaim } from "./claim-writer.js";
 import type { ClusterCache } from "./cluster-cache.js";
 import { resourceClaims } from "./device-cache.js";

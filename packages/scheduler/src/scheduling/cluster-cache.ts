@@ -4,10 +4,10 @@
 // C2. Room made for a pod is kept for it from the moment it was nominated, also before the api-server says so.
 import { type Informer, type InformerFactory, objectName, resources } from "@lenj/client";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
-import type { ClusterEvent, EventSubject } from "../core/framework.js";
-import { type NodeSnapshot, type PlacedPod, placePod } from "../core/node-snapshot.js";
-import { NodeTable } from "../core/node-table.js";
-import { hasRoom } from "../core/room.js";
+import type { ClusterEvent, EventSubject } from "@lenj/scheduler-framework/core/framework";
+import { type NodeSnapshot, type PlacedPod, placePod } from "@lenj/scheduler-framework/core/node-snapshot";
+import { NodeTable } from "@lenj/scheduler-framework/core/node-table";
+import { hasRoom } from "@lenj/scheduler-framework/core/room";
 import { DeviceCache } from "./device-cache.js";
 import { Nominations } from "./nominations.js";
 import { VolumeCache } from "./volume-cache.js";

@@ -4,8 +4,8 @@
 import { type Clock, type Logger, TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isConflict, isNotFound, objectName, referenceTo, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Rejection } from "../core/framework.js";
-import type { PreemptionPlan } from "../core/preemption.js";
+import type { Rejection } from "@lenj/scheduler-framework/core/framework";
+import type { PreemptionPlan } from "@lenj/scheduler-framework/core/preemption";
 import type { ClusterCache } from "./cluster-cache.js";
 
 export interface PreemptorPorts {

@@ -1,7 +1,7 @@
 // What every pod asks for and may take, for Prometheus. Source: pkg/scheduler/metrics/resources.
 import type { corev1 } from "@lenj/proto/k8s";
+import { podLimits, podRequests, type ResourceAmounts } from "@lenj/scheduler-framework/core/pod-resources";
 import { Gauge, Registry } from "prom-client";
-import { podLimits, podRequests, type ResourceAmounts } from "../core/pod-resources.js";
 
 /** `pods` is asked at each look; those that have ended take nothing. */
 export function createResourceMetrics(pods: () => readonly corev1.Pod[]): Registry {

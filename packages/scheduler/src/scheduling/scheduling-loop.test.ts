@@ -4,10 +4,10 @@ import { ManualClock } from "@lenj/base/testing";
 import { InformerFactory, resources } from "@lenj/client";
 import { FaultyClient, settle } from "@lenj/client/testing";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
+import { parseExtenders } from "@lenj/scheduler-framework/core/extender-settings";
+import type { Profile } from "@lenj/scheduler-framework/core/profiles";
+import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import { Registry } from "prom-client";
-import { parseExtenders } from "../core/extender-settings.js";
-import type { Profile } from "../core/profiles.js";
-import { defaultPlugins } from "../plugins/index.js";
 import { Extender, type ExtenderTransport } from "./extender.js";
 import { SchedulingLoop } from "./scheduling-loop.js";
 

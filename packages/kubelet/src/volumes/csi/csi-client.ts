@@ -1,6 +1,6 @@
 // The node service of a storage driver, as volumes need it. drivers/plugins/csi-client.ts has the one behind a socket.
 import type { csi } from "@lenj/proto/plugins";
-import type { Draft } from "../../core/cri/draft.js";
+import type { Draft } from "../../cri/core/draft.js";
 
 /** Upstream: csiTimeout. */
 export const csiTimeoutMs = 120_000;

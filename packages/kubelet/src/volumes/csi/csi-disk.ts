@@ -1,5 +1,5 @@
 // What is kept on the node's disk of volumes of storage drivers, so that a later kubelet can take them down.
-import type { CSISource } from "../../core/volumes/csi/source.js";
+import type { CSISource } from "../core/csi/source.js";
 
 export type StagedVolume = Pick<CSISource, "driver" | "volumeHandle" | "specName" | "isBlock">;
 

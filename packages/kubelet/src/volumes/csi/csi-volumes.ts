@@ -12,12 +12,12 @@ import { type Clock, delay, KeyedLock, type Logger, type TaskGroup } from "@lenj
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { csi } from "@lenj/proto/plugins";
-import type { Draft } from "../../core/cri/draft.js";
-import { criErrorCode, criNotFound, describeCRIError, isRefusal } from "../../core/cri/errors.js";
-import { podUID } from "../../core/pod/identity.js";
-import type { FileSystemUsage } from "../../core/usage/usage.js";
-import { accessModeNumber, type CSISource, isToOwn, lifecycleProblem, volumeContext } from "../../core/volumes/csi/source.js";
+import type { Draft } from "../../cri/core/draft.js";
+import { criErrorCode, criNotFound, describeCRIError, isRefusal } from "../../cri/core/errors.js";
+import { podUID } from "../../pods/core/identity.js";
 import type { APIObjects, PodTokens, ReadyVolume } from "../../pods/pod-ports.js";
+import type { FileSystemUsage } from "../../stats/core/usage.js";
+import { accessModeNumber, type CSISource, isToOwn, lifecycleProblem, volumeContext } from "../core/csi/source.js";
 import { type CSIAbility, type CSIClient, csiTimeoutMs } from "./csi-client.js";
 import type { CSIDisk, PublishedVolume, StagedVolume } from "./csi-disk.js";
 

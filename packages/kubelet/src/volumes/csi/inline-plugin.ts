@@ -1,6 +1,6 @@
 // Volumes that a storage driver makes for one pod alone, and that end with it.
-import { podUID } from "../../core/pod/identity.js";
-import { inlineSource } from "../../core/volumes/csi/source.js";
+import { podUID } from "../../pods/core/identity.js";
+import { inlineSource } from "../core/csi/source.js";
 import type { VolumePlugin } from "../plugin.js";
 import { type CSIVolumes, inlineHandle } from "./csi-volumes.js";
 

@@ -3,8 +3,8 @@
 // Owns:  the connection to each driver, this node's CSINode, the driver's part of the Node's metadata.
 import { type ApiClient, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
-import { describeCRIError } from "../../core/cri/errors.js";
-import { driverMetadata, emptyCSINode, metadataWithout, type StorageDriver, withDriver } from "../../core/node/csi-node.js";
+import { describeCRIError } from "../../cri/core/errors.js";
+import { driverMetadata, emptyCSINode, metadataWithout, type StorageDriver, withDriver } from "../../node/core/csi-node.js";
 import type { PluginInfo, PluginKind } from "../../plugins/plugin-registry.js";
 import type { CSIClient } from "./csi-client.js";
 

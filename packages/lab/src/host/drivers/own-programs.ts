@@ -4,7 +4,7 @@ import { nodeFlagsOf, type ProgramKind } from "../../topology/node-flags.js";
 
 /** The file to run for a kind of process: store, apiserver, kubelet, … */
 export function ownProgram(kind: string): string {
-  if (kind === "pretend-nodes") return programFile("kubelet/dist/drivers/pretend/main.js");
+  if (kind === "pretend-nodes") return programFile("fake-nodes/dist/main.js");
   if (kind === "balancer") return programFile("lab/dist/bin/balancer.js");
   return programOf(kind);
 }

@@ -1,0 +1,59 @@
+// The read-only endpoints of a fake node that metrics-server, Prometheus and the api-server scrape.
+import type { ServerResponse } from "node:http";
+import { KubeletMetrics } from "@lenj/kubelet/metrics/drivers/kubelet-metrics";
+import { sendJSON } from "@lenj/kubelet/server/drivers/answers";
+import { containerMetrics } from "@lenj/kubelet/stats/core/container-metrics";
+import { formatMetrics } from "@lenj/kubelet/stats/core/exposition";
+import { resourceMetrics } from "@lenj/kubelet/stats/core/resource-metrics";
+import { kubeletVersion } from "@lenj/kubelet/version";
+import { Registry } from "prom-client";
+import type { PretendNode } from "../fake-node.js";
+
+type Document = (node: PretendNode, response: ServerResponse) => Promise<void> | void;
+
+/** By path. */
+export const documents: ReadonlyMap<string, Document> = new Map<string, Document>([
+  [
+    "/pods",
+    ({ kubelet }, response) => sendJSON(response, { kind: "PodList", apiVersion: "v1", metadata: {}, items: kubelet?.pods() ?? [] }),
+  ],
+  ["/stats/summary", (node, response) => sendJSON(response, node.usageDocument())],
+  ["/metrics", metrics(kubeletGauges)],
+  ["/metrics/probes", metrics(({ kubelet }) => formatMetrics(kubelet?.probes.counts.metrics() ?? []))],
+  [
+    "/metrics/resource",
+    metrics((fake) => {
+      const { node, pods } = fake.usage();
+      return formatMetrics(resourceMetrics(node, pods, false));
+    }),
+  ],
+  [
+    "/metrics/cadvisor",
+    metrics((fake) => {
+      const { node, pods } = fake.usage();
+      return formatMetrics(containerMetrics(node, pods, node.cpu.atMs));
+    }),
+  ],
+]);
+
+function metrics(format: (node: PretendNode) => Promise<string> | string): Document {
+  return async (node, response) => {
+    const text = await format(node);
+    response.writeHead(200, { "content-type": Registry.PROMETHEUS_CONTENT_TYPE, "content-length": Buffer.byteLength(text) }).end(text);
+  };
+}
+
+/** Only the gauges of the current state: a fake node measures no operations. */
+async function kubeletGauges(node: PretendNode): Promise<string> {
+  const registry = new Registry();
+  const kubeletMetrics = new KubeletMetrics(registry);
+  registry.clear();
+  kubeletMetrics.show({
+    nodeName: node.name,
+    version: kubeletVersion,
+    pods: () => node.runtime.all(),
+    desiredPods: () => node.kubelet?.workers.all().length ?? 0,
+    lastListSeconds: () => node.ports.clock.wallMs() / 1000,
+  });
+  return registry.metrics();
+}

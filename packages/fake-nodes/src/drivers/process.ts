@@ -1,0 +1,70 @@
+// The process behind `lenj-pretend-nodes`: as many nodes as it was told, all alike.
+import { delay, TaskGroup } from "@lenj/base";
+import { type ApiClient, isNotFound, resources } from "@lenj/client";
+import { type ComponentContext, type RunningComponent, serveHealth } from "@lenj/component-base";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { PretendNode } from "../fake-node.js";
+import { pretendLabel } from "../fake-node-event.js";
+import type { PretendOptions } from "../options.js";
+import { PretendFleet } from "./fleet.js";
+
+/** On nodes that come and go with their pods, which are somebody else's. */
+const groupLabel = "lenj.dev/node-group";
+const defaultCapacity = { cpu: "4", memory: "8Gi", pods: "110" };
+/** Between the starts of two nodes: neither they nor their leases then come all at once. */
+const spreadMs = 8;
+/** So many may be about to register: an api-server that is slow is not made slower. */
+const joiningMax = 20;
+
+export const pretendNodeName = (ordinal: number): string => `pretend-${ordinal}`;
+
+export async function startPretendNodes(options: PretendOptions, context: ComponentContext): Promise<RunningComponent> {
+  const { clock, logger } = context;
+  const fleet = await PretendFleet.open(options, context);
+  const capacity = { ...defaultCapacity, ...options.nodeCapacity };
+  const nodes = Array.from({ length: options.nodes }, (_, position) =>
+    fleet.add({ name: pretendNodeName(position + 1), labels: { [pretendLabel]: "true" }, capacity }),
+  );
+  const health = await serveHealth({
+    address: options.healthzBindAddress,
+    port: options.healthzPort,
+    health: context.health,
+    metrics: context.metrics,
+  });
+  const tasks = new TaskGroup();
+  tasks.run("starting", async (signal) => {
+    await fleet.watch.whenSynced(signal);
+    if (options.removeOthers) await removeOthers(fleet.client, new Set(fleet.nodes.keys()), signal).catch(() => undefined);
+    let joining: PretendNode[] = [];
+    for (const node of nodes) {
+      await node.start();
+      joining.push(node);
+      do {
+        await delay(clock, spreadMs, signal);
+        joining = joining.filter(({ isRegistered }) => !isRegistered);
+      } while (joining.length >= joiningMax);
+    }
+    logger.info("All pretend nodes started", { nodes: nodes.length });
+  });
+  return {
+    failed: Promise.race([tasks.failed, ...nodes.map((node) => node.failed)]),
+    close: async () => {
+      await tasks.close();
+      await health.close();
+      await fleet.close();
+    },
+  };
+}
+
+/** Those that an earlier start had more of. */
+async function removeOthers(client: ApiClient, names: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+  const labelSelector = `${pretendLabel}=true,!${groupLabel}`;
+  const { items } = await client.list<corev1.Node>(resources.nodes, { labelSelector, signal });
+  for (const { metadata } of items) {
+    const name = metadata?.name ?? "";
+    if (names.has(name)) continue;
+    await client.delete(resources.nodes, { name }, { signal }).catch((error: unknown) => {
+      if (!isNotFound(error)) throw error;
+    });
+  }
+}

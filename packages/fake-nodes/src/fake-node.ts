@@ -1,0 +1,274 @@
+// A whole node that runs nothing: the real kubelet over a pretend runtime.
+//
+// Owns:  the node's runtime, and the kubelet that lives while the power is on.
+// N1. While the power is off the node says nothing; when it is back its kubelet finds its containers ended, as after a restart of a machine.
+// N2. A node with nothing to do wakes for its lease only, and every few minutes for its status.
+import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
+import type { ApiClient } from "@lenj/client";
+import { parseFlags } from "@lenj/component-base";
+import { Kubelet, type KubeletPorts } from "@lenj/kubelet/assembly";
+import { milliUnits, wholeUnits } from "@lenj/kubelet/cgroups/core/amount";
+import { type ClusterView, watchCluster } from "@lenj/kubelet/cluster-view";
+import { decideConfig, type KubeletConfig } from "@lenj/kubelet/config/config";
+import { ObjectSource } from "@lenj/kubelet/objects/object-source";
+import { kubeletFlags } from "@lenj/kubelet/options";
+import { podUID } from "@lenj/kubelet/pods/core/identity";
+import { summary } from "@lenj/kubelet/stats/core/summary";
+import { PodVolumes } from "@lenj/kubelet/volumes/pod-volumes";
+import type { corev1 } from "@lenj/proto/k8s";
+import { annotatedBehaviour, type PodBehaviour } from "./behaviour.js";
+import { withDefaultExits } from "./default-exits.js";
+import { pretendMeter } from "./fake-meter.js";
+import { fakeNodeEvent } from "./fake-node-event.js";
+import { pretendProber, withAskedProbes } from "./fake-probes.js";
+import { PretendRuntime } from "./fake-runtime.js";
+import { pretendFiles, pretendVolumePlace } from "./fake-volumes.js";
+import type { GeneratedSecrets } from "./generated-secrets.js";
+import { Plug } from "./plug.js";
+import { type FakeUsage, fakeUsage } from "./usage.js";
+
+export interface PretendNodeOptions {
+  readonly name: string;
+  /** Of the node itself, primary first. */
+  readonly addresses: readonly string[];
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly taints?: readonly corev1.Taint[];
+  /** As quantities: cpu, memory, pods, ephemeral-storage, and whatever else the node is to have. */
+  readonly capacity: Readonly<Record<string, string>>;
+  /** Asked once a pod; what it leaves open the pod's annotation may say. */
+  readonly behaviourOf?: (pod: corev1.Pod) => PodBehaviour;
+  /** Where others reach the kubelet's server, if it has one. Default 10250. */
+  readonly port?: number;
+  /** Its Lease is renewed four times in so long. */
+  readonly leaseSeconds?: number;
+}
+
+export interface PretendNodePorts {
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** What the node sees of the cluster; default: it watches for itself. */
+  readonly view?: ClusterView;
+  /** Whether the cluster also has real nodes. If so, each new pod gets an event that says that it does not really run. Default: no. */
+  readonly hasRealNodes?: () => boolean;
+  /** Secrets that pods may mount although they do not exist. Default: none. */
+  readonly generatedSecrets?: GeneratedSecrets;
+}
+
+const minute = 60_000;
+/** Twice a kubelet's: it renews every 20 s, which is soon enough for those who miss it after 50 s, and half the work for a thousand nodes. */
+const defaultLeaseSeconds = 80;
+const defaultStorage = "100Gi";
+/** Nothing resolves names on a fake node, but a kubelet without this address warns about every pod. */
+const clusterDNSAddress = "10.96.0.10";
+
+export class PretendNode {
+  readonly config: KubeletConfig;
+  readonly runtime: PretendRuntime;
+  readonly #view: ClusterView;
+  readonly #tasks = new TaskGroup();
+  readonly #behaviours = new Map<string, { readonly behaviour: PodBehaviour; readonly problem?: Error }>();
+  #kubelet: Kubelet | undefined;
+  #bootedAtMs = 0;
+  #plug: Plug | undefined;
+  #ending: Promise<void> = Promise.resolve();
+
+  constructor(
+    readonly options: PretendNodeOptions,
+    readonly ports: PretendNodePorts,
+  ) {
+    const { name, addresses, labels = {}, taints = [], capacity, port = 10250 } = options;
+    const flags = parseFlags(kubeletFlags, [`--hostname-override=${name}`, `--node-ip=${addresses.join(",")}`, `--port=${port}`]).values;
+    this.config = {
+      ...decideConfig(flags),
+      clusterDNS: [clusterDNSAddress],
+      nodeLabels: labels,
+      taints,
+      maxPods: wholeUnits(capacity["pods"] ?? "110"),
+      // N2. Whatever changes here is told.
+      syncMs: 60 * minute,
+      nodeStatusUpdateMs: 5 * minute,
+      nodeLeaseSeconds: options.leaseSeconds ?? defaultLeaseSeconds,
+      checks: { runtimeMs: undefined, imagesMs: 5 * minute, pressureMs: undefined, leftoversMs: undefined },
+    };
+    this.runtime = new PretendRuntime({ ...ports, behaviourOf: (uid) => this.#behaviour(uid) });
+    const view = ports.view ?? watchCluster(name, ports);
+    this.#view = { ...view, pods: this.#withBehaviour(view.pods) };
+  }
+
+  get name(): string {
+    return this.options.name;
+  }
+
+  /** The api-server has it. */
+  get isRegistered(): boolean {
+    return this.#view.nodes.get(undefined, this.name) !== undefined;
+  }
+
+  /** As the api-server shows it: Ready, and open for pods. */
+  get isReady(): boolean {
+    const node = this.#view.nodes.get(undefined, this.name);
+    const isUp = (node?.status?.conditions ?? []).some(({ type, status }) => type === "Ready" && status === "True");
+    return isUp && (node?.spec?.taints ?? []).every((taint) => this.config.taints.some(({ key }) => key === taint.key));
+  }
+
+  /** While the power is on. */
+  get kubelet(): Kubelet | undefined {
+    return this.#kubelet;
+  }
+
+  /** What the node and its pods use, as a kubelet's /stats/summary tells it. */
+  usageDocument(): unknown {
+    const { node, pods } = this.usage();
+    return summary(node, pods);
+  }
+
+  /** What the node and its pods use now. */
+  usage(): FakeUsage {
+    return fakeUsage(this.runtime, this.#facts(), { wallMs: this.ports.clock.wallMs(), bootedAtMs: this.#bootedAtMs });
+  }
+
+  /** Resolves when the node cannot go on, by a bug. */
+  get failed(): Promise<Error> {
+    return this.#tasks.failed;
+  }
+
+  /** Resolves before the node is ready. */
+  async start(): Promise<void> {
+    const plug = new Plug(this.ports.client);
+    const kubelet = new Kubelet(this.config, this.#kubeletPorts(plug));
+    this.#plug = plug;
+    this.#bootedAtMs = this.ports.clock.wallMs();
+    this.#kubelet = kubelet;
+    this.#tasks.run("kubelet", async () => {
+      const error = await Promise.race([kubelet.failed, plug.pulled]);
+      if (error !== undefined) throw error;
+    });
+    await kubelet.start();
+  }
+
+  /** N1. */
+  powerOff(): void {
+    const kubelet = this.#kubelet;
+    if (kubelet === undefined) return;
+    this.#kubelet = undefined;
+    this.#plug?.pull();
+    this.runtime.loseAll();
+    this.#ending = Promise.all([this.#ending, kubelet.close()]).then(() => undefined);
+  }
+
+  powerOn(): void {
+    if (this.#kubelet !== undefined) return;
+    this.#tasks.run("power on", async () => {
+      await this.#ending;
+      if (this.#kubelet === undefined) await this.start();
+    });
+  }
+
+  async close(): Promise<void> {
+    this.powerOff();
+    await this.#ending;
+    await this.#tasks.close();
+    if (this.ports.view === undefined) await this.#view.close();
+  }
+
+  #kubeletPorts(client: ApiClient): KubeletPorts {
+    const { clock, random, logger } = this.ports;
+    const { runtime } = this;
+    const objects = new ObjectSource(client, clock);
+    return {
+      client,
+      clock,
+      random,
+      logger,
+      objects,
+      view: this.#view,
+      cri: runtime,
+      observer: runtime,
+      volumes: new PodVolumes(pretendVolumePlace(objects, this.ports.generatedSecrets)),
+      files: pretendFiles,
+      devices: { prepare: () => Promise.resolve(new Map()), release: () => Promise.resolve() },
+      tokens: {
+        token: () => Promise.resolve(""),
+        grant: () => Promise.resolve({ token: "", expirationTimestamp: "" }),
+        forget: () => {},
+      },
+      cgroups: undefined,
+      users: { rangeOf: () => Promise.resolve({ firstID: 65_536 }) },
+      pullRecords: {
+        begin: () => Promise.resolve(),
+        wasBegun: () => Promise.resolve(false),
+        end: () => Promise.resolve(),
+        read: () => Promise.resolve(undefined),
+        keepOnly: () => Promise.resolve(),
+      },
+      probe: pretendProber(clock, runtime),
+      getHTTP: () => Promise.resolve({ code: 200 }),
+      staticPods: { hasSynced: true, all: () => [], start: () => {} },
+      nodeDNS: () => ({ servers: [], searches: [], options: [] }),
+      facts: this.#facts(),
+      meter: pretendMeter(runtime, this.#facts()),
+      hasAppArmor: true,
+    };
+  }
+
+  #facts(): KubeletPorts["facts"] {
+    const { name, addresses, capacity, port = 10250 } = this.options;
+    const { cpu, memory, pods: _, "ephemeral-storage": storage = defaultStorage, ...others } = capacity;
+    return {
+      hostname: name,
+      addresses,
+      milliCPU: milliUnits(cpu),
+      memoryBytes: wholeUnits(memory),
+      storageBytes: wholeUnits(storage),
+      maxPods: this.config.maxPods,
+      reserved: { milliCPU: 0, memoryBytes: 0, storageBytes: 0 },
+      others,
+      system: { machineID: name, systemUUID: name, bootID: name, kernelVersion: "6.1.0", osImage: "Pretend node", architecture: "amd64" },
+      port,
+    };
+  }
+
+  #behaviour(uid: string): PodBehaviour {
+    const known = this.#behaviours.get(uid);
+    if (known?.problem !== undefined) throw known.problem;
+    return known?.behaviour ?? {};
+  }
+
+  #decide(pod: corev1.Pod): PodBehaviour {
+    const known = this.#behaviours.get(podUID(pod));
+    if (known !== undefined) return known.behaviour;
+    if (pod.status?.startTime === undefined && this.ports.hasRealNodes?.() === true) {
+      const { type, reason, message } = fakeNodeEvent(pod, this.name);
+      this.#kubelet?.podEvents.record(pod, type, reason, message);
+    }
+    const told = this.options.behaviourOf?.(pod) ?? {};
+    try {
+      const behaviour = withDefaultExits(pod, { ...annotatedBehaviour(pod), ...told });
+      this.#behaviours.set(podUID(pod), { behaviour });
+      return behaviour;
+    } catch (error) {
+      this.#behaviours.set(podUID(pod), { behaviour: told, problem: error as Error });
+      return told;
+    }
+  }
+
+  /** Pods as their behaviour makes them. */
+  #withBehaviour(pods: ClusterView["pods"]): ClusterView["pods"] {
+    const shown = (pod: corev1.Pod): corev1.Pod => withAskedProbes(pod, this.#decide(pod));
+    return {
+      addHandler: ({ onAdd, onUpdate, onDelete }) =>
+        pods.addHandler({
+          onAdd: (pod, isInInitialList) => onAdd?.(shown(pod), isInInitialList),
+          onUpdate: (before, pod) => onUpdate?.(before, shown(pod)),
+          onDelete: (pod) => {
+            onDelete?.(shown(pod));
+            this.#behaviours.delete(podUID(pod));
+          },
+        }),
+      get: (namespace, name) => pods.get(namespace, name),
+      list: () => pods.list(),
+    };
+  }
+}

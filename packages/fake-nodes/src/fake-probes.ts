@@ -1,0 +1,50 @@
+// How containers of a pretend node answer their probes.
+import { type Clock, delay } from "@lenj/base";
+import type { Prober } from "@lenj/kubelet/probes/prober";
+import type { corev1 } from "@lenj/proto/k8s";
+import { behaviourOfContainer, type ContainerBehaviour, type PodBehaviour } from "./behaviour.js";
+import type { PretendRuntime } from "./fake-runtime.js";
+
+const refused = "connect: connection refused";
+/** A probe that a program does not answer. */
+const silent = "context deadline exceeded";
+/** Between the probes of a container that is ready from some time on and stays so. */
+const restSeconds = 3_600;
+
+export function pretendProber(clock: Clock, runtime: PretendRuntime): Prober {
+  return async (probe, { container, containerID }, timeoutMs) => {
+    const found = runtime.find(containerID);
+    if (found === undefined) return { result: "error", output: `container ${containerID} not found` };
+    const { record, behaviour } = found;
+    const { readyAfterMs = 0, fails } = behaviour;
+    const ageMs = clock.wallMs() - record.startedAtMs;
+    const isLiveness = probe === container.livenessProbe;
+    if (!isLiveness && ageMs < readyAfterMs) return { result: "failure", output: refused };
+    const isMeant = fails !== undefined && (fails.probe === undefined || (fails.probe === "liveness") === isLiveness);
+    if (!isMeant || ageMs < fails.afterMs || ageMs >= fails.afterMs + (fails.forMs ?? Number.POSITIVE_INFINITY))
+      return { result: "success", output: "" };
+    await delay(clock, timeoutMs);
+    return { result: "failure", output: silent };
+  };
+}
+
+/** The pod with readiness probes where its behaviour asks for some and it has none. */
+export function withAskedProbes(pod: corev1.Pod, behaviour: PodBehaviour): corev1.Pod {
+  const containers = pod.spec?.containers ?? [];
+  const asked = containers.map((container) => withAskedProbe(container, behaviourOfContainer(behaviour, container.name)));
+  return asked.every((container, position) => container === containers[position])
+    ? pod
+    : { ...pod, spec: { ...(pod.spec as corev1.PodSpec), containers: asked } };
+}
+
+function withAskedProbe(container: corev1.Container, { readyAfterMs = 0, fails }: ContainerBehaviour): corev1.Container {
+  const isAsked = readyAfterMs > 0 || (fails !== undefined && fails.probe !== "liveness");
+  if (!isAsked || container.readinessProbe !== undefined) return container;
+  const readinessProbe: corev1.Probe = {
+    exec: { command: ["true"] },
+    initialDelaySeconds: readyAfterMs / 1000,
+    periodSeconds: fails === undefined ? restSeconds : 1,
+    failureThreshold: 1,
+  };
+  return { ...container, readinessProbe };
+}

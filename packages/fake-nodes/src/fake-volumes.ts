@@ -1,0 +1,83 @@
+// Volumes and files of pods on a node without a disk. What a volume is made from has to exist, as on any node; nothing is written.
+import type { KubeObject } from "@lenj/client";
+import type { APIObjects, PodFiles } from "@lenj/kubelet/pods/pod-ports";
+import { claimPlugin } from "@lenj/kubelet/volumes/claim";
+import { volumePayload } from "@lenj/kubelet/volumes/core/payload";
+import { payloadSources } from "@lenj/kubelet/volumes/payload-sources";
+import type { VolumePlace, VolumePlugin } from "@lenj/kubelet/volumes/plugin";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { GeneratedSecrets } from "./generated-secrets.js";
+
+/** Every pod mounts it, and nobody here reads it: it need not be asked for. */
+const rootAuthority = "kube-root-ca.crt";
+
+export function pretendVolumePlace(objects: APIObjects, generatedSecrets?: GeneratedSecrets): VolumePlace {
+  const folders = new Set<string>();
+  const empty: VolumePlugin = {
+    find: () => Promise.resolve(undefined),
+    setUp: ({ folder }) => Promise.resolve({ path: folder }),
+  };
+  const sources = { objects: withRootAuthority(objects), tokens: { token: () => Promise.resolve("") } };
+  const content: VolumePlugin = {
+    ...empty,
+    async setUp(request) {
+      volumePayload(request.volume, await payloadSources(sources, request));
+      return { path: request.folder, isReadOnly: true };
+    },
+  };
+  return {
+    plugins: {
+      "host-path": { ...empty, setUp: ({ volume }) => Promise.resolve({ path: volume.hostPath?.path ?? "/" }) },
+      "empty-dir": empty,
+      configmap: content,
+      secret: {
+        ...content,
+        setUp: (request) =>
+          generatedSecrets?.has(request.facts.pod.metadata?.namespace, request.volume.secret?.secretName) === true
+            ? Promise.resolve({ path: request.folder, isReadOnly: true })
+            : content.setUp(request),
+      },
+      "downward-api": content,
+      projected: content,
+      csi: empty,
+      claim: claimPlugin({ objects, preparePath: () => Promise.resolve(true) }),
+    },
+    folderOf: (uid) => `/var/lib/kubelet/pods/${uid}/volumes`,
+    makeParent: (path) => {
+      folders.add(path.split("/")[5] ?? "");
+      return Promise.resolve();
+    },
+    remove: (uid) => {
+      folders.delete(uid);
+      return Promise.resolve();
+    },
+    present: () => Promise.resolve([...folders]),
+    mountSubPath: ({ path, subPath }) => Promise.resolve(`${path}/${subPath}`),
+    readFile: () => Promise.resolve(undefined),
+  };
+}
+
+function withRootAuthority(objects: APIObjects): APIObjects {
+  const authority: corev1.ConfigMap = { metadata: { name: rootAuthority }, data: { "ca.crt": "" } };
+  return {
+    get: (...asked) => objects.get(...asked),
+    async getAll<T extends KubeObject>(...[gvr, namespace, names, signal]: Parameters<APIObjects["getAll"]>): Promise<Map<string, T>> {
+      const wanted = [...names];
+      const others = wanted.filter((name) => name !== rootAuthority || gvr.resource !== "configmaps");
+      const found = others.length === 0 ? new Map<string, T>() : await objects.getAll<T>(gvr, namespace, others, signal);
+      if (others.length < wanted.length) found.set(rootAuthority, authority as unknown as T);
+      return found;
+    },
+  };
+}
+
+export const pretendFiles: PodFiles = {
+  prepare: () => Promise.resolve(),
+  nodeHosts: () => Promise.resolve(""),
+  writeHosts: (uid) => Promise.resolve(`/var/lib/kubelet/pods/${uid}/etc-hosts`),
+  makeTerminationLog: (uid, containerName) => Promise.resolve(`/var/lib/kubelet/pods/${uid}/containers/${containerName}`),
+  prepareLog: () => Promise.resolve(),
+  linkLog: () => Promise.resolve(),
+  removeLog: () => Promise.resolve(),
+  removeLogs: () => Promise.resolve(),
+};

@@ -1,0 +1,2 @@
+/** @deprecated Import @lenj/fake-nodes/fleet. */
+export * from "@lenj/fake-nodes/fleet";

@@ -1,0 +1,2 @@
+/** @deprecated Import @lenj/fake-nodes. */
+export * from "@lenj/fake-nodes";

@@ -1,0 +1,104 @@
+// The policy `static` of the CPU manager: which containers have processors of their own, kept on disk, and the others kept off them.
+//
+// V1. What is assigned is on disk before a container starts with it: a restarted kubelet gives it to nobody else.
+// V2. Pods that the runtime has, and a restarted kubelet has not heard of yet, keep what they have.
+import { type Clock, Doorbell, type Logger, type TaskGroup } from "@lenj/base";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { ContainerRuntime } from "../cri/container-runtime.js";
+import type { PodRuntimeState } from "../cri/core/runtime-state.js";
+import { podUID } from "../pods/core/identity.js";
+import { chooseProcessors, type Processor } from "./core/cpu-set.js";
+import { assignProcessors, type CPUAssignments, processorsOf } from "./core/exclusive-cpus.js";
+
+export interface CPUStore {
+  read(): CPUAssignments;
+  write(assignments: CPUAssignments): void;
+}
+
+export interface CPUManagerOptions {
+  readonly processors: readonly Processor[];
+  /** So many are for the system and for pods without processors of their own, or these. */
+  readonly reserved: number | readonly number[];
+  readonly store: CPUStore;
+  readonly reconcileMs: number;
+}
+
+interface CPUManagerPorts {
+  readonly cri: Pick<ContainerRuntime, "updateContainerResources">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Pods that have not ended. */
+  readonly pods: () => readonly corev1.Pod[];
+  /** UIDs, V2. */
+  readonly unmet: () => readonly string[];
+  readonly runtimeOf: (uid: string) => PodRuntimeState | undefined;
+}
+
+export class CPUManager {
+  readonly #reserved: ReadonlySet<number>;
+  readonly #news = new Doorbell();
+  /** By container, what it was told last. */
+  readonly #told = new Map<string, string>();
+  #assignments: CPUAssignments;
+
+  constructor(
+    readonly options: CPUManagerOptions,
+    readonly ports: CPUManagerPorts,
+  ) {
+    const { processors, reserved, store } = options;
+    const all = new Set(processors.map(({ id }) => id));
+    this.#reserved = new Set(typeof reserved === "number" ? (chooseProcessors(processors, all, reserved) ?? all) : reserved);
+    this.#assignments = store.read();
+  }
+
+  /** Gives a pod that is about to be admitted what it asks for. Returns why it cannot have it; undefined: it has. `unmet`: V2. */
+  admit(pod: corev1.Pod, others: readonly corev1.Pod[], unmet: readonly string[] = []): string | undefined {
+    const present = new Set([...others.map(podUID), ...unmet]);
+    const kept = Object.fromEntries(Object.entries(this.#assignments).filter(([uid]) => present.has(uid)));
+    const own = assignProcessors(pod, kept, { all: this.options.processors, reserved: this.#reserved });
+    if (typeof own === "string") return own;
+    this.#set({ ...kept, ...(Object.keys(own).length === 0 ? {} : { [podUID(pod)]: own }) });
+    return undefined;
+  }
+
+  /** What a container may run on, in the kernel's form. */
+  processorsOf(pod: corev1.Pod, container: string): string {
+    return processorsOf(pod, container, this.options.processors, this.#assignments);
+  }
+
+  start(tasks: TaskGroup): void {
+    const { clock, logger } = this.ports;
+    tasks.run("processors", async (signal) => {
+      while (!signal.aborted) {
+        await this.#reconcile(signal).catch((error: unknown) => {
+          if (!signal.aborted) logger.warn("Keeping containers to their processors failed", { error: (error as Error).message });
+        });
+        await this.#news.sleep(clock, this.options.reconcileMs, signal);
+      }
+    });
+  }
+
+  #set(assignments: CPUAssignments): void {
+    if (JSON.stringify(assignments) === JSON.stringify(this.#assignments)) return;
+    this.options.store.write(assignments);
+    this.#assignments = assignments;
+    this.#news.ring();
+  }
+
+  async #reconcile(signal: AbortSignal): Promise<void> {
+    const { pods, unmet, runtimeOf, cri } = this.ports;
+    const active = pods();
+    const present = new Set([...active.map(podUID), ...unmet()]);
+    this.#set(Object.fromEntries(Object.entries(this.#assignments).filter(([uid]) => present.has(uid))));
+    const running = active.flatMap((pod) =>
+      (runtimeOf(podUID(pod))?.containers ?? []).filter(({ state }) => state === "running").map(({ id, name }) => ({ id, name, pod })),
+    );
+    for (const id of this.#told.keys()) if (!running.some((container) => container.id === id)) this.#told.delete(id);
+    for (const { id, name, pod } of running) {
+      const cpusetCpus = this.processorsOf(pod, name);
+      if (this.#told.get(id) === cpusetCpus) continue;
+      await cri.updateContainerResources(id, { cpusetCpus }, { signal });
+      this.#told.set(id, cpusetCpus);
+    }
+  }
+}

@@ -1,0 +1,243 @@
+// The kubelet on this machine: its disk, its control groups, and a container runtime behind a socket.
+
+import { mkdir, readFile } from "node:fs/promises";
+import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
+import type { ApiClient } from "@lenj/client";
+import type { corev1 } from "@lenj/proto/k8s";
+import { Registry } from "prom-client";
+import { Kubelet, type KubeletPorts, kubeletVersion } from "../assembly.js";
+import { CgroupTree } from "../cgroups/drivers/cgroup-tree.js";
+import { chooseCgroupDriver } from "../cgroups/drivers/choose-driver.js";
+import { type ClusterView, watchCluster } from "../cluster-view.js";
+import type { KubeletConfig } from "../config/config.js";
+import { CPUManager } from "../cpu-manager/cpu-manager.js";
+import { CRIClient } from "../cri/drivers/cri-client.js";
+import { PodObserver } from "../cri/drivers/pod-observer.js";
+import { DeviceDrivers } from "../devices/device-drivers.js";
+import { DeviceSlices } from "../devices/device-slices.js";
+import { PodDevices } from "../devices/pod-devices.js";
+import { openCredentialPrograms } from "../images/drivers/credential-programs.js";
+import { askForPreloadedImages } from "../images/drivers/preloaded-images.js";
+import { PullRecordStore } from "../images/drivers/pull-record-store.js";
+import { rotateLogsLoop } from "../logs/drivers/log-rotation.js";
+import { MemoryManager } from "../memory-manager/memory-manager.js";
+import { KubeletMetrics } from "../metrics/drivers/kubelet-metrics.js";
+import { allocatableAmounts } from "../node/core/node-status.js";
+import { openCPUStore, readProcessors } from "../node/drivers/cpus.js";
+import { enforcesAppArmor, readSwapBytes } from "../node/drivers/machine.js";
+import { machineMeter } from "../node/drivers/machine-meter.js";
+import { openMemoryStore, readMemoryNodes } from "../node/drivers/memory-nodes.js";
+import { readNodeDNS, readNodeFacts } from "../node/drivers/node-facts.js";
+import { ObjectSource } from "../objects/object-source.js";
+import { TokenSource } from "../objects/token-source.js";
+import { openClaimStore } from "../plugins/drivers/claim-store.js";
+import { connectCSI } from "../plugins/drivers/csi-client.js";
+import { connectDevices } from "../plugins/drivers/device-client.js";
+import { openPluginSockets } from "../plugins/drivers/plugin-sockets.js";
+import { PluginRegistry } from "../plugins/plugin-registry.js";
+import { openPodFiles, removeDeadLogLinks } from "../pods/drivers/pod-files.js";
+import { StaticPods } from "../pods/drivers/static-pods.js";
+import { UserRanges } from "../pods/drivers/user-ranges.js";
+import { runProbe } from "../probes/drivers/handlers.js";
+import { getHTTP } from "../probes/drivers/http-get.js";
+import type { VolumeUsage } from "../stats/core/usage.js";
+import { readClaimUsage } from "../stats/drivers/claim-usage.js";
+import { volumePlugin } from "../volumes/core/plan.js";
+import { CSIVolumes } from "../volumes/csi/csi-volumes.js";
+import { StorageDrivers } from "../volumes/csi/storage-drivers.js";
+import { openCSIDisk } from "../volumes/drivers/csi-disk.js";
+import { openVolumeDisk } from "../volumes/drivers/volume-disk.js";
+import { PodVolumes } from "../volumes/pod-volumes.js";
+
+export interface KubeletDependencies {
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Gets the kubelet_* series. */
+  readonly metrics?: Registry;
+}
+
+export interface MachineKubelet {
+  readonly kubelet: Kubelet;
+  readonly cri: CRIClient;
+  readonly observer: PodObserver;
+  /** Undefined: this node manages no control groups. */
+  readonly cgroups: CgroupTree | undefined;
+  /** How full the pod's claims are. */
+  readonly claimUsage: (pod: corev1.Pod) => Promise<readonly VolumeUsage[]>;
+  /** Resolves when a background loop failed by a bug. */
+  readonly failed: Promise<Error>;
+  /** Containers run on. */
+  close(): Promise<void>;
+}
+
+/** Resolves before the node is ready: readiness is reported as it comes. */
+export async function startKubelet(config: KubeletConfig, dependencies: KubeletDependencies): Promise<MachineKubelet> {
+  const { client, clock, random, logger } = dependencies;
+  // Drivers' pods mount `plugins` as a host path that must be there.
+  const ownFolders = ["", "/pods", "/plugins"].map((name) => `${config.rootDirectory}${name}`);
+  for (const folder of [...ownFolders, config.podLogRoot, config.containerLogRoot]) await mkdir(folder, { recursive: true, mode: 0o750 });
+  const facts = await readNodeFacts(config);
+  const hasAppArmor = await enforcesAppArmor();
+  const metrics = new KubeletMetrics(dependencies.metrics ?? new Registry());
+  const cri = new CRIClient(config.containerRuntimeEndpoint, (...call) => metrics.onRuntimeCall(...call));
+  const cgroups = await openCgroups(config, { facts, cri, clock, logger });
+  const observer = new PodObserver({ cri, clock, logger, onListed: (...times) => metrics.onListed(...times) });
+  const view: ClusterView = watchCluster(config.nodeName, { client, clock, random, logger });
+  const objects = new ObjectSource(client, clock);
+  const tokens = new TokenSource({ client, clock, random });
+  const { rootDirectory, podLogRoot, containerLogRoot, nodeName } = config;
+  const storageDrivers = new StorageDrivers({ client, nodeName, connect: connectCSI });
+  const tasks = new TaskGroup();
+  const csi = new CSIVolumes({
+    nodeName,
+    client,
+    clock,
+    logger,
+    tasks,
+    objects,
+    tokens,
+    drivers: storageDrivers,
+    disk: openCSIDisk(rootDirectory, nodeName),
+  });
+  await csi.recall();
+  const deviceSlices = new DeviceSlices({ client, clock, logger, nodeName });
+  const deviceDrivers = new DeviceDrivers(connectDevices, deviceSlices);
+  const plugins = new PluginRegistry({
+    sockets: await openPluginSockets(`${rootDirectory}/plugins_registry`),
+    kinds: { CSIPlugin: storageDrivers, DRAPlugin: deviceDrivers },
+    clock,
+    logger,
+  });
+  const volumes = new PodVolumes(openVolumeDisk(rootDirectory, { objects, tokens, client, csi }), (plugin) =>
+    metrics.onVolumeSetUp(plugin),
+  );
+  const claimUsage = (pod: corev1.Pod): Promise<readonly VolumeUsage[]> =>
+    readClaimUsage({ volumes, csi, wallMs: () => clock.wallMs() }, pod);
+  const programs = config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger });
+  const kubelet: Kubelet = new Kubelet(config, {
+    client,
+    clock,
+    random,
+    logger,
+    view,
+    cri,
+    observer,
+    objects,
+    tokens,
+    cgroups,
+    facts,
+    hasAppArmor,
+    getHTTP,
+    volumes,
+    files: openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logger }),
+    users: new UserRanges(`${rootDirectory}/pods`),
+    pullRecords: new PullRecordStore(rootDirectory),
+    findPreloaded: config.preloadedImagesURL === undefined ? undefined : askForPreloadedImages(config.preloadedImagesURL, logger),
+    nodeCredentials: async (image) => [
+      ...((await programs?.configsFor(image)) ?? []),
+      // Read for each pull: logins expire.
+      ...(await readFile(`${rootDirectory}/config.json`, "utf8").then(
+        (text) => [text],
+        () => [],
+      )),
+    ],
+    killsWholeOnOOM: !config.singleProcessOOMKill && cgroups?.hasSetting("memory.oom.group") === true,
+    swapBytes: await readSwapBytes(cgroups?.hasSetting("memory.swap.max") === true, config.hasLimitedSwap, logger),
+    cpus:
+      config.exclusiveCPUs &&
+      new CPUManager(
+        { ...config.exclusiveCPUs, processors: readProcessors(), store: openCPUStore(rootDirectory) },
+        {
+          cri,
+          clock,
+          logger,
+          pods: () => kubelet.workers.active(),
+          unmet: () => kubelet.workers.unmet(),
+          runtimeOf: (uid) => observer.get(uid),
+        },
+      ),
+    memory:
+      config.reservedMemory && new MemoryManager(readMemoryNodes(facts.memoryBytes), config.reservedMemory, openMemoryStore(rootDirectory)),
+    probe: (probe, target, timeoutMs) => runProbe(cri, probe, target, timeoutMs),
+    staticPods: new StaticPods({ path: config.podManifestPath, intervalMs: config.fileCheckMs, nodeName: config.nodeName, clock, logger }),
+    meter: machineMeter(
+      { rootDirectory, memoryBytes: facts.memoryBytes, clock },
+      { cri, pods: () => kubelet.pods(), runtimeOf: (uid) => observer.get(uid), groups: cgroups },
+    ),
+    attachedVolumes: csi,
+    devices: new PodDevices({ client, drivers: deviceDrivers, store: openClaimStore(`${rootDirectory}/claims`) }),
+    nodeDNS: () => readNodeDNS(config.resolvConf),
+    onContainerEnded: (container) => metrics.onContainerEnded(container),
+    onPodStarted: (seconds) => metrics.onPodStarted(seconds),
+    onEvicted: (signal) => metrics.onEvicted(signal),
+    onSynced: (...synced) => metrics.onPodSynced(...synced),
+  });
+  metrics.show({
+    nodeName: config.nodeName,
+    version: kubeletVersion,
+    pods: () => observer.all(),
+    desiredPods: () => kubelet.workers.all().length,
+    volumes: () =>
+      kubelet.workers.all().flatMap(({ pod, stage }) =>
+        (stage === "stopped" ? [] : (pod.spec?.volumes ?? [])).map((volume) => ({
+          plugin: volumePlugin(volume) ?? "unknown",
+          isReady: volumes.isReady(pod.metadata?.uid ?? "", volume.name),
+        })),
+      ),
+    lastListSeconds: () => {
+      const { lastListMs } = observer;
+      return lastListMs === undefined ? undefined : (clock.wallMs() - clock.monotonicMs() + lastListMs) / 1000;
+    },
+  });
+  metrics.showVolumes(async () => (await Promise.all(kubelet.pods().map(claimUsage))).flat());
+  const close = async (): Promise<void> => {
+    await tasks.close();
+    await kubelet.close();
+    await view.close();
+    storageDrivers.close();
+    deviceDrivers.close();
+    cri.close();
+  };
+  try {
+    await kubelet.start();
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  plugins.start(tasks);
+  deviceSlices.start(tasks);
+  tasks.run("dead links to logs", () =>
+    removeDeadLogLinks(containerLogRoot).catch((error: unknown) => logger.warn("Removing dead links to logs failed", { error })),
+  );
+  tasks.run("log rotation", (signal) =>
+    rotateLogsLoop(
+      {
+        clock,
+        logger,
+        containers: () => observer.all().flatMap((pod) => pod.containers),
+        reopen: (id, signal) => cri.reopenContainerLog(id, { signal }),
+        ...config.logRotation,
+      },
+      signal,
+    ),
+  );
+  return { kubelet, cri, observer, cgroups, claimUsage, failed: Promise.race([kubelet.failed, tasks.failed]), close };
+}
+
+/** Undefined where this node is to manage none, or cannot. */
+async function openCgroups(
+  config: KubeletConfig,
+  ports: { readonly facts: KubeletPorts["facts"]; readonly cri: CRIClient; readonly clock: Clock; readonly logger: Logger },
+): Promise<CgroupTree | undefined> {
+  const { facts, logger } = ports;
+  const cgroups = await CgroupTree.open(await chooseCgroupDriver(config.cgroupDriver, ports), logger);
+  if (!config.cgroupsPerQOS || !cgroups.isWritable) {
+    logger.warn("Pods run without resource limits: no cgroup is writable");
+    return undefined;
+  }
+  const amounts = allocatableAmounts(facts);
+  await cgroups.prepareRoot({ milliCPU: amounts["cpu"] ?? 0, memoryBytes: amounts["memory"] ?? 0 });
+  return cgroups;
+}

@@ -1,0 +1,188 @@
+// A node that runs short: it says so, removes images that nobody needs, and ends the pod that takes most beyond what it asked for.
+//
+// Owns:  the node's pressures and the loop that looks for them.
+// E1. One pod at a time: the next one goes only after the last has ended and what it held was counted again.
+// E2. For a full disk images go first, and pods only if that was not enough.
+// E3. Below a soft threshold the node has pressure at once, and pods go for it only when that lasts.
+// Source: pkg/kubelet/eviction/eviction_manager.go.
+import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/base";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { NodeMeter } from "../node/node-meter.js";
+import { isCriticalPod, podKey, podUID } from "../pods/core/identity.js";
+import type { PodVerdict } from "../pods/core/status.js";
+import {
+  chooseVictim,
+  evictionMessage,
+  notePressures,
+  noteShortages,
+  type Pressure,
+  type Shortage,
+  type SoftEviction,
+  shortages,
+} from "./core/eviction.js";
+import { brokenStorageLimit, hasStorageLimit } from "./core/storage-limits.js";
+import type { EvictionThresholds } from "./core/thresholds.js";
+
+export interface EvictablePod {
+  readonly pod: corev1.Pod;
+  readonly stage: "running" | "stopping" | "stopped";
+  /** It has stopped, and its volumes are gone. */
+  readonly isCleaned: boolean;
+  stop(options: { readonly verdict: PodVerdict; readonly graceSeconds: number }): void;
+}
+
+export interface NodePressureOptions {
+  readonly meter: NodeMeter;
+  readonly thresholds: EvictionThresholds;
+  readonly soft: SoftEviction;
+  /** A pressure is told for this long after it was last seen. */
+  readonly transitionMs: number;
+  /** Between two looks while nothing is short; undefined: only after `wake`. */
+  readonly intervalMs: number | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly pods: () => readonly EvictablePod[];
+  /** The runtime still has containers of the pod, with their files. */
+  readonly hasRemains: (uid: string) => boolean;
+  /** Removes all images that nobody uses. */
+  readonly removeImages: (signal: AbortSignal) => Promise<void>;
+  readonly onChange: () => void;
+  readonly warnNode: (reason: string, message: string) => void;
+  readonly warnPod: (pod: corev1.Pod, reason: string, message: string) => void;
+  /** With upstream's name of the eviction signal. */
+  readonly onEvicted?: ((signal: string) => void) | undefined;
+}
+
+const evictionSignals: Readonly<Record<Shortage["resource"], string>> = {
+  memory: "memory.available",
+  "ephemeral-storage": "nodefs.available",
+  inodes: "nodefs.inodesFree",
+  pids: "pid.available",
+};
+
+const limitSignalOf = (message: string): string =>
+  message.startsWith("Pod ")
+    ? "ephemeralpodfs.limit"
+    : message.startsWith("Container ")
+      ? "ephemeralcontainerfs.limit"
+      : "emptydirfs.limit";
+
+const busyIntervalMs = 10_000;
+/** Hard thresholds leave no time. Upstream: immediateEvictionGracePeriodSeconds. */
+const hardGraceSeconds = 1;
+const endedWithinMs = 30_000;
+
+export class NodePressure {
+  readonly #news = new Doorbell();
+  #seen: ReadonlyMap<Pressure, number> = new Map();
+  /** Below soft thresholds. */
+  #lasting: ReadonlyMap<Shortage["resource"], number> = new Map();
+
+  constructor(readonly options: NodePressureOptions) {}
+
+  has(pressure: Pressure): boolean {
+    return this.#seen.has(pressure);
+  }
+
+  /** Pods may use more or less than before: news for a node that does not look by itself. */
+  wake(): void {
+    if (this.options.intervalMs === undefined) this.#news.ring();
+  }
+
+  start(tasks: TaskGroup): void {
+    const { clock, logger, intervalMs } = this.options;
+    tasks.run("node pressure", async (signal) => {
+      while (!signal.aborted) {
+        let isEvicted = false;
+        try {
+          isEvicted = await this.#check(signal);
+        } catch (error) {
+          if (signal.aborted) return;
+          logger.warn("Measuring the node failed", { error: (error as Error).message });
+        }
+        if (!isEvicted) await this.#news.sleep(clock, this.#seen.size > 0 ? busyIntervalMs : intervalMs, signal);
+      }
+    });
+  }
+
+  /** True when a pod was evicted: there may be more to do at once (E1). */
+  async #check(signal: AbortSignal): Promise<boolean> {
+    const { removeImages, warnNode } = this.options;
+    if (await this.#endGreedy(signal)) return true;
+    const found = await this.#look();
+    const worst = found[0];
+    if (worst === undefined) return false;
+    warnNode("EvictionThresholdMet", `Attempting to reclaim ${worst.resource}`);
+    if (worst.resource === "ephemeral-storage" || worst.resource === "inodes") {
+      await removeImages(signal);
+      if ((await this.#look()).length === 0) return false;
+    }
+    return this.#evict(worst, signal);
+  }
+
+  /** Pods that write more to the disk than they may have to go, however much room there is. */
+  async #endGreedy(signal: AbortSignal): Promise<boolean> {
+    const limited = this.#running().filter(({ pod }) => hasStorageLimit(pod) && !isCriticalPod(pod));
+    if (limited.length === 0) return false;
+    const uses = await this.options.meter.pods();
+    for (const worker of limited) {
+      const used = uses.get(podUID(worker.pod));
+      const message = used === undefined ? undefined : brokenStorageLimit(worker.pod, used);
+      if (message === undefined) continue;
+      this.options.onEvicted?.(limitSignalOf(message));
+      await this.#end(worker, { reason: "Evicted", message }, signal);
+      return true;
+    }
+    return false;
+  }
+
+  #running(): readonly EvictablePod[] {
+    return this.options.pods().filter(({ stage }) => stage === "running");
+  }
+
+  /** What pods have to go for now, hard thresholds first. Memory before the disk: its lack kills at random. */
+  async #look(): Promise<(Shortage & { readonly isSoft: boolean })[]> {
+    const { meter, thresholds, soft, clock, transitionMs, onChange } = this.options;
+    const supply = await meter.supply();
+    const nowMs = clock.monotonicMs();
+    const hard = shortages(supply, thresholds);
+    const mild = shortages(supply, soft.thresholds);
+    const before = [...this.#seen.keys()].join();
+    this.#seen = notePressures(this.#seen, [...hard, ...mild], nowMs, transitionMs);
+    if ([...this.#seen.keys()].join() !== before) onChange();
+    this.#lasting = noteShortages(this.#lasting, mild, nowMs);
+    const lasted = mild.filter(({ resource }) => nowMs - (this.#lasting.get(resource) ?? nowMs) >= soft.graceMs[resource]);
+    return [...hard.map((shortage) => ({ ...shortage, isSoft: false })), ...lasted.map((shortage) => ({ ...shortage, isSoft: true }))];
+  }
+
+  async #evict({ isSoft, ...shortage }: Shortage & { readonly isSoft: boolean }, signal: AbortSignal): Promise<boolean> {
+    const { meter, logger, soft } = this.options;
+    const uses = await meter.pods();
+    const candidates = this.#running().flatMap((worker) => {
+      const used = uses.get(podUID(worker.pod));
+      return used === undefined ? [] : [{ pod: worker.pod, used, worker }];
+    });
+    const victim = chooseVictim(candidates, shortage.resource);
+    const worker = candidates.find(({ pod }) => pod === victim?.pod)?.worker;
+    if (victim === undefined || worker === undefined) {
+      logger.warn("The node is short, and no pod can be evicted", { ...shortage });
+      return false;
+    }
+    const message = evictionMessage(shortage, victim);
+    const graceSeconds = Math.min(soft.podGraceSecondsMax, worker.pod.spec?.terminationGracePeriodSeconds ?? 30);
+    const verdict = { reason: "Evicted", message, isDisruption: true };
+    this.options.onEvicted?.(evictionSignals[shortage.resource]);
+    await this.#end(worker, verdict, signal, isSoft ? Math.max(graceSeconds, hardGraceSeconds) : hardGraceSeconds);
+    return true;
+  }
+
+  /** E1. */
+  async #end(worker: EvictablePod, verdict: PodVerdict, signal: AbortSignal, graceSeconds = hardGraceSeconds): Promise<void> {
+    const { clock, logger, warnPod, hasRemains } = this.options;
+    logger.info("Evicting a pod", { pod: podKey(worker.pod), because: verdict.message });
+    warnPod(worker.pod, verdict.reason, verdict.message);
+    worker.stop({ verdict, graceSeconds });
+    const endMs = clock.monotonicMs() + graceSeconds * 1000 + endedWithinMs;
+    while ((!worker.isCleaned || hasRemains(podUID(worker.pod))) && clock.monotonicMs() < endMs) await delay(clock, 1_000, signal);
+  }
+}

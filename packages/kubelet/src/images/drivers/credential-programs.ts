@@ -1,0 +1,68 @@
+// Runs the programs that know credentials of registries, and keeps what they said for as long as it holds.
+import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Clock, Logger } from "@lenj/base";
+import { type CredentialProvider, isAskedFor, type ProvidedCredentials, parseProviders, readAnswer } from "../core/credential-provider.js";
+import { registryOf } from "../core/image-name.js";
+
+const answerMsMax = 60_000;
+
+export interface CredentialPrograms {
+  /** Texts in the form of docker config files. A program that fails is passed over, and said. */
+  configsFor(image: string): Promise<readonly string[]>;
+}
+
+/** Throws Error that names the file and what is wrong in it. */
+export function openCredentialPrograms(
+  options: { readonly file: string; readonly folder: string },
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+): CredentialPrograms {
+  const { file, folder } = options;
+  let providers: readonly CredentialProvider[];
+  try {
+    providers = parseProviders(readFileSync(file));
+  } catch (cause) {
+    throw new Error(`failed to read credential provider config ${file}: ${(cause as Error).message}`, { cause });
+  }
+  const kept = new Map<string, ProvidedCredentials & { readonly endMs: number }>();
+  const ask = async (provider: CredentialProvider, image: string): Promise<string[]> => {
+    const nowMs = clock.monotonicMs();
+    for (const key of [image, registryOf(image), "*"]) {
+      const found = kept.get(`${provider.name} ${key}`);
+      if (found !== undefined && found.endMs > nowMs) return [found.config];
+    }
+    try {
+      const answer = readAnswer(provider, image, await run(join(folder, provider.name), provider, image));
+      if (answer.cacheMs > 0) kept.set(`${provider.name} ${answer.cacheKey}`, { ...answer, endMs: nowMs + answer.cacheMs });
+      return [answer.config];
+    } catch (error) {
+      logger.warn("Failed getting credential from external registry credential provider", { provider: provider.name, image, error });
+      return [];
+    }
+  };
+  return {
+    configsFor: async (image) =>
+      (await Promise.all(providers.filter((one) => isAskedFor(one, image)).map((one) => ask(one, image)))).flat(),
+  };
+}
+
+function run(program: string, { apiVersion, args, env }: CredentialProvider, image: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, {
+      stdio: ["pipe", "pipe", "pipe"],
+      env: { ...process.env, ...env },
+      signal: AbortSignal.timeout(answerMsMax),
+      killSignal: "SIGKILL",
+    });
+    let [stdout, stderr] = ["", ""];
+    child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+    child.stdin.on("error", () => {}); // It ended without reading; its exit code tells.
+    child.stdin.end(JSON.stringify({ apiVersion, kind: "CredentialProviderRequest", image }));
+    child.once("error", reject);
+    child.once("close", (code) =>
+      code === 0 ? resolve(stdout) : reject(new Error(`exit status ${code}: ${stderr.trim().slice(0, 500)}`)),
+    );
+  });
+}

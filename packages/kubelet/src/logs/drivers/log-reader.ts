@@ -1,0 +1,125 @@
+// Reads a container's log for a client: from where it was asked to, as far as it was asked to, or as it grows.
+//
+// Owns:  the open files and the watch on their folder (log-successors.ts), until the reader is done with.
+// R1. Following ends when the container has ended and everything was read, or with the signal.
+// R2. A rotated file is read to its end once more after its successor was seen: it may have grown until then.
+// R3. Without following, reading ends where the log ended when it was opened: the last line is one line however fast it grows.
+// Source: k8s.io/cri-client pkg/logs.
+import { type FileHandle, open } from "node:fs/promises";
+import { parseTime } from "../../pods/core/time-text.js";
+import { type LogOptions, parseLogLine } from "../core/log-line.js";
+import { LogSuccessors } from "./log-successors.js";
+
+const chunkBytes = 64 * 1024;
+const newline = 10;
+
+export interface LogSource {
+  readonly path: string;
+  readonly isRunning: () => boolean;
+}
+
+/** Text of the log, piece by piece. Rejects with the file system's error when there is no such log. */
+export async function* readLog(source: LogSource, options: LogOptions, signal: AbortSignal): AsyncGenerator<Buffer, void> {
+  let file = await open(source.path, "r");
+  const successors = options.follow ? new LogSuccessors(source.path, file) : undefined;
+  let next: FileHandle | undefined;
+  const select = new LineSelection(options);
+  try {
+    const { size } = await file.stat();
+    let position = options.tailLines === undefined ? 0 : await findTail(file, size, options.tailLines);
+    const end = options.follow ? Number.POSITIVE_INFINITY : size;
+    let rest: Buffer = Buffer.alloc(0);
+    while (!signal.aborted && !select.isDone) {
+      // Asked before reading: what it wrote before it ended is then in the file.
+      const isRunning = source.isRunning();
+      const length = Math.min(chunkBytes, end - position);
+      const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(length), 0, length, position);
+      position += bytesRead;
+      if (bytesRead > 0) {
+        const { lines, tail } = splitLines(Buffer.concat([rest, buffer.subarray(0, bytesRead)]));
+        rest = tail;
+        const text = select.take(lines);
+        if (text.length > 0) yield text;
+        continue;
+      }
+      if (successors === undefined) break;
+      if (next !== undefined) {
+        await file.close();
+        [file, position, rest, next] = [next, 0, Buffer.alloc(0), undefined];
+        continue;
+      }
+      next = await successors.take();
+      if (next !== undefined) continue;
+      if (!isRunning) break;
+      await successors.change(signal);
+    }
+    if (rest.length > 0 && !signal.aborted) {
+      const text = select.take([rest]);
+      if (text.length > 0) yield text;
+    }
+  } finally {
+    await successors?.close();
+    await next?.close();
+    await file.close();
+  }
+}
+
+class LineSelection {
+  #leftBytes: number;
+  #isNewLine = true;
+
+  constructor(readonly options: LogOptions) {
+    this.#leftBytes = options.limitBytes ?? Number.POSITIVE_INFINITY;
+  }
+
+  get isDone(): boolean {
+    return this.#leftBytes <= 0;
+  }
+
+  take(lines: readonly Buffer[]): Buffer {
+    const { sinceMs, stream, timestamps } = this.options;
+    const pieces: Uint8Array[] = [];
+    for (const line of lines) {
+      const parsed = parseLogLine(line);
+      if (parsed === undefined) continue;
+      if (stream !== "All" && parsed.stream !== stream.toLowerCase()) continue;
+      if (sinceMs !== undefined && (parseTime(parsed.time) ?? sinceMs) < sinceMs) continue;
+      if (timestamps && this.#isNewLine) pieces.push(Buffer.from(`${parsed.time} `));
+      pieces.push(parsed.text);
+      if (!parsed.partial) pieces.push(Buffer.from("\n"));
+      this.#isNewLine = !parsed.partial;
+    }
+    const text = Buffer.concat(pieces);
+    const kept = text.length > this.#leftBytes ? text.subarray(0, this.#leftBytes) : text;
+    this.#leftBytes -= kept.length;
+    return kept;
+  }
+}
+
+function splitLines(bytes: Buffer): { lines: Buffer[]; tail: Buffer } {
+  const lines: Buffer[] = [];
+  let start = 0;
+  for (let end = bytes.indexOf(newline); end !== -1; end = bytes.indexOf(newline, start)) {
+    lines.push(bytes.subarray(start, end));
+    start = end + 1;
+  }
+  return { lines, tail: bytes.subarray(start) };
+}
+
+/** Where the last `count` lines of the first `size` bytes begin. */
+async function findTail(file: FileHandle, size: number, count: number): Promise<number> {
+  if (count <= 0) return size;
+  let wanted = count;
+  let isLast = true;
+  for (let end = size; end > 0; ) {
+    const start = Math.max(0, end - chunkBytes);
+    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(end - start), 0, end - start, start);
+    for (let at = bytesRead - 1; at >= 0; at -= 1) {
+      // The newline that ends the file ends its last line and begins none.
+      if (buffer[at] === newline && !isLast && --wanted === 0) return start + at + 1;
+      isLast = false;
+    }
+    end = start;
+  }
+  return 0;
+}

@@ -1,0 +1,74 @@
+// The policy `Static` of the memory manager: from which memory nodes containers of Guaranteed pods have their memory, kept on disk.
+//
+// V1. What is assigned is on disk before a container starts with it: a restarted kubelet gives it to nobody else.
+// V2. Pods that the runtime has, and a restarted kubelet has not heard of yet, keep what they have.
+import type { corev1 } from "@lenj/proto/k8s";
+import { wholeUnits } from "../cgroups/core/amount.js";
+import { podUID } from "../pods/core/identity.js";
+import { assignMemory, type MachineMemory, type MemoryAssignments, type MemoryNode, machineMemory } from "./core/memory-nodes.js";
+import type { MemoryReservation } from "./core/reserved-memory.js";
+
+export interface MemoryState {
+  readonly machineState: MachineMemory;
+  readonly entries: MemoryAssignments;
+}
+
+export interface MemoryStore {
+  /** For people. */
+  readonly name: string;
+  /** Undefined: nothing was written yet. */
+  read(): MemoryState | undefined;
+  write(state: MemoryState): void;
+}
+
+export class MemoryManager {
+  readonly #nodes: readonly MemoryNode[];
+  #assignments: MemoryAssignments;
+
+  /** Throws Error where the machine is not what `reserved` or the stored assignments say. */
+  constructor(
+    machine: readonly { readonly id: number; readonly totalBytes: number }[],
+    reserved: readonly MemoryReservation[],
+    readonly store: MemoryStore,
+  ) {
+    const unknown = reserved.find(({ node }) => !machine.some(({ id }) => id === node));
+    if (unknown !== undefined)
+      throw new Error(
+        `the reserved memory configuration references a NUMA node ${unknown.node} that does not exist on this machine: it has ${machine.map(({ id }) => id).join()}`,
+      );
+    const ofNode = (id: number): number =>
+      reserved
+        .filter(({ node }) => node === id)
+        .flatMap(({ limits }) => limits)
+        .reduce((sum, [kind, quantity]) => sum + (kind === "memory" ? wholeUnits(quantity) : 0), 0);
+    this.#nodes = machine.map(({ id, totalBytes }) => ({ id, totalBytes, reservedBytes: ofNode(id) }));
+    const stored = store.read();
+    this.#assignments = stored?.entries ?? {};
+    const isOther = Object.entries(machineMemory(this.#nodes, {})).some(([id, { memoryMap }]) => {
+      const { total, systemReserved } = stored?.machineState[id]?.memoryMap.memory ?? {};
+      return total !== memoryMap.memory.total || systemReserved !== memoryMap.memory.systemReserved;
+    });
+    if (isOther && Object.keys(this.#assignments).length > 0)
+      throw new Error(
+        `[memorymanager] the expected machine state is different from the real one: please drain node and remove policy state file ${store.name}`,
+      );
+  }
+
+  /** Gives a pod that is about to be admitted what it asks for. Returns why it cannot have it; undefined: it has. `unmet`: V2. */
+  admit(pod: corev1.Pod, others: readonly corev1.Pod[], unmet: readonly string[] = []): string | undefined {
+    const present = new Set([...others.map(podUID), ...unmet]);
+    const kept = Object.fromEntries(Object.entries(this.#assignments).filter(([uid]) => present.has(uid)));
+    const own = assignMemory(pod, kept, this.#nodes);
+    if (typeof own === "string") return own;
+    const entries = { ...kept, ...(Object.keys(own).length === 0 ? {} : { [podUID(pod)]: own }) };
+    if (JSON.stringify(entries) === JSON.stringify(this.#assignments)) return undefined;
+    this.store.write({ machineState: machineMemory(this.#nodes, entries), entries });
+    this.#assignments = entries;
+    return undefined;
+  }
+
+  /** The nodes of a container's memory; undefined: any. */
+  nodesOf(pod: corev1.Pod, container: string): readonly number[] | undefined {
+    return this.#assignments[podUID(pod)]?.[container]?.[0]?.numaAffinity;
+  }
+}

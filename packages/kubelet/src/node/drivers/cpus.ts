@@ -1,0 +1,29 @@
+// The machine's processors, and the file that remembers who has which.
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { type Processor, parseCPUSet } from "../../cpu-manager/core/cpu-set.js";
+import type { CPUAssignments } from "../../cpu-manager/core/exclusive-cpus.js";
+import type { CPUStore } from "../../cpu-manager/cpu-manager.js";
+
+const folder = "/sys/devices/system/cpu";
+
+export function readProcessors(): Processor[] {
+  return parseCPUSet(readFileSync(`${folder}/online`, "utf8")).map((id) => {
+    const read = (name: string, otherwise: number): number => {
+      const file = `${folder}/cpu${id}/topology/${name}`;
+      return existsSync(file) ? Number(readFileSync(file, "utf8")) : otherwise;
+    };
+    return { id, core: read("core_id", id), socket: read("physical_package_id", 0) };
+  });
+}
+
+/** Named as upstream's, whose form it has but for the checksum. */
+export function openCPUStore(rootDirectory: string): CPUStore {
+  const file = `${rootDirectory}/cpu_manager_state`;
+  return {
+    read: () => (existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as { entries: CPUAssignments }).entries : {}),
+    write: (entries) => {
+      writeFileSync(`${file}.tmp`, JSON.stringify({ policyName: "static", entries }));
+      renameSync(`${file}.tmp`, file);
+    },
+  };
+}

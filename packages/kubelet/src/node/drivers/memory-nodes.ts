@@ -1,0 +1,32 @@
+// The machine's memory nodes (NUMA), and the file that remembers who has memory of which.
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import type { MemoryState, MemoryStore } from "../../memory-manager/memory-manager.js";
+
+const folder = "/sys/devices/system/node";
+
+/** `memoryBytes`: of the machine, or of the part of it that this node may use. */
+export function readMemoryNodes(memoryBytes: number): { id: number; totalBytes: number }[] {
+  const ids = (existsSync(folder) ? readdirSync(folder) : []).flatMap((name) => (/^node\d+$/.test(name) ? [Number(name.slice(4))] : []));
+  const nodes = ids
+    .sort((left, right) => left - right)
+    .map((id) => {
+      const text = readFileSync(`${folder}/node${id}/meminfo`, "utf8");
+      return { id, totalBytes: Number(/MemTotal:\s+(\d+)/.exec(text)?.[1] ?? 0) * 1024 };
+    })
+    .filter(({ totalBytes }) => totalBytes > 0);
+  // A kernel without NUMA has one node without saying so.
+  return nodes.length > 1 ? nodes : [{ id: nodes[0]?.id ?? 0, totalBytes: memoryBytes }];
+}
+
+/** Named as upstream's, whose form it has but for the checksum. */
+export function openMemoryStore(rootDirectory: string): MemoryStore {
+  const file = `${rootDirectory}/memory_manager_state`;
+  return {
+    name: file,
+    read: () => (existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as MemoryState) : undefined),
+    write: ({ machineState, entries }) => {
+      writeFileSync(`${file}.tmp`, JSON.stringify({ policyName: "Static", machineState, entries, checksum: 0 }));
+      renameSync(`${file}.tmp`, file);
+    },
+  };
+}

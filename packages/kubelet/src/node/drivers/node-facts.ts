@@ -1,0 +1,37 @@
+// What the node tells of its machine and settings, and the resolvers that its pods may use.
+import { readFileSync } from "node:fs";
+import type { KubeletConfig } from "../../config/config.js";
+import { amountOf } from "../../eviction/core/thresholds.js";
+import { type DNSSettings, parseResolvConf } from "../../pods/core/network/resolv-conf.js";
+import type { NodeFacts } from "../core/node-status.js";
+import { readCapacity, readStorageBytes, readSystemInfo } from "./machine.js";
+
+export async function readNodeFacts(config: KubeletConfig): Promise<Omit<NodeFacts, "containerRuntimeVersion" | "kubeletVersion">> {
+  const capacity = await readCapacity();
+  const storageBytes = await readStorageBytes(config.rootDirectory);
+  const { reserved, eviction } = config;
+  return {
+    hostname: config.nodeName,
+    addresses: config.nodeIPs,
+    ...capacity,
+    storageBytes,
+    maxPods: config.maxPods,
+    // What eviction keeps free is not offered to the scheduler either.
+    reserved: {
+      milliCPU: reserved.milliCPU,
+      memoryBytes: reserved.memoryBytes + amountOf(eviction.memory, capacity.memoryBytes),
+      storageBytes: reserved.storageBytes + amountOf(eviction["ephemeral-storage"], storageBytes),
+    },
+    system: await readSystemInfo(),
+    port: config.port,
+  };
+}
+
+/** Read for each pod: the file changes with the node's network. */
+export function readNodeDNS(path: string): DNSSettings {
+  try {
+    return parseResolvConf(readFileSync(path, "utf8"));
+  } catch {
+    return { servers: [], searches: [], options: [] };
+  }
+}

@@ -1,0 +1,45 @@
+// Sockets of plugins below the kubelet's folder: found, watched, and asked who is behind them.
+import { watch } from "node:fs";
+import { lstat, mkdir, readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { credentials } from "@grpc/grpc-js";
+import { registration } from "@lenj/proto/plugins";
+import type { PluginSockets } from "../plugin-registry.js";
+import { call, socketAddress, socketOptions } from "./grpc-calls.js";
+
+/** Upstream: the registration's dial timeout. */
+const timeoutMs = 10_000;
+
+export async function openPluginSockets(folder: string): Promise<PluginSockets> {
+  await mkdir(folder, { recursive: true, mode: 0o750 });
+  const withClient = async <T>(socket: string, use: (client: registration.RegistrationClient) => Promise<T>): Promise<T> => {
+    const client = new registration.RegistrationClient(socketAddress(socket), credentials.createInsecure(), socketOptions);
+    return use(client).finally(() => client.close());
+  };
+  return {
+    async list() {
+      const found = new Map<string, string>();
+      for (const name of await readdir(folder, { recursive: true })) {
+        const path = join(folder, name);
+        const status = await lstat(path).catch(() => undefined);
+        if (status?.isSocket() === true) found.set(path, `${status.ino}/${status.ctimeMs}`);
+      }
+      return found;
+    },
+    getInfo: (socket, signal) =>
+      withClient(socket, async (client) => {
+        const info = await call(client.getInfo.bind(client), {}, { timeoutMs, signal });
+        return { ...info, endpoint: info.endpoint === "" ? socket : info.endpoint };
+      }),
+    notify: (socket, error, signal) =>
+      withClient(socket, async (client) => {
+        const status = { pluginRegistered: error === undefined, error: error ?? "" };
+        await call(client.notifyRegistrationStatus.bind(client), status, { timeoutMs, signal });
+      }),
+    watch(onChange) {
+      const watcher = watch(folder, onChange);
+      watcher.on("error", onChange);
+      return () => watcher.close();
+    },
+  };
+}

@@ -1,0 +1,188 @@
+// Pod status: (pod, runtime state, probe findings) → the status the api-server is told. Pure.
+//
+// T1. A pod that reached Succeeded or Failed stays there.
+// T2. lastTransitionTime of a condition moves only with its status.
+// Source: generateAPIPodStatus in kubelet_pods.go.
+
+import { canonicalQuantity } from "@lenj/apimachinery";
+import type { corev1 } from "@lenj/proto/k8s";
+import { formatBinary, formatMilliCPU } from "../../cgroups/core/amount.js";
+import { podRequests, qosClass } from "../../cgroups/core/pod-resources.js";
+import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
+import { podConditions } from "./conditions.js";
+import { type ContainerStatusInput, containerStatus, type WaitingReason } from "./container-status.js";
+import { isRestartableInit } from "./containers.js";
+import { inOrderOfNode } from "./network/address-order.js";
+import { isTerminalPhase, type PodPhase, podPhase } from "./phase.js";
+import { type AppliedResources, type ResizeState, withApplied } from "./resize.js";
+import { formatTime } from "./time-text.js";
+
+/** The kubelet's own verdict on the whole pod: evicted, over its deadline, not admitted. */
+export interface PodVerdict {
+  readonly reason: string;
+  readonly message: string;
+  /** The node ends the pod for its own sake: its DisruptionTarget condition says so. */
+  readonly isDisruption?: boolean;
+}
+
+export interface PodStatusInput {
+  readonly pod: corev1.Pod;
+  readonly runtime: PodRuntimeState;
+  readonly runtimeName: string;
+  readonly findings: ContainerStatusInput["findings"];
+  readonly waiting: ReadonlyMap<string, WaitingReason>;
+  /** The last status known: computed before, or read from the api-server. */
+  readonly previous: corev1.PodStatus;
+  /** Addresses of this node, primary first. */
+  readonly hostIPs: readonly string[];
+  readonly nowMs: number;
+  /** Told to stop; `stopped` once no container runs any more. */
+  readonly stage: "running" | "stopping" | "stopped";
+  readonly verdict?: PodVerdict | undefined;
+  /** What the containers run with; absent: as the pod says. */
+  readonly applied?: AppliedResources;
+  readonly resize?: ResizeState | undefined;
+  /** The pod's runtime can make what is mounted below a volume read-only with it. */
+  readonly hasRecursiveReadOnly?: boolean;
+}
+
+export function podStatus(input: PodStatusInput): corev1.PodStatus {
+  const { pod, previous } = input;
+  const inits = pod.spec?.initContainers ?? [];
+  const defaultWaiting = { reason: inits.length > 0 ? "PodInitializing" : "ContainerCreating", message: "" };
+  const ended = input.stage === "stopped" || isTerminalPhase(previous.phase);
+  const base = {
+    pod,
+    runtime: input.runtime,
+    runtimeName: input.runtimeName,
+    findings: input.findings,
+    waiting: input.waiting,
+    defaultWaiting,
+    ended,
+    applied: input.applied ?? new Map(),
+    hasRecursiveReadOnly: input.hasRecursiveReadOnly === true,
+  };
+  const reached = reachedContainers(input);
+  const initStatuses = inits.map((container) =>
+    containerStatus(isRestartableInit(container) ? "sidecar" : "init", container, {
+      ...base,
+      reached: reached.has(container.name),
+      previous: previous.initContainerStatuses ?? [],
+    }),
+  );
+  const statuses = (pod.spec?.containers ?? []).map((container) =>
+    containerStatus("app", container, { ...base, reached: reached.has(container.name), previous: previous.containerStatuses ?? [] }),
+  );
+  const ephemeral = (pod.spec?.ephemeralContainers ?? []).map((container) =>
+    containerStatus("ephemeral", container as unknown as corev1.Container, {
+      ...base,
+      reached: true,
+      previous: previous.ephemeralContainerStatuses ?? [],
+    }),
+  );
+
+  const terminalBefore = isTerminalPhase(previous.phase);
+  const computed = input.verdict !== undefined ? "Failed" : podPhase(pod, initStatuses, statuses, input.stage === "stopped");
+  const phase = reportedPhase(input, terminalBefore ? (previous.phase as PodPhase) : computed);
+  const now = formatTime(input.nowMs);
+  const sandbox = input.runtime.sandboxes[0];
+  const ips =
+    pod.spec?.hostNetwork === true && sandbox !== undefined
+      ? input.hostIPs
+      : sandbox?.ready === true || (sandbox?.ips.length ?? 0) > 0
+        ? inOrderOfNode(sandbox?.ips ?? [], input.hostIPs)
+        : [];
+  const podIPs = ips.length > 0 ? ips : (previous.podIPs ?? []).map((entry) => entry.ip ?? "");
+  const verdict =
+    input.verdict ??
+    (terminalBefore && previous.reason !== undefined ? { reason: previous.reason, message: previous.message ?? "" } : undefined);
+  return {
+    ...(pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
+    phase,
+    conditions: podConditions({
+      pod,
+      phase,
+      initStatuses,
+      statuses,
+      current: previous.conditions ?? [],
+      sandboxReady: sandbox?.ready === true,
+      now,
+      resize: input.resize,
+      disruption: input.verdict?.isDisruption === true ? input.verdict.message : undefined,
+    }),
+    ...(verdict === undefined ? {} : { reason: verdict.reason, message: verdict.message }),
+    ...(input.hostIPs[0] === undefined ? {} : { hostIP: input.hostIPs[0], hostIPs: input.hostIPs.map((ip) => ({ ip })) }),
+    ...(podIPs[0] === undefined ? {} : { podIP: podIPs[0], podIPs: podIPs.map((ip) => ({ ip })) }),
+    startTime: previous.startTime ?? now,
+    ...(inits.length > 0 ? { initContainerStatuses: initStatuses } : {}),
+    containerStatuses: byName(statuses),
+    ...(ephemeral.length > 0 ? { ephemeralContainerStatuses: byName(ephemeral) } : {}),
+    qosClass: previous.qosClass ?? qosClass(pod),
+    ...podResources(withApplied(pod, base.applied)),
+  };
+}
+
+const byName = (statuses: readonly corev1.ContainerStatus[]): corev1.ContainerStatus[] =>
+  [...statuses].sort((left, right) => (left.name < right.name ? -1 : 1));
+
+/** What the node has set aside for the whole pod, and the pod's own bounds where it has any. */
+function podResources(pod: corev1.Pod): Pick<corev1.PodStatus, "resources" | "allocatedResources"> {
+  const requests = Object.entries(podRequests(pod)).map(
+    ([name, amount]) => [name, canonicalQuantity(name === "cpu" ? formatMilliCPU(amount) : formatBinary(amount))] as const,
+  );
+  return {
+    ...(requests.length > 0 && { allocatedResources: Object.fromEntries(requests) }),
+    ...(pod.spec?.resources !== undefined && { resources: pod.spec.resources }),
+  };
+}
+
+/**
+ * Names of the containers that the pod came to: all of them once it was initialised, else the init containers up to the last
+ * that shows a trace of having run. Upstream: hasPodInitialized, initializedContainers.
+ */
+function reachedContainers({ pod, runtime, previous }: PodStatusInput): Set<string> {
+  const inits = pod.spec?.initContainers ?? [];
+  const containers = pod.spec?.containers ?? [];
+  const before = [...(previous.initContainerStatuses ?? []), ...(previous.containerStatuses ?? [])];
+  const hasTrace = ({ name }: corev1.Container): boolean => {
+    const status = before.find((candidate) => candidate.name === name);
+    return (
+      runtime.containers.some((record) => record.name === name) ||
+      status?.lastState?.terminated !== undefined ||
+      status?.state?.running !== undefined ||
+      status?.state?.terminated !== undefined
+    );
+  };
+  const last = inits.at(-1);
+  const initialised =
+    last === undefined ||
+    containers.some(hasTrace) ||
+    runtime.containers.some((record) => record.name === last.name && record.state === "exited" && record.exitCode === 0) ||
+    before.some((status) => status.name === last.name && status.state?.terminated?.exitCode === 0);
+  const reachedInits = inits.slice(0, inits.findLastIndex(hasTrace) + 1);
+  return new Set([...reachedInits, ...(initialised ? [...inits, ...containers] : [])].map((container) => container.name));
+}
+
+// A pod is not done before all its containers are, sidecars too, and one that stopped is done whatever it had reached.
+function reportedPhase(input: PodStatusInput, phase: PodPhase): PodPhase {
+  if (input.stage !== "stopped" && isTerminalPhase(phase) && !isTerminalPhase(input.previous.phase) && isAnyRunning(input.runtime))
+    return input.previous.phase === "Pending" ? "Pending" : "Running";
+  if (input.stage === "stopped" && !isTerminalPhase(phase)) return "Failed";
+  return phase;
+}
+
+/** Status of a pod this node refuses to run. Upstream: rejectPod. */
+export function rejectedStatus(pod: corev1.Pod, verdict: PodVerdict, nowMs: number): corev1.PodStatus {
+  return {
+    ...(pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
+    phase: "Failed",
+    reason: verdict.reason,
+    message: `Pod was rejected: ${verdict.message}`,
+    startTime: pod.status?.startTime ?? formatTime(nowMs),
+    qosClass: qosClass(pod),
+  };
+}
+
+function isAnyRunning(runtime: PodRuntimeState): boolean {
+  return runtime.containers.some((container) => container.state === "running");
+}

@@ -1,0 +1,118 @@
+// Static pods: the files of --pod-manifest-path.
+//
+// Owns:  the pods read from there. Their images at the api-server are mirror-pods.ts's.
+// S1. A file's pod has the same UID as long as the file has the same content, so a kubelet restart changes nothing.
+// S2. A file that cannot be used is said once for each reason, and touches no other.
+// Source: pkg/kubelet/config/file.go.
+import { type FSWatcher, watch } from "node:fs";
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { StaticPodSource } from "../../assembly.js";
+import { podKey, podUID } from "../core/identity.js";
+import { readStaticPod } from "./manifest-reader.js";
+
+export interface StaticPodsOptions {
+  readonly path: string;
+  readonly intervalMs: number;
+  readonly nodeName: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Between the first sign of a change and reading the files. */
+const settleMs = 200;
+
+function watchQuietly(path: string, onChange: () => void): FSWatcher | undefined {
+  try {
+    return watch(path, onChange).on("error", () => undefined);
+  } catch {
+    return undefined;
+  }
+}
+
+type Handler = Parameters<StaticPodSource["start"]>[1];
+
+export class StaticPods implements StaticPodSource {
+  /** By UID, in the order in which they came. */
+  readonly #pods = new Map<string, corev1.Pod>();
+  /** File → why it was refused last. */
+  readonly #refused = new Map<string, string>();
+  #hasRead = false;
+
+  constructor(readonly options: StaticPodsOptions) {}
+
+  get hasSynced(): boolean {
+    return this.#hasRead || this.options.path === "";
+  }
+
+  all(): corev1.Pod[] {
+    return [...this.#pods.values()];
+  }
+
+  start(tasks: TaskGroup, handler: Handler): void {
+    if (this.options.path === "") return;
+    tasks.run("static pods", async (signal) => {
+      while (!signal.aborted) {
+        const changed = new AbortController();
+        // Watched before it is read, so that no change falls between. Where it cannot be watched, time brings us back.
+        const watcher = watchQuietly(this.options.path, () => changed.abort(new Error("A file changed")));
+        await this.#look(handler).catch((error: unknown) =>
+          this.options.logger.warn("Reading static pods failed", { path: this.options.path, error: (error as Error).message }),
+        );
+        await delay(this.options.clock, this.options.intervalMs, AbortSignal.any([signal, changed.signal])).catch(() => undefined);
+        watcher?.close();
+        // Editors write in several steps.
+        await delay(this.options.clock, settleMs, signal).catch(() => undefined);
+      }
+    });
+  }
+
+  async #look(handler: Handler): Promise<void> {
+    const found = new Map<string, corev1.Pod>();
+    const files = await this.#files();
+    for (const file of files) {
+      try {
+        const pod = await readStaticPod(file, this.options.nodeName);
+        found.set(podUID(pod), pod);
+        this.#refused.delete(file);
+      } catch (error) {
+        this.#refuse(file, (error as Error).message);
+        // Half-written, perhaps: what it was before goes on until the file is whole again or gone.
+        for (const [uid, pod] of this.#pods) if (pod.metadata?.annotations?.["lenj.dev/manifest"] === file) found.set(uid, pod);
+      }
+    }
+    for (const file of this.#refused.keys()) if (!files.includes(file)) this.#refused.delete(file);
+    for (const [uid, pod] of this.#pods) {
+      if (found.has(uid)) continue;
+      this.#pods.delete(uid);
+      handler.onGone(uid);
+      this.options.logger.info("Static pod is gone", { pod: podKey(pod) });
+    }
+    for (const [uid, pod] of found) {
+      if (this.#pods.has(uid)) continue;
+      this.#pods.set(uid, pod);
+      handler.onPod(pod);
+    }
+    this.#hasRead = true;
+  }
+
+  #refuse(file: string, reason: string): void {
+    if (this.#refused.get(file) === reason) return;
+    this.#refused.set(file, reason);
+    this.options.logger.warn("Cannot run the static pod of a file", { file, error: reason });
+  }
+
+  async #files(): Promise<string[]> {
+    const { path } = this.options;
+    const status = await stat(path).catch(() => undefined);
+    if (status === undefined) return [];
+    if (!status.isDirectory()) return [path];
+    const entries = await readdir(path, { withFileTypes: true });
+    return entries
+      .filter((entry) => !entry.isDirectory() && !entry.name.startsWith(".") && !entry.name.endsWith("~"))
+      .map((entry) => join(path, entry.name))
+      .sort();
+  }
+}

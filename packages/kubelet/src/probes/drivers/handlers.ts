@@ -1,0 +1,74 @@
+// The four ways to ask a container how it is. Outcomes are worded as upstream words them: they become Events.
+
+import { connect } from "node:net";
+import { kubernetesRelease } from "@lenj/base";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { ContainerRuntime } from "../../cri/container-runtime.js";
+import { criDeadlineExceeded, criErrorCode, describeCRIError } from "../../cri/core/errors.js";
+import { expand } from "../../pods/core/env/expand.js";
+import type { ProbeOutcome, ProbeTarget } from "../prober.js";
+import { bodyBytesMax, describeConnectError, formatHost, getHTTP, resolvePort } from "./http-get.js";
+
+type Commands = Pick<ContainerRuntime, "execSync">;
+
+export async function runProbe(cri: Commands, handler: corev1.ProbeHandler, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
+  try {
+    if (handler.exec !== undefined)
+      return await probeExec(cri, target.containerID, probeCommand(handler.exec, target.container), timeoutMs);
+    if (handler.httpGet !== undefined) return await probeHTTP(handler.httpGet, target, timeoutMs);
+    if (handler.tcpSocket !== undefined)
+      return await probeTCP(handler.tcpSocket.host ?? "", resolvePort(handler.tcpSocket.port, target.container), target, timeoutMs);
+    if (handler.grpc !== undefined) {
+      const { probeGRPC } = await import("./grpc-handler.js");
+      return await probeGRPC(formatHost(target.podIP), handler.grpc.port, handler.grpc.service ?? "", timeoutMs);
+    }
+    return { result: "error", output: `missing probe handler for ${target.container.name}` };
+  } catch (error) {
+    return { result: "error", output: (error as Error).message };
+  }
+}
+
+/** Of the container's variables only those that its spec spells out are filled in, as upstream. */
+function probeCommand({ command = [] }: corev1.ExecAction, { env = [] }: corev1.Container): string[] {
+  const values = new Map(env.map(({ name, value = "" }) => [name, value]));
+  return command.map((word) => expand(word, (name) => values.get(name)));
+}
+
+async function probeExec(cri: Commands, containerID: string, command: readonly string[], timeoutMs: number): Promise<ProbeOutcome> {
+  try {
+    const answer = await cri.execSync(containerID, command, timeoutMs / 1000);
+    const output = Buffer.concat([answer.stdout, answer.stderr]).subarray(0, bodyBytesMax).toString("utf8");
+    return { result: answer.exitCode === 0 ? "success" : "failure", output };
+  } catch (error) {
+    if (criErrorCode(error) === criDeadlineExceeded)
+      return { result: "failure", output: `command timed out: ${JSON.stringify(command.join(" "))} timed out after ${timeoutMs / 1000}s` };
+    return { result: "error", output: describeCRIError(error) };
+  }
+}
+
+async function probeHTTP(action: corev1.HTTPGetAction, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
+  resolvePort(action.port, target.container);
+  try {
+    const { code, body } = await getHTTP(action, target, { timeoutMs, userAgent: `kube-probe/${kubernetesRelease}` });
+    if (code >= 200 && code < 300) return { result: "success", output: body };
+    if (code >= 300 && code < 400) return { result: "warning", output: `Probe terminated redirects, Response body: ${body}` };
+    return { result: "failure", output: `HTTP probe failed with statuscode: ${code}` };
+  } catch (error) {
+    return { result: "failure", output: (error as Error).message };
+  }
+}
+
+function probeTCP(given: string, port: number, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
+  const host = given === "" ? target.podIP : given;
+  return new Promise((resolve) => {
+    const socket = connect({ host, port });
+    const finish = (outcome: ProbeOutcome): void => {
+      clearTimeout(timer);
+      socket.destroy();
+      resolve(outcome);
+    };
+    const timer = setTimeout(() => finish({ result: "failure", output: `dial tcp ${formatHost(host)}:${port}: i/o timeout` }), timeoutMs);
+    socket.once("connect", () => finish({ result: "success", output: "" }));
+    socket.once("error", (error: NodeJS.ErrnoException) => finish({ result: "failure", output: describeConnectError(error, host, port) }));
+  });
+}

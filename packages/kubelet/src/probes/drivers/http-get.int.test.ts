@@ -1,0 +1,120 @@
+// HTTP probes against a real server, by the rules of upstream's http prober.
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { Server as GRPCServer, ServerCredentials, type sendUnaryData } from "@grpc/grpc-js";
+import { healthpb } from "@lenj/proto/etcd";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { CRIClient } from "../../cri/drivers/cri-client.js";
+import type { ProbeOutcome } from "../prober.js";
+import { runProbe } from "./handlers.js";
+import { bodyBytesMax, getHTTP } from "./http-get.js";
+
+const servingStatus = healthpb.HealthCheckResponse_ServingStatus;
+
+describe("HTTP probes", () => {
+  let server: Server;
+  let port: number;
+
+  beforeAll(async () => {
+    server = createServer((request, response) => {
+      const redirect = (location: string): void => void response.writeHead(302, { location }).end("moved");
+      if (request.url === "/ok") response.end(`agent ${request.headers["user-agent"]}`);
+      else if (request.url === "/host") response.end(`${request.headers.host} ${request.headers["x-tenant"]}`);
+      else if (request.url === "/broken") response.writeHead(500).end();
+      else if (request.url === "/to-ok") redirect("/ok");
+      else if (request.url === "/to-broken") redirect("broken");
+      else if (request.url === "/elsewhere") redirect("http://lenj.invalid/");
+      else if (request.url === "/circle") redirect("/circle");
+      // Never ends: what a log or an event stream does.
+      else if (request.url === "/stream") response.write("x".repeat(bodyBytesMax + 1));
+    });
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    ({ port } = server.address() as AddressInfo);
+  });
+  afterAll(async () => {
+    server.closeAllConnections();
+    await new Promise((resolve) => server.close(resolve));
+  });
+
+  const target = { containerID: "c", container: { name: "c" } as corev1.Container, podIP: "127.0.0.1" };
+  const probe = (path: string): Promise<ProbeOutcome> =>
+    runProbe(undefined as unknown as CRIClient, { httpGet: { path, port } }, target, 10_000);
+
+  it.each([
+    ["/ok", { result: "success", output: "agent kube-probe/1.36" }],
+    ["/to-ok", { result: "success", output: "agent kube-probe/1.36" }],
+    ["/to-broken", { result: "failure", output: "HTTP probe failed with statuscode: 500" }],
+    ["/elsewhere", { result: "warning", output: "Probe terminated redirects, Response body: moved" }],
+  ])("%s", async (path, outcome) => expect(await probe(path)).toEqual(outcome));
+
+  it("sends the headers that it is given, and asks the host that it is given", async () => {
+    const httpHeaders = [
+      { name: "Host", value: "shop.example.com" },
+      { name: "X-Tenant", value: "a" },
+    ];
+    const ask = (more: Partial<corev1.HTTPGetAction>, podIP: string): Promise<ProbeOutcome> => {
+      const httpGet = { path: "/host", port, httpHeaders, ...more };
+      return runProbe(undefined as unknown as CRIClient, { httpGet }, { ...target, podIP }, 10_000);
+    };
+    expect(await ask({ host: "127.0.0.1" }, "127.0.0.2")).toEqual({ result: "success", output: "shop.example.com a" });
+    expect((await ask({ scheme: "HTTPS" }, "127.0.0.1")).result).toBe("failure");
+  });
+
+  it("runs a command in the container, and takes its exit code for the answer", async () => {
+    const execSync = jest.fn().mockResolvedValue({ exitCode: 1, stdout: Buffer.from("no"), stderr: Buffer.from("!") });
+    expect(await runProbe({ execSync }, { exec: { command: ["check", "all"] } }, target, 2_000)).toEqual({
+      result: "failure",
+      output: "no!",
+    });
+    expect(execSync.mock.calls).toEqual([["c", ["check", "all"], 2]]);
+  });
+
+  it("knocks at a port", async () => {
+    const knock = (tcpSocket: corev1.TCPSocketAction, podIP = "127.0.0.2"): Promise<ProbeOutcome> =>
+      runProbe(undefined as unknown as CRIClient, { tcpSocket }, { ...target, podIP }, 10_000);
+    expect(await knock({ port }, "127.0.0.1")).toEqual({ result: "success", output: "" });
+    expect(await knock({ port, host: "127.0.0.1" })).toEqual({ result: "success", output: "" });
+  });
+
+  it("asks a gRPC server for the health of a service", async () => {
+    const grpcServer = new GRPCServer();
+    grpcServer.addService(healthpb.HealthService, {
+      check: ({ request }: { request: healthpb.HealthCheckRequest }, answer: sendUnaryData<healthpb.HealthCheckResponse>) =>
+        answer(null, { status: request.service === "shop" ? servingStatus.SERVING : servingStatus.NOT_SERVING }),
+      watch: () => undefined,
+    });
+    const grpcPort = await new Promise<number>((resolve, reject) =>
+      grpcServer.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => (error ? reject(error) : resolve(bound))),
+    );
+    const ask = (service: string): Promise<ProbeOutcome> =>
+      runProbe(undefined as unknown as CRIClient, { grpc: { port: grpcPort, service } }, target, 10_000);
+    try {
+      expect(await ask("shop")).toEqual({ result: "success", output: "service healthy" });
+      expect(await ask("till")).toEqual({ result: "failure", output: 'service unhealthy (responded with "NOT_SERVING")' });
+    } finally {
+      grpcServer.forceShutdown();
+    }
+  });
+
+  it("gives up on a circle", async () => {
+    const { result, output } = await probe("/circle");
+    expect(result).toBe("failure");
+    expect(output).toMatch(/stopped after 10 redirects$/);
+  });
+
+  it("is done with the first part of an answer that does not end", async () => {
+    const { result, output } = await probe("/stream");
+    expect(result).toBe("success");
+    expect(output).toHaveLength(bodyBytesMax);
+  });
+
+  it("says what Go says of a refused connection and of a late answer", async () => {
+    const closed = createServer();
+    await new Promise<void>((resolve) => closed.listen(0, "127.0.0.1", resolve));
+    const free = (closed.address() as AddressInfo).port;
+    await new Promise((resolve) => closed.close(resolve));
+    const get = (more: corev1.HTTPGetAction, timeoutMs: number): Promise<unknown> => getHTTP(more, target, { timeoutMs, userAgent: "t" });
+    await expect(get({ port: free }, 10_000)).rejects.toThrow(`dial tcp 127.0.0.1:${free}: connect: connection refused`);
+    await expect(get({ port, path: "/silent" }, 50)).rejects.toThrow("context deadline exceeded");
+  });
+});

@@ -1,0 +1,78 @@
+// What the kubelet's server answers with one document: pods, usage, metrics, configuration, the node's own logs.
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
+import { podUID } from "../../pods/core/identity.js";
+import { containerMetrics } from "../../stats/core/container-metrics.js";
+import { formatMetrics, type MetricFamily } from "../../stats/core/exposition.js";
+import { resourceMetrics } from "../../stats/core/resource-metrics.js";
+import { summary } from "../../stats/core/summary.js";
+import type { NodeUsage, PodUsage, VolumeUsage } from "../../stats/core/usage.js";
+import { sendJSON, sendText } from "./answers.js";
+import { answerNodeLogs } from "./node-logs.js";
+
+export interface DocumentPorts {
+  readonly pods: () => readonly corev1.Pod[];
+  readonly runtimeOf: (uid: string) => PodRuntimeState | undefined;
+  readonly nodeUsage: () => Promise<NodeUsage>;
+  /** Rejects when the runtime does not tell. */
+  readonly podUsage: () => Promise<readonly PodUsage[]>;
+  readonly claimUsage: (pod: corev1.Pod) => Promise<readonly VolumeUsage[]>;
+  readonly probeMetrics: () => readonly MetricFamily[];
+  readonly configuration: () => unknown;
+  /** Folder of the node's logs. */
+  readonly logRoot: string;
+  readonly nowMs: () => number;
+}
+
+/** False, having written nothing, for a path that is none of them. */
+export async function answerDocument(
+  ports: DocumentPorts,
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<boolean> {
+  const document = documents[path.replace(/(.)\/$/, "$1")];
+  const isLog = path === "/logs" || path.startsWith("/logs/");
+  if (document === undefined && !isLog) return false;
+  if (request.method !== "GET" && request.method !== "HEAD") sendText(response, 405, "405: Method Not Allowed");
+  else if (document !== undefined) await document(ports, response);
+  else await answerNodeLogs(ports.logRoot, decodeURIComponent(path.slice("/logs/".length)), response);
+  return true;
+}
+
+type Answer = (ports: DocumentPorts, response: ServerResponse) => Promise<void> | void;
+
+const documents: Readonly<Record<string, Answer>> = {
+  "/pods": ({ pods }, response) => sendPods(response, pods()),
+  "/runningpods": ({ pods, runtimeOf }, response) =>
+    sendPods(
+      response,
+      pods().filter((pod) => (runtimeOf(podUID(pod))?.containers ?? []).some(({ state }) => state === "running")),
+    ),
+  "/configz": ({ configuration }, response) => sendJSON(response, configuration()),
+  "/stats/summary": async ({ nodeUsage, podUsage, claimUsage, pods }, response) => {
+    const known = new Map(pods().map((pod) => [podUID(pod), pod]));
+    const used = (await podUsage()).map(async (pod) => ({ ...pod, volumes: await claimUsage(known.get(pod.uid) ?? {}) }));
+    sendJSON(response, summary(await nodeUsage(), await Promise.all(used)));
+  },
+  "/metrics/resource": async ({ nodeUsage, podUsage }, response) => {
+    // A node whose runtime does not answer still tells of itself.
+    const pods = await podUsage().catch(() => undefined);
+    sendMetrics(response, resourceMetrics(await nodeUsage(), pods ?? [], pods === undefined));
+  },
+  "/metrics/cadvisor": async ({ nodeUsage, podUsage, nowMs }, response) =>
+    sendMetrics(response, containerMetrics(await nodeUsage(), await podUsage(), nowMs())),
+  "/metrics/probes": ({ probeMetrics }, response) => sendMetrics(response, probeMetrics()),
+};
+
+function sendPods(response: ServerResponse, items: readonly corev1.Pod[]): void {
+  sendJSON(response, { kind: "PodList", apiVersion: "v1", metadata: {}, items });
+}
+
+function sendMetrics(response: ServerResponse, families: readonly MetricFamily[]): void {
+  const text = formatMetrics(families);
+  response
+    .writeHead(200, { "content-type": "text/plain; version=0.0.4; charset=utf-8", "content-length": Buffer.byteLength(text) })
+    .end(text);
+}

@@ -1,0 +1,186 @@
+// The kubelet's HTTPS server: what the api-server, metrics collectors and people with a client certificate ask a node.
+//
+// Owns:  the listening socket and every connection; close() ends them.
+// S1. Nothing but /healthz is answered before the gate let the request pass: who asks, and whether they may.
+// Source: pkg/kubelet/server/server.go, auth.go.
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer, type Server } from "node:https";
+import type { AddressInfo, Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { queryBoolean } from "@lenj/apimachinery";
+import type { Logger } from "@lenj/base";
+import { answerHealth, type HealthChecks, requestURL } from "@lenj/component-base";
+import type { corev1 } from "@lenj/proto/k8s";
+import { refuseUpgrade, type Upgrade } from "@lenj/streaming";
+import type { Registry } from "prom-client";
+import { describeCRIError } from "../../cri/core/errors.js";
+import { latestContainer } from "../../cri/core/runtime-state.js";
+import type { CRIClient } from "../../cri/drivers/cri-client.js";
+import { podNamespace, podUID } from "../../pods/core/identity.js";
+import { sendText } from "./answers.js";
+import type { Gate } from "./caller.js";
+import { answerDocument, type DocumentPorts } from "./documents.js";
+import { answerLogs, type LogHandlerPorts } from "./log-handler.js";
+import { forwardedPorts, Upgrades } from "./upgrades.js";
+
+export interface KubeletServerPorts extends LogHandlerPorts, DocumentPorts {
+  readonly cri: CRIClient;
+  readonly logger: Logger;
+  readonly health: HealthChecks;
+  readonly metrics: Registry;
+  readonly gate: Pick<Gate, "refusal">;
+}
+
+export interface KubeletServerOptions {
+  readonly address: string;
+  readonly port: number;
+  /** PEM texts. Without `ca` nobody is known. */
+  readonly tls: { readonly cert: string; readonly key: string; readonly ca?: string | undefined };
+}
+
+/** Rejects with the listen error. */
+export async function startKubeletServer(options: KubeletServerOptions, ports: KubeletServerPorts): Promise<KubeletServer> {
+  const server = new KubeletServer(options, ports);
+  await server.listen(options);
+  return server;
+}
+
+/** The whole command of an exec stands in the URL. */
+const headerBytesMax = 1024 * 1024;
+
+export class KubeletServer {
+  readonly #server: Server;
+  readonly #upgrades: Upgrades;
+  readonly #sockets = new Set<Socket>();
+
+  constructor(
+    options: KubeletServerOptions,
+    readonly ports: KubeletServerPorts,
+  ) {
+    const { cert, key, ca } = options.tls;
+    this.#upgrades = new Upgrades(ports.logger);
+    this.#server = createServer(
+      {
+        cert,
+        key,
+        ...(ca !== undefined && { ca }),
+        requestCert: true,
+        rejectUnauthorized: false,
+        ALPNProtocols: ["http/1.1"],
+        maxHeaderSize: headerBytesMax,
+      },
+      (request, response) => {
+        this.#answer(request, response).catch((error: unknown) => {
+          ports.logger.warn("Answering a request failed", { path: request.url?.split("?")[0], error: (error as Error).message });
+          if (response.headersSent) response.destroy();
+          else sendText(response, 500, `${describeCRIError(error)}\n`);
+        });
+      },
+    );
+    this.#server.on("connection", (socket: Socket) => {
+      this.#sockets.add(socket);
+      socket.once("close", () => this.#sockets.delete(socket));
+    });
+    this.#server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+      socket.on("error", () => socket.destroy());
+      this.#switch({ request, socket, head }).catch((error: unknown) => {
+        ports.logger.debug("A stream ended with an error", { error: (error as Error).message });
+        socket.destroy();
+      });
+    });
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  listen({ port, address }: { port: number; address: string }): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#server.once("error", reject);
+      this.#server.listen(port, address, () => {
+        this.#server.off("error", reject);
+        resolve();
+      });
+    });
+  }
+
+  replaceTLS(tls: KubeletServerOptions["tls"]): void {
+    this.#server.setSecureContext({ cert: tls.cert, key: tls.key, ...(tls.ca !== undefined && { ca: tls.ca }) });
+  }
+
+  close(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#server.close(() => resolve());
+      for (const socket of this.#sockets) socket.destroy();
+    });
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const url = requestURL(request);
+    if (url.pathname === "/healthz") {
+      await answerHealth(request, response, this.ports.health, this.ports.metrics);
+      return;
+    }
+    const refusal = await this.ports.gate.refusal(request, url.pathname);
+    if (refusal !== undefined) return sendText(response, refusal.code, refusal.text);
+    const [, first, namespace, name, container] = url.pathname.split("/").map(decodeURIComponent);
+    if (first === "containerLogs" && container !== undefined) {
+      const pod = this.#pod(namespace ?? "", name ?? "");
+      if (pod === undefined) return sendText(response, 404, `pod ${JSON.stringify(name)} does not exist\n`);
+      return answerLogs(this.ports, { pod, containerName: container, query: url.searchParams }, response);
+    }
+    if (first !== undefined && ["exec", "attach", "portForward"].includes(first) && name !== undefined)
+      return sendText(response, 400, "unable to upgrade: missing upgrade headers in request\n");
+    if (await answerDocument(this.ports, url.pathname, request, response)) return;
+    if (!(await answerHealth(request, response, this.ports.health, this.ports.metrics))) sendText(response, 404, "404 page not found\n");
+  }
+
+  async #switch(upgrade: Upgrade): Promise<void> {
+    const { request, socket } = upgrade;
+    const url = requestURL(request);
+    const refusal = await this.ports.gate.refusal(request, url.pathname);
+    if (refusal !== undefined) return refuseUpgrade(socket, refusal.code, refusal.text);
+    const [, kind, namespace, name, ...rest] = url.pathname.split("/").map(decodeURIComponent);
+    const { searchParams: query } = url;
+    const isForward = kind === "portForward";
+    if ((kind !== "exec" && kind !== "attach" && !isForward) || name === undefined) return refuseUpgrade(socket, 404, "404 page not found");
+    const uid = isForward ? rest[0] : rest.length > 1 ? rest[0] : undefined;
+    const { cri } = this.ports;
+    const pod = this.#pod(namespace ?? "", name, uid);
+    if (isForward) {
+      const ports = forwardedPorts(upgrade, query);
+      if ("problem" in ports) return refuseUpgrade(socket, 400, ports.problem);
+      if (pod === undefined) return refuseUpgrade(socket, 404, "pod does not exist");
+      const sandbox = this.ports.runtimeOf(podUID(pod))?.sandboxes.find(({ ready }) => ready);
+      if (sandbox === undefined) return refuseUpgrade(socket, 500, `pod not found (${JSON.stringify(`${name}_${namespace}`)})`);
+      return this.#upgrades.servePortForward(upgrade, () => cri.portForward(sandbox.id, ports.ports));
+    }
+    const isOn = (key: string): boolean => queryBoolean(query, key) ?? false;
+    const tty = isOn("tty");
+    const wanted = { stdin: isOn("input"), stdout: isOn("output"), stderr: isOn("error") && !tty, tty };
+    if (!wanted.stdin && !wanted.stdout && !wanted.stderr)
+      return refuseUpgrade(socket, 400, "you must specify at least 1 of stdin, stdout, stderr");
+    if (pod === undefined) return refuseUpgrade(socket, 404, "pod does not exist");
+    const containerName = rest.at(-1) ?? "";
+    const runtime = this.ports.runtimeOf(podUID(pod));
+    const container = runtime === undefined ? undefined : latestContainer(runtime, containerName);
+    if (container?.state !== "running") {
+      const missing =
+        kind === "exec"
+          ? `container not found (${JSON.stringify(containerName)})`
+          : `container ${containerName} not found in pod ${name}_${namespace}`;
+      return refuseUpgrade(socket, 500, missing);
+    }
+    const makeURL =
+      kind === "exec"
+        ? () => cri.exec({ containerId: container.id, cmd: query.getAll("command"), ...wanted })
+        : () => cri.attach({ containerId: container.id, ...wanted });
+    return this.#upgrades.serveCommand(upgrade, wanted, makeURL);
+  }
+
+  #pod(namespace: string, name: string, uid?: string): corev1.Pod | undefined {
+    return this.ports
+      .pods()
+      .find((pod) => podNamespace(pod) === namespace && pod.metadata?.name === name && (uid === undefined || podUID(pod) === uid));
+  }
+}

@@ -1,0 +1,58 @@
+// /stats/summary: usage as one JSON document. Source: k8s.io/kubelet pkg/apis/stats/v1alpha1.
+import { formatTime as time } from "../../pods/core/time-text.js";
+import type { CPUUsage, FileSystemUsage, LinkUsage, MemoryUsage, NodeUsage, PodUsage } from "./usage.js";
+
+export function summary(node: NodeUsage, pods: readonly PodUsage[]): unknown {
+  return {
+    node: {
+      nodeName: node.name,
+      startTime: time(node.bootedAtMs),
+      cpu: cpu(node.cpu),
+      memory: memory(node.memory),
+      ...network(node.cpu.atMs, node.links, node.defaultLink),
+      ...(node.fs !== undefined && { fs: fileSystem(node.fs) }),
+      ...(node.imageFs !== undefined && { runtime: { imageFs: fileSystem(node.imageFs), containerFs: fileSystem(node.imageFs) } }),
+      ...(node.processes !== undefined && {
+        rlimit: { time: time(node.cpu.atMs), maxpid: node.processes.max, curproc: node.processes.count },
+      }),
+    },
+    pods: pods.map((pod) => ({
+      podRef: { name: pod.name, namespace: pod.namespace, uid: pod.uid },
+      startTime: time(pod.startedAtMs),
+      containers: pod.containers.map((container) => ({
+        name: container.name,
+        startTime: time(container.startedAtMs),
+        ...(container.cpu !== undefined && { cpu: cpu(container.cpu) }),
+        ...(container.memory !== undefined && { memory: memory(container.memory) }),
+        ...(container.rootfs !== undefined && { rootfs: fileSystem(container.rootfs) }),
+        ...(container.logs !== undefined && { logs: fileSystem(container.logs) }),
+      })),
+      ...(pod.cpu !== undefined && { cpu: cpu(pod.cpu) }),
+      ...(pod.memory !== undefined && { memory: memory(pod.memory) }),
+      ...network(pod.cpu?.atMs ?? node.cpu.atMs, pod.links, pod.links[0]?.name),
+      ...(pod.processCount !== undefined && { process_stats: { process_count: pod.processCount } }),
+      ...((pod.volumes ?? []).length > 0 && {
+        volume: pod.volumes?.map(({ claim, ...usage }) => ({ ...fileSystem(usage), pvcRef: claim })),
+      }),
+    })),
+  };
+}
+
+function cpu({ atMs, nanoCores, totalNanoSeconds }: CPUUsage): unknown {
+  return { time: time(atMs), usageNanoCores: nanoCores, usageCoreNanoSeconds: totalNanoSeconds };
+}
+
+function memory({ atMs, ...amounts }: MemoryUsage): unknown {
+  return { time: time(atMs), ...amounts };
+}
+
+function fileSystem({ atMs, ...amounts }: FileSystemUsage): object {
+  return { time: time(atMs), ...amounts };
+}
+
+function network(atMs: number, links: readonly LinkUsage[], defaultLink: string | undefined): Record<string, unknown> {
+  if (links.length === 0) return {};
+  const interfaces = links.map(({ name, rxBytes, rxErrors, txBytes, txErrors }) => ({ name, rxBytes, rxErrors, txBytes, txErrors }));
+  const chosen = interfaces.find(({ name }) => name === defaultLink) ?? interfaces[0];
+  return { network: { time: time(atMs), ...chosen, interfaces } };
+}

@@ -1,0 +1,24 @@
+// Places inside a read-only volume on which a container mounts others: no runtime can make them there. Upstream: pkg/volume/util/nested_volumes.go.
+import type { corev1 } from "@lenj/proto/k8s";
+import { podContainers } from "../../pods/core/containers.js";
+
+/** Relative to the volume's root, and never outside it. */
+export function nestedMountPoints(pod: corev1.Pod, volume: string): string[] {
+  return podContainers(pod).flatMap(({ container: { volumeMounts = [] } }) => {
+    const wholes = volumeMounts.filter(({ name, subPath, subPathExpr }) => name === volume && !subPath && !subPathExpr).map(folderOf);
+    const folders = volumeMounts.map(folderOf);
+    return wholes.flatMap((whole) =>
+      folders.filter((folder) => folder !== whole && folder.startsWith(whole)).map((folder) => folder.slice(whole.length, -1)),
+    );
+  });
+}
+
+/** With a slash at its end, and without "." and "..". */
+function folderOf({ mountPath }: corev1.VolumeMount): string {
+  const parts: string[] = [];
+  for (const part of mountPath.split("/")) {
+    if (part === "..") parts.pop();
+    else if (part !== "" && part !== ".") parts.push(`${part}/`);
+  }
+  return `/${parts.join("")}`;
+}

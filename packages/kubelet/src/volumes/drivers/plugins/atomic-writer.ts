@@ -1,0 +1,116 @@
+// Writes a set of files so that readers see either all of the old or all of the new ones.
+//
+// A1. User-visible names are symlinks to ..data/<name>; ..data is a symlink to one timestamped folder.
+// A2. The switch is one rename of ..data; a crash before it leaves the old set, after it the new one, and the next
+//     write removes what is left over.
+// A3. Nothing is written when the content is what is there already.
+// Source: pkg/volume/util/atomic_writer.go.
+// A dozen small calls for each file, mostly into memory: waking a thread for each would cost three times as much.
+
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmdirSync,
+  statSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
+import { removeFile, removeTree } from "@lenj/component-base";
+import type { Payload, PayloadFile } from "../../core/payload.js";
+
+/** The link that names the folder whose content is shown. */
+const dataLink = "..data";
+
+export interface Ownership {
+  /** Group of every file, with group read access; undefined: root. */
+  readonly gid?: number | undefined;
+}
+
+/** The name of the folder whose content is shown; undefined before the first write. */
+export function shownIn(folder: string): string | undefined {
+  const link = join(folder, dataLink);
+  return lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(link) : undefined;
+}
+
+/** True when something was written. */
+export function writeAtomically(folder: string, payload: Payload, owner: Ownership = {}): boolean {
+  const before = shownIn(folder);
+  if (before !== undefined && isSame(join(folder, before), payload, owner)) return false;
+  const fresh = mkdtempSync(join(folder, `..${stamp()}.`));
+  chmodSync(fresh, 0o755);
+  for (const [path, file] of payload) {
+    const target = join(fresh, path);
+    if (path.includes("/")) mkdirSync(dirname(target), { recursive: true, mode: 0o755 });
+    writeFileSync(target, file.content, { mode: file.mode });
+    setAccess(target, file, owner);
+  }
+  const staged = join(folder, "..data_tmp");
+  removeFile(staged);
+  symlinkSync(fresh.slice(folder.length + 1), staged);
+  renameSync(staged, join(folder, dataLink));
+  updateVisibleLinks(folder, payload);
+  removeOthers(folder, fresh.slice(folder.length + 1));
+  return true;
+}
+
+function setAccess(path: string, { mode, uid }: PayloadFile, owner: Ownership): void {
+  // writeFile's mode is subject to the umask.
+  chmodSync(path, effectiveMode(mode, owner));
+  if (owner.gid !== undefined || uid !== undefined) chownSync(path, uid ?? 0, owner.gid ?? 0);
+}
+
+// With an fsGroup owner and group may read everything. Source: pkg/volume/volume_linux.go, roMask.
+function effectiveMode(mode: number, owner: Ownership): number {
+  return owner.gid === undefined ? mode : mode | 0o440;
+}
+
+function isSame(folder: string, payload: Payload, owner: Ownership): boolean {
+  if (!existsSync(folder) || filesBelow(folder).length !== payload.size) return false;
+  for (const [path, file] of payload) {
+    const target = join(folder, path);
+    const status = existsSync(target) ? statSync(target) : undefined;
+    if (status === undefined || (status.mode & 0o777) !== effectiveMode(file.mode, owner)) return false;
+    if (Buffer.compare(readFileSync(target), file.content) !== 0) return false;
+  }
+  return true;
+}
+
+function filesBelow(folder: string, prefix = ""): string[] {
+  const entries = readdirSync(join(folder, prefix), { withFileTypes: true });
+  return entries.flatMap((entry) => (entry.isDirectory() ? filesBelow(folder, join(prefix, entry.name)) : [join(prefix, entry.name)]));
+}
+
+function updateVisibleLinks(folder: string, payload: Payload): void {
+  const wanted = new Set([...payload.keys()].map((path) => path.split("/")[0] as string));
+  for (const name of wanted) {
+    const link = join(folder, name);
+    const status = lstatSync(link, { throwIfNoEntry: false });
+    if (status?.isSymbolicLink() === true) continue;
+    // A sub-path that was mounted before its key existed left a folder, which is empty: volumes like these are read-only.
+    if (status?.isDirectory() === true) rmdirSync(link);
+    symlinkSync(join(dataLink, name), link);
+  }
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    if (entry.isSymbolicLink() && !entry.name.startsWith("..") && !wanted.has(entry.name)) unlinkSync(join(folder, entry.name));
+  }
+}
+
+function removeOthers(folder: string, kept: string): void {
+  for (const name of readdirSync(folder)) {
+    if (/^\.\.\d{4}_/.test(name) && name !== kept) removeTree(join(folder, name));
+  }
+}
+
+function stamp(): string {
+  return new Date().toISOString().slice(0, 19).replace(/[-:T]/g, "_");
+}

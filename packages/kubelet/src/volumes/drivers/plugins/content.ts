@@ -1,0 +1,33 @@
+// Volumes whose files are made from API objects: configMap, secret, downwardAPI, projected.
+//
+// Their content changes as a whole (atomic-writer.ts). Secrets and tokens are kept in memory and never reach the disk.
+import { existsSync } from "node:fs";
+import { mkdir, realpath } from "node:fs/promises";
+import { podUID } from "../../../pods/core/identity.js";
+import { nestedMountPoints } from "../../core/nested-mounts.js";
+import { volumePayload } from "../../core/payload.js";
+import { type ContentSources, payloadSources } from "../../payload-sources.js";
+import type { VolumePlugin } from "../../plugin.js";
+import type { MemoryFolders } from "../memory-folders.js";
+import { shownIn, writeAtomically } from "./atomic-writer.js";
+
+/** `memory`: where files are that must not reach the disk; undefined: they may. */
+export function contentPlugin(from: ContentSources, memory?: MemoryFolders): VolumePlugin {
+  return {
+    async find({ folder }) {
+      return shownIn(folder) === undefined ? undefined : { path: await realpath(folder), isReadOnly: true };
+    },
+
+    async setUp(request) {
+      const { volume, facts, folder } = request;
+      const payload = volumePayload(volume, await payloadSources(from, request));
+      if (memory === undefined) await mkdir(folder, { recursive: true });
+      const path = memory === undefined ? folder : await memory.ensure(podUID(facts.pod), folder);
+      writeAtomically(path, payload, { gid: facts.pod.spec?.securityContext?.fsGroup });
+      // What the content has is a place to mount on already.
+      for (const point of nestedMountPoints(facts.pod, volume.name))
+        if (!existsSync(`${path}/${point}`)) await mkdir(`${path}/${point}`, { recursive: true, mode: 0o755 });
+      return { path, isReadOnly: true };
+    },
+  };
+}

@@ -1,0 +1,65 @@
+// Where the volumes of a machine's pods lie.
+//
+// Owns:  <root>/pods/<uid> and every mount below it.
+// V4. A pod's folder is removed only when nothing is mounted below it any more.
+import { existsSync, mkdirSync } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { ApiClient } from "@lenj/client";
+import { removeTree } from "@lenj/component-base";
+import { claimPlugin } from "../claim.js";
+import type { CSIVolumes } from "../csi/csi-volumes.js";
+import { inlinePlugin } from "../csi/inline-plugin.js";
+import type { ContentSources } from "../payload-sources.js";
+import type { VolumePlace } from "../plugin.js";
+import { fileSystems } from "./file-systems.js";
+import { MemoryFolders } from "./memory-folders.js";
+import { unmountBelow } from "./mounts.js";
+import { contentPlugin } from "./plugins/content.js";
+import { emptyDirPlugin } from "./plugins/empty-dir.js";
+import { hostPathPlugin, prepareHostPath } from "./plugins/host-path.js";
+import { mountSubPath, readVolumeFile } from "./sub-path.js";
+
+export function openVolumeDisk(
+  rootDirectory: string,
+  { csi, client, ...sources }: ContentSources & { readonly csi: CSIVolumes; readonly client: ApiClient },
+): VolumePlace {
+  const pods = join(rootDirectory, "pods");
+  const memory = new MemoryFolders(rootDirectory);
+  const onDisk = contentPlugin(sources);
+  const inMemory = contentPlugin(sources, memory);
+  return {
+    plugins: {
+      "host-path": hostPathPlugin,
+      "empty-dir": emptyDirPlugin,
+      configmap: onDisk,
+      secret: inMemory,
+      "downward-api": onDisk,
+      projected: inMemory,
+      csi: inlinePlugin(csi),
+      claim: claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, machine: { csi, fileSystems, client } }),
+    },
+    folderOf: (uid) => join(pods, uid, "volumes"),
+    makeParent: async (path) => void mkdirSync(dirname(path), { recursive: true }),
+    remove: async (uid) => {
+      const folder = join(pods, uid);
+      // A container's view of a part of a volume keeps the volume busy.
+      const subPaths = join(folder, "volume-subpaths");
+      if (existsSync(subPaths)) await unmountBelow(subPaths);
+      await csi.tearDown(uid, new AbortController().signal);
+      await unmountBelow(folder);
+      memory.remove(uid);
+      // Only here can a pod have written much.
+      const written = join(folder, "volumes", "kubernetes.io~empty-dir");
+      if (existsSync(written)) await rm(written, { recursive: true, force: true });
+      removeTree(folder);
+    },
+    present: () => readdir(pods).catch(() => []),
+    mountSubPath: async ({ uid, path, subPath, volumeName, containerName, position }) => {
+      const target = join(pods, uid, "volume-subpaths", volumeName, containerName, String(position));
+      await mountSubPath(path, subPath, target);
+      return target;
+    },
+    readFile: readVolumeFile,
+  };
+}

@@ -1,0 +1,2 @@
+/** @deprecated Import @lenj/scheduler-framework. */
+export * from "@lenj/scheduler-framework";

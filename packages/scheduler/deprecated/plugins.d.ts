@@ -1,0 +1,2 @@
+/** @deprecated Import @lenj/scheduler-framework/plugins. */
+export * from "@lenj/scheduler-framework/plugins";
