@@ -64,6 +64,9 @@ const name = (t) => {
   return p.join(" ");
 };
 
+// An ordinary user's PATH lacks the directories of ip, nft and mkfs.
+process.env.PATH += ":/usr/sbin:/sbin";
+
 const { NODE_EXTRA_CA_CERTS: authorities } = process.env;
 /** Each Node.js that a test starts would parse them, for longer than the rest of its start takes. Only a file that speaks of npm needs them. */
 function passAuthoritiesOn(path) {
@@ -99,6 +102,7 @@ async function run({ path, config, globalConfig }) {
   }
   await import(`${pathToFileURL(compiledPath(path))}?run=${++n}`);
   const res = await circus.run();
+  process.emit("testFileEnd");
   jest.restoreAllMocks();
   timers.useRealTimers();
   const testResults = res.testResults.map((t) => ({
