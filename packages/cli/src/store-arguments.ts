@@ -1,5 +1,5 @@
 // Which of the store's commands ask a running member, and with what a lab's are asked. Pure.
-import type { LabPaths } from "@lenj/lab/topology/topology";
+import type { LabPaths } from "@lenj/lab/topology/config";
 
 /** Whether these arguments of `lenj store` ask a cluster without saying which. */
 export function needsEndpoints(args: readonly string[]): boolean {

@@ -2,7 +2,7 @@
 
 import type { LabStatus } from "@lenj/lab/api/control";
 import { suggest } from "@lenj/lab/text/suggest";
-import type { LabConfig } from "@lenj/lab/topology/topology";
+import type { LabConfig } from "@lenj/lab/topology/config";
 import type { Experiment, Fault, FaultVerb } from "./experiment.js";
 import type { FieldPath, FileProblem } from "./file-problems.js";
 

@@ -1,5 +1,5 @@
 // An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
-import { plural } from "@lenj/lab/topology/topology";
+import { plural } from "@lenj/lab/text/plural";
 import type { Experiment } from "./experiment.js";
 import { seconds, type Verdict, type Violation } from "./judge.js";
 import type { ExperimentRecord, TimelineEntry } from "./record.js";

@@ -10,9 +10,9 @@ import { createApiClient, formatKubeconfig, loadKubeconfig } from "@lenj/client"
 import { Command, InvalidArgumentError } from "commander";
 import { ensureObject } from "./backends/drivers/ensure-object.js";
 import { findLab } from "./state/drivers/lab-state.js";
-import { ensureCredentials, makeNodeCredentials } from "./state/drivers/pki.js";
+import { ensureCredentials, issueNodeCredentials } from "./state/drivers/pki.js";
 import { clusterObjects } from "./topology/cluster-objects.js";
-import type { LabConfig, LabPaths } from "./topology/topology.js";
+import type { LabConfig, LabPaths } from "./topology/config.js";
 
 const retryMs = 500;
 const exportedKeys = ["ca.crt", "admin.crt", "admin.key"];
@@ -39,7 +39,7 @@ program
   .requiredOption("--name <name>", "the node's name")
   .requiredOption("--address <address>", "its address")
   .action(({ state, ...node }: { state: string; name: string; address: string }) =>
-    makeNodeCredentials({ pki: `${state}/pki`, kubeconfigs: `${state}/kubeconfigs` }, node, new SystemClock().wallMs()),
+    issueNodeCredentials({ pki: `${state}/pki`, kubeconfigs: `${state}/kubeconfigs` }, node, new SystemClock().wallMs()),
   );
 
 program
@@ -167,12 +167,12 @@ async function addAddons({ kubeconfig }: { kubeconfig: string }): Promise<void> 
 }
 
 async function runRegistry({ folder, address, port }: { folder: string; address: string; port: number }): Promise<void> {
-  const [{ ensureOwnImages }, { ImageStore }, { serveRegistry }] = await Promise.all([
-    import("@lenj/images/drivers/build"),
-    import("@lenj/images/drivers/image-store"),
-    import("@lenj/images/drivers/registry"),
+  const [{ ensureBuiltInImages }, { ImageStore }, { serveRegistry }] = await Promise.all([
+    import("@lenj/images/build"),
+    import("@lenj/images/store"),
+    import("@lenj/images"),
   ]);
-  const made = await ensureOwnImages(new ImageStore(folder));
+  const made = await ensureBuiltInImages(new ImageStore(folder));
   for (const name of made) process.stdout.write(`made ${name}\n`);
   const close = await serveRegistry({ address, port, folder });
   process.stdout.write(`serving images on ${address}:${port}\n`);

@@ -21,7 +21,7 @@ const inPackage = (name: string, files: readonly string[]): string[] => files.ma
 export const starters: readonly string[] = inPackage("envtest", ["bin/etcd", "bin/kube-apiserver", "bin/kubectl"]);
 
 /** Commands of `lenj` that import hundreds of files. */
-export const heavyCommands: readonly string[] = inPackage("cli", ["commands/up", "commands/why"]);
+export const heavyCommands: readonly string[] = inPackage("cli", ["actions/up", "actions/why"]);
 
 /** Those that only a lab starts. */
 export const labPrograms: readonly string[] = [

@@ -11,7 +11,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     .option("-o, --output <form>", "text or json", "text")
     .option("-w, --watch", "go on showing it until Ctrl-C", false)
     .action(async (options: { output: string; watch: boolean }) => {
-      const { status } = await import("../commands/status.js");
+      const { status } = await import("../actions/status.js");
       await status({ state: context.state(), ...options });
     });
 
@@ -20,7 +20,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     .description("show the lab in the browser: stores, nodes, pods, what flows between them, and buttons to break things")
     .option("--port <port>", "port on 127.0.0.1 (default: a free one)", parseCount)
     .action(async (options: { port?: number }) => {
-      const { dashboard } = await import("../commands/dashboard.js");
+      const { dashboard } = await import("../actions/dashboard.js");
       await dashboard({ state: context.state(), ...options });
     });
 
@@ -37,7 +37,7 @@ export function addLook(program: Command, context: ProgramContext): void {
       [],
     )
     .action(async (file: string, options: { seed?: number; report: string[] }) => {
-      const { runExperimentFile } = await import("../commands/experiment.js");
+      const { runExperimentFile } = await import("../actions/experiment.js");
       process.exitCode = await runExperimentFile(file, { state: context.state(), ...options });
     });
 
@@ -47,7 +47,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     .option("-f, --follow", "go on as more happens", false)
     .option("--tail <lines>", "last lines to show; -1 for all", "-1")
     .action(async (options: { follow: boolean; tail: string }) => {
-      const { events } = await import("../commands/logs.js");
+      const { events } = await import("../actions/logs.js");
       await events({ state: context.state(), ...options });
     });
 
@@ -57,7 +57,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     .option("-f, --follow", "go on as it writes more", false)
     .option("--tail <lines>", "last lines to show; -1 for all", "-1")
     .action(async (name: string, options: { follow: boolean; tail: string }) => {
-      const { logs } = await import("../commands/logs.js");
+      const { logs } = await import("../actions/logs.js");
       await logs(name, { state: context.state(), ...options });
     });
 
@@ -66,7 +66,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     .description("say why something is as it is: pod/NAME, deployment/NAME, pvc/NAME, service/NAME, ingress/NAME, node/NAME, ...")
     .option("-n, --namespace <name>", "its namespace", "default")
     .action(async (about: string, options: { namespace: string }) => {
-      const { why } = await importBundled("cli/dist/commands/why.js", () => import("../commands/why.js"));
+      const { why } = await importBundled("cli/dist/actions/why.js", () => import("../actions/why.js"));
       await why(about, { state: context.state(), ...options });
     });
 
@@ -74,7 +74,7 @@ export function addLook(program: Command, context: ProgramContext): void {
     .command("place <files...>")
     .description("say where new pods would go in a cluster that is only files: kubectl get nodes,pods -A -o yaml, and manifests")
     .action(async (files: string[]) => {
-      const { place } = await import("../commands/place.js");
+      const { place } = await import("../actions/place.js");
       place(files);
     });
 }

@@ -72,7 +72,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .option("--no-pull-through", "end that: only `lenj image pull` and `load` bring images; kept for later starts")
     .option("--config <file>", "read options from a YAML file, by the names of their flags, such as node-memory: 2Gi; flags count for more")
     .action(async (given: Record<string, unknown>, command: Command) => {
-      const { up } = await importBundled("cli/dist/commands/up.js", () => import("../commands/up.js"));
+      const { up } = await importBundled("cli/dist/actions/up.js", () => import("../actions/up.js"));
       const { config, nodeMemory, nodeDisk, evictionAfter, nodeGroup: nodeGroups, ...rest } = withSettings(given, command);
       await up({
         // Whole test suites say so once for all their labs.
@@ -91,7 +91,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .description("end everything of the lab")
     .option("--purge", "also delete the lab's state; files that Lenj did not create are kept", false)
     .action(async (options: { purge: boolean }) => {
-      const { down } = await import("../commands/down.js");
+      const { down } = await import("../actions/down.js");
       await down({ state: context.state(), ...options });
     });
 
@@ -102,7 +102,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .option("--address <address>", "where that machine finds this one, with a port if it is to be another than the api-server's")
     .addOption(new Option("--ttl <duration>", "how long the token is valid").argParser(parseLifetime).default(86_400_000, "24h"))
     .action(async (options: { address?: string; ttl: number }) => {
-      const { createToken } = await import("../commands/token.js");
+      const { createToken } = await import("../actions/token.js");
       await createToken({
         state: context.state(),
         ttlMs: options.ttl,
@@ -119,7 +119,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .option("--discovery-token-ca-cert-hash <hash>", "of the lab's authority, so that no other is believed; may be repeated", gatherTexts)
     .option("--node-name <name>", "name of the node (default: the machine's host name)")
     .action(async (server: string | undefined, options: { token?: string; discoveryTokenCaCertHash?: string[]; nodeName?: string }) => {
-      const { join } = await import("../commands/join.js");
+      const { join } = await import("../actions/join.js");
       const { discoveryTokenCaCertHash: hashes = [], ...rest } = options;
       await join({ state: context.state(), hashes, ...rest, ...(server === undefined ? {} : { server }) });
     });
@@ -128,7 +128,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .command("list")
     .description("list your labs")
     .action(async () => {
-      const { list } = await import("../commands/list.js");
+      const { list } = await import("../actions/list.js");
       list();
     });
 
@@ -146,20 +146,20 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
   snapshot
     .command("save <name>")
     .description("save what the cluster and its volumes hold now")
-    .action(async (name: string) => (await import("../commands/snapshot.js")).save(name, { state: context.state() }));
+    .action(async (name: string) => (await import("../actions/snapshot.js")).save(name, { state: context.state() }));
   snapshot
     .command("list")
     .description("list them")
-    .action(async () => (await import("../commands/snapshot.js")).list({ state: context.state() }));
+    .action(async () => (await import("../actions/snapshot.js")).list({ state: context.state() }));
   snapshot
     .command("remove <snapshot>")
     .description("forget one")
-    .action(async (name: string) => (await import("../commands/snapshot.js")).remove(name, { state: context.state() }));
+    .action(async (name: string) => (await import("../actions/snapshot.js")).remove(name, { state: context.state() }));
 
   program
     .command("rewind <snapshot>")
     .description("take the lab back to a snapshot; its processes and pods start anew")
-    .action(async (name: string) => (await import("../commands/snapshot.js")).rewind(name, { state: context.state() }));
+    .action(async (name: string) => (await import("../actions/snapshot.js")).rewind(name, { state: context.state() }));
 
   program
     .command("fork <snapshot>")
@@ -169,7 +169,7 @@ export function addLifecycle(program: Command, context: ProgramContext): void {
     .action(async (name: string, options: { state?: string; name?: string }) => {
       const target = options.name === undefined ? options.state : stateOfName(options.name);
       if (target === undefined) throw new Error("Say where the new lab is to be: --state FOLDER or --name NAME");
-      await (await import("../commands/snapshot.js")).fork(name, { state: context.state(), target });
+      await (await import("../actions/snapshot.js")).fork(name, { state: context.state(), target });
     });
 }
 

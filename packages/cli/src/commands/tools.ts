@@ -2,14 +2,14 @@
 import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
 import type { ProgramContext } from "./context.js";
-import { addImageCommands } from "./images.js";
+import { addImageCommands } from "./image.js";
 
 export function addTools(program: Command, context: ProgramContext): void {
   program
     .command("env")
     .description('print export lines for kubectl and etcdctl: eval "$(lenj env)"')
     .action(async () => {
-      const { formatEnvironment } = await import("../commands/kubectl.js");
+      const { formatEnvironment } = await import("../actions/kubectl.js");
       process.stdout.write(formatEnvironment({ state: context.state() }));
     });
 
@@ -17,7 +17,7 @@ export function addTools(program: Command, context: ProgramContext): void {
     .command("examples [folder]")
     .description("put the manual's manifests, experiments and clients into a folder (default: examples)")
     .action(async (folder = "examples") => {
-      const { copyExamples } = await import("../commands/examples.js");
+      const { copyExamples } = await import("../actions/examples.js");
       copyExamples(folder);
     });
 
@@ -30,7 +30,7 @@ export function addTools(program: Command, context: ProgramContext): void {
     .helpOption(false)
     .passThroughOptions()
     .action(async (args: string[]) => {
-      const { kubectl } = await import("../commands/kubectl.js");
+      const { kubectl } = await import("../actions/kubectl.js");
       process.exitCode = await kubectl(args, { state: context.state() });
     });
 
@@ -51,7 +51,7 @@ export function addTools(program: Command, context: ProgramContext): void {
     .helpOption(false)
     .passThroughOptions()
     .action(async (args: string[]) => {
-      const { store } = await import("../commands/store.js");
+      const { store } = await import("../actions/store.js");
       process.exitCode = await store(args.length === 0 ? ["--help"] : args, { state: context.state() });
     });
 
@@ -62,14 +62,14 @@ export function addTools(program: Command, context: ProgramContext): void {
     .option("--file <file>", "kubeconfig to change (default: ~/.kube/config)")
     .option("--no-switch", "leave the current context as it is")
     .action(async (options: { file?: string; switch: boolean }) => {
-      const { mergeIntoKubeconfig } = await import("../commands/kubeconfig.js");
+      const { mergeIntoKubeconfig } = await import("../actions/kubeconfig.js");
       mergeIntoKubeconfig({ state: context.state(), ...options });
     });
   kubeconfig
     .command("remove")
     .description("take it out again")
     .action(async () => {
-      const { removeFromKubeconfig } = await import("../commands/kubeconfig.js");
+      const { removeFromKubeconfig } = await import("../actions/kubeconfig.js");
       removeFromKubeconfig({ state: context.state() });
     });
 
@@ -86,7 +86,7 @@ export function addTools(program: Command, context: ProgramContext): void {
     .helpOption(false)
     .passThroughOptions()
     .action(async (words: string[]) => {
-      const { completeWords } = await import("../commands/complete.js");
+      const { completeWords } = await import("../actions/complete.js");
       process.stdout.write(completeWords(program, words, context));
     });
 }

@@ -66,7 +66,7 @@ const programs = [
 ];
 
 /** Builds whatever image the store lacks. Returns the names that it made. */
-export async function ensureOwnImages(store: ImageStore): Promise<string[]> {
+export async function ensureBuiltInImages(store: ImageStore): Promise<string[]> {
   // The images are the machine's node binary and what is listed here: another node or list means other images.
   const recipe = createHash("sha256")
     .update(programs.join())

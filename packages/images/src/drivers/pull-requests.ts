@@ -8,7 +8,7 @@ import type { ServerResponse } from "node:http";
 import type { Descriptor } from "./image-store.js";
 
 /** Credentials from a pod's imagePullSecrets. */
-export interface PodLogin {
+export interface PodCredentials {
   readonly username: string;
   readonly password: string;
 }
@@ -16,7 +16,7 @@ export interface PodLogin {
 export interface PullRequest {
   /** Full name, with either a tag or a digest. */
   readonly name: string;
-  readonly login?: PodLogin | undefined;
+  readonly login?: PodCredentials | undefined;
 }
 
 /** "unreachable": the registry said nothing about the name. "disabled": no helper runs, so nobody was asked. */
@@ -27,12 +27,12 @@ export type PullResult = { readonly manifest: Descriptor } | { readonly failure:
 /** Further requests fail, and their kubelets retry. */
 const pendingMax = 1_000;
 
-export const hashLogin = ({ username, password }: PodLogin): string =>
+export const hashLogin = ({ username, password }: PodCredentials): string =>
   createHash("sha256")
     .update(JSON.stringify([username, password]))
     .digest("hex");
 
-export class ImageWishes {
+export class PullRequestQueue {
   readonly #pending = new Map<string, (result: PullResult) => void>();
   #helper: ServerResponse | undefined;
   #count = 0;

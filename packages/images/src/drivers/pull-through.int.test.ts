@@ -13,7 +13,7 @@ import { FaultyProxy, makeCertificates, type PushedImage, RealRegistry, registry
 import { ImageStore } from "./image-store.js";
 import { findPreloaded } from "./manifest-lookup.js";
 import { pullForNode, pullImage } from "./pull.js";
-import type { PodLogin } from "./pull-requests.js";
+import type { PodCredentials } from "./pull-requests.js";
 import { serveRegistry } from "./registry.js";
 
 jest.setTimeout(120_000);
@@ -42,7 +42,7 @@ const requestsFor = ({ layers }: PushedImage) => proxy.requests.filter(({ url })
 const pullByCommand = (name: string): Promise<string> => pullImage(name, { store, signal, onProgress: () => {} });
 
 /** Reads the whole image as a node does, and returns its digest. Like a lab's node, it cannot reach the image's registry. */
-async function pullOnNode(name: string, login?: PodLogin): Promise<string> {
+async function pullOnNode(name: string, login?: PodCredentials): Promise<string> {
   const reference = parseImageReference(name);
   const hosts = [
     { base: mirror, isMirror: true, forwardsCredentials: true },

@@ -4,11 +4,13 @@ import { RegistryClient, RegistryError, resolveRemoteImage, serverOf } from "@le
 import { loginFor } from "./docker-credentials.js";
 import { settingsFor } from "./docker-settings.js";
 import { type Descriptor, type ImageStore, mediaTypes, type NamedImage, normalizeImageName } from "./image-store.js";
-import { hashLogin, type PodLogin, type PullRequest, type PullResult } from "./pull-requests.js";
+import { hashLogin, type PodCredentials, type PullRequest, type PullResult } from "./pull-requests.js";
 
 const blobsAtOnce = 3;
 /** Remembered for one name. Pods with other credentials need the registry. */
 const loginsMax = 100;
+
+export { loginFor };
 
 export interface PullOptions {
   readonly store: ImageStore;
@@ -44,7 +46,7 @@ export async function pullForNode({ name, login }: PullRequest, options: PullOpt
   }
 }
 
-function recordPull(current: NamedImage | undefined, manifest: Descriptor, login: PodLogin | undefined): NamedImage {
+function recordPull(current: NamedImage | undefined, manifest: Descriptor, login: PodCredentials | undefined): NamedImage {
   // Loaded while the pull was running.
   if (current !== undefined && current.origin !== "pull" && current.origin !== "cache") return current;
   const origin = current?.origin ?? "cache";
@@ -54,7 +56,7 @@ function recordPull(current: NamedImage | undefined, manifest: Descriptor, login
 }
 
 /** A pod's credentials replace those of the host, so that wrong ones fail. */
-async function withClient<T>(name: string, login: PodLogin | undefined, work: (client: RegistryClient) => Promise<T>): Promise<T> {
+async function withClient<T>(name: string, login: PodCredentials | undefined, work: (client: RegistryClient) => Promise<T>): Promise<T> {
   const reference = parseImageReference(name);
   const credentials = login === undefined ? loginFor(reference.registry) : { ...login, identityToken: "", registryToken: "" };
   const client = RegistryClient.open(reference, credentials, settingsFor(serverOf(reference.registry)));

@@ -8,7 +8,7 @@ import { requestURL } from "@lenj/component-base";
 import { isSha256 } from "@lenj/runtime/core";
 import { ImageStore } from "./image-store.js";
 import { findPreloaded, lookUpManifest, type Pull } from "./manifest-lookup.js";
-import type { PodLogin } from "./pull-requests.js";
+import type { PodCredentials } from "./pull-requests.js";
 
 export interface RegistryOptions {
   readonly address: string;
@@ -79,7 +79,7 @@ async function sendManifest(
   else sendError(response, 502, "UNKNOWN", result.message);
 }
 
-function loginOf(request: IncomingMessage): PodLogin | undefined {
+function loginOf(request: IncomingMessage): PodCredentials | undefined {
   const encoded = /^Basic (.+)$/i.exec(request.headers.authorization ?? "")?.[1];
   if (encoded === undefined) return undefined;
   const [username = "", ...password] = Buffer.from(encoded, "base64").toString("utf8").split(":");

@@ -1,15 +1,15 @@
 // Several components in one process, for compact labs. Its argument is their list as JSON; each keeps its own flags, identity and log.
 import { type ComponentDefinition, type FlagSpecs, type PreparedComponent, prepareComponent, runTogether } from "@lenj/component-base";
-import type { Lodger, LodgerKind } from "../topology/compact.js";
+import type { ColocatedComponent, ColocatedKind } from "../topology/compact.js";
 
-type Prepare = (lodger: Lodger) => Promise<PreparedComponent | undefined>;
+type Prepare = (lodger: ColocatedComponent) => Promise<PreparedComponent | undefined>;
 
 function from<F extends FlagSpecs>(load: () => Promise<{ readonly component: ComponentDefinition<F> }>): Prepare {
   return async ({ args, logFile }) =>
     prepareComponent({ ...(await load()).component, commandLine: args, logging: () => ({ outputs: [logFile] }) });
 }
 
-const preparers: Readonly<Record<LodgerKind, Prepare>> = {
+const preparers: Readonly<Record<ColocatedKind, Prepare>> = {
   "controller-manager": from(() => import("@lenj/controller-manager/component")),
   scheduler: from(() => import("@lenj/scheduler/component")),
   dns: from(() => import("@lenj/dns/component")),
@@ -18,5 +18,5 @@ const preparers: Readonly<Record<LodgerKind, Prepare>> = {
   proxy: from(() => import("@lenj/proxy/component")),
 };
 
-const lodgers = JSON.parse(process.argv[2] ?? "[]") as readonly Lodger[];
+const lodgers = JSON.parse(process.argv[2] ?? "[]") as readonly ColocatedComponent[];
 await runTogether(await Promise.all(lodgers.map((lodger) => preparers[lodger.kind](lodger))));

@@ -7,7 +7,7 @@ import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
 import { ControlClient } from "../api/drivers/control-client.js";
 import { relay } from "../backends/namespaces/network/drivers/relay.js";
-import { MachineKeeper } from "../remote-hosts/drivers/machine-keeper.js";
+import { RemoteHostController } from "../remote-hosts/drivers/controller.js";
 import { readLab } from "../state/drivers/lab-state.js";
 
 const logger = createLogger({ component: "lenj-machines", format: "json", level: "info" });
@@ -34,4 +34,6 @@ process.send?.({}, () => process.disconnect());
 
 const [clock, random] = [new SystemClock(), new SystemRandom()];
 const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock });
-await new MachineKeeper({ lab, address: joinAddress.address, control, client, clock, random, logger }).run(new AbortController().signal);
+await new RemoteHostController({ lab, address: joinAddress.address, control, client, clock, random, logger }).run(
+  new AbortController().signal,
+);

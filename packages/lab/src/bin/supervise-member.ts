@@ -2,7 +2,7 @@
 import { delay, SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
-import { ImageWishes } from "@lenj/images/drivers/pull-requests";
+import { PullRequestQueue } from "@lenj/images";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { LabStatus } from "../api/control.js";
 import { serveControl } from "../api/drivers/control-server.js";
@@ -11,7 +11,7 @@ import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import type { Lab } from "../state/drivers/lab-state.js";
-import type { Member } from "../topology/topology.js";
+import type { Member } from "../topology/config.js";
 
 const pollMs = 200;
 
@@ -38,7 +38,7 @@ export async function superviseMember({ config, paths }: Lab, onListening: () =>
   const closeControl = await serveControl(`${paths.sockets}/control.sock`, {
     supervisor,
     status,
-    wishes: new ImageWishes(),
+    wishes: new PullRequestQueue(),
     progress: () => progress.follow(),
     stop: () => stop.abort(new Error("Asked to stop")),
     ports: { serve: (response) => void response.writeHead(404).end() },

@@ -3,8 +3,7 @@ import type { Server } from "node:net";
 import { SystemClock, SystemRandom } from "@lenj/base";
 import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
-import { ImageWishes } from "@lenj/images/drivers/pull-requests";
-import { serveRegistry } from "@lenj/images/drivers/registry";
+import { PullRequestQueue, serveRegistry } from "@lenj/images";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { LabStatus, SupervisorStart } from "../api/control.js";
 import { serveControl } from "../api/drivers/control-server.js";
@@ -22,8 +21,10 @@ import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js"
 import { EventLog } from "../events/drivers/event-log.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
+import { plural } from "../text/plural.js";
+import { addressPlan } from "../topology/addresses.js";
+import { nodesOf } from "../topology/nodes.js";
 import { formatPublishedPort, publishedListener } from "../topology/published-port.js";
-import { fabric, nodesOf, plural } from "../topology/topology.js";
 import { superviseMember } from "./supervise-member.js";
 
 const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
@@ -62,7 +63,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       return undefined;
     }
   };
-  const wishes = new ImageWishes();
+  const wishes = new PullRequestQueue();
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
   supervisor.addCloser(() => ports.close());
   const groupNodes = new GroupNodes({ supervisor, client, clock, signal: stop.signal });
@@ -88,8 +89,8 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     await supervisor.buildWorld();
     supervisor.addCloser(
       await serveRegistry({
-        address: fabric.address,
-        port: fabric.registryPort,
+        address: addressPlan.address,
+        port: addressPlan.registryPort,
         folder: `${paths.state}/registry`,
         advice: imageAdvice,
         fetch: (request) => wishes.want(request),

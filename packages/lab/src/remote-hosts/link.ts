@@ -3,61 +3,47 @@
 // K1. Each such node has an address and a network identifier that no other has, for as long as the lab remembers it.
 // K2. The lab alone decides them; of what the node says only the address of its machine counts.
 import { isIPv4 } from "node:net";
-import type { ClockSpeed } from "@lenj/base";
-import { fabric } from "../topology/topology.js";
+import { addressPlan } from "../topology/addresses.js";
+import type { RemoteLink } from "../topology/config.js";
 
 /** On a Node, by the node: where its machine is reached from the lab's. */
-export const machineAnnotation = "lab.lenj.dev/machine";
-/** On a Node, by the lab: a MachineLink. */
+export const hostAddressAnnotation = "lab.lenj.dev/machine";
+/** On a Node, by the lab: a RemoteLink. */
 export const linkAnnotation = "lab.lenj.dev/link";
 /** On a Node: its pods do not see the folders of the lab's machine. */
-export const machineLabel = "lab.lenj.dev/other-machine";
-
-/** What a node on another machine is told of the lab. */
-export interface MachineLink {
-  /** Network identifier and UDP port of the VXLAN. */
-  readonly id: number;
-  readonly port: number;
-  /** The node's address on the lab's network. */
-  readonly address: string;
-  /** Where the cluster's own processes find an api-server on that network. */
-  readonly apiserver: string;
-  readonly podCIDR: string;
-  readonly hasIPv6?: true;
-  readonly clock?: ClockSpeed;
-}
+export const remoteHostLabel = "lab.lenj.dev/other-machine";
 
 /** What the lab remembers of such a node. */
-export interface Machine {
+export interface RemoteHost {
   readonly ordinal: number;
   readonly id: number;
   /** Of the machine, on the network that it shares with the lab's. */
   readonly address: string;
 }
 
-export type Machines = Readonly<Record<string, Machine>>;
+export type RemoteHosts = Readonly<Record<string, RemoteHost>>;
 
 /** Assigned to VXLAN by IANA. */
 export const vxlanPort = 4789;
 const idMax = 0xff_ffff;
-export const machinesMax = 250;
+export const remoteHostsMax = 250;
 
-export const machineNodeAddress = (ordinal: number): string => `10.200.2.${ordinal}`;
+export const remoteNodeAddress = (ordinal: number): string => `10.200.2.${ordinal}`;
 /** Of the supervisor there, which asks for its node. */
-export const machineBridgeAddress = ({ address }: Pick<MachineLink, "address">): string => `10.200.3.${address.split(".")[3]}`;
+export const remoteBridgeAddress = ({ address }: Pick<RemoteLink, "address">): string => `10.200.3.${address.split(".")[3]}`;
 
 /** The machines with the node's among them; the same object when nothing is new. Undefined: its address is none, or there are too many. */
-export function rememberMachine(
-  machines: Machines,
+export function registerRemoteHost(
+  machines: RemoteHosts,
   node: { readonly name: string; readonly address: string },
   randomBelow: (bound: number) => number,
-): Machines | undefined {
+): RemoteHosts | undefined {
   if (!isIPv4(node.address)) return undefined;
   const known = machines[node.name];
   if (known?.address === node.address) return machines;
   if (known !== undefined) return { ...machines, [node.name]: { ...known, address: node.address } };
   const taken = new Set(Object.values(machines).map(({ ordinal }) => ordinal));
-  const ordinal = Array.from({ length: machinesMax }, (_, offset) => offset + 1).find((candidate) => !taken.has(candidate));
+  const ordinal = Array.from({ length: remoteHostsMax }, (_, offset) => offset + 1).find((candidate) => !taken.has(candidate));
   if (ordinal === undefined) return undefined;
   // Several labs may be linked with one machine: a random identifier keeps them apart.
   const ids = new Set(Object.values(machines).map(({ id }) => id));
@@ -71,20 +57,20 @@ export const linkDevice = (id: number): string => `lenj-${id.toString(16).padSta
 
 /** Lines for `ip -batch` that make one end of the link. What does not fit into the machines' own network is cut up on its way. */
 export function formatLink(
-  { id, port }: Pick<MachineLink, "id" | "port">,
+  { id, port }: Pick<RemoteLink, "id" | "port">,
   ends: { readonly local: string; readonly remote: string },
 ): string {
   return `link add ${linkDevice(id)} mtu 1500 type vxlan id ${id} local ${ends.local} remote ${ends.remote} dstport ${port} nolearning\n`;
 }
 
 /** Throws Error when the text is no link, or leads out of the lab's network. */
-export function parseLink(text: string): MachineLink {
-  const link = JSON.parse(text) as MachineLink;
+export function parseLink(text: string): RemoteLink {
+  const link = JSON.parse(text) as RemoteLink;
   const isWhole = (value: unknown, max: number): boolean => Number.isInteger(value) && (value as number) > 0 && (value as number) <= max;
-  const isInside = (address: unknown): boolean => typeof address === "string" && isIPv4(address) && address.startsWith(fabricPrefix);
+  const isInside = (address: unknown): boolean => typeof address === "string" && isIPv4(address) && address.startsWith(networkPrefix);
   if (!isWhole(link.id, idMax) || !isWhole(link.port, 65_535) || !isInside(link.address) || !isInside(link.apiserver))
     throw new Error(`The lab sent no link that can be used: ${text}`);
   return link;
 }
 
-const fabricPrefix = `${fabric.address.split(".").slice(0, 2).join(".")}.`;
+const networkPrefix = `${addressPlan.address.split(".").slice(0, 2).join(".")}.`;

@@ -2,7 +2,7 @@
 // volumes. Pure.
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import type { discoveryv1 } from "@lenj/proto/k8s";
-import { dnsAddress, fabric } from "./topology.js";
+import { addressPlan, dnsAddress } from "./addresses.js";
 
 const labels = { "k8s-app": "kube-dns", "kubernetes.io/cluster-service": "true", "kubernetes.io/name": "CoreDNS" };
 const namespace = "kube-system";
@@ -70,7 +70,7 @@ function dnsService(): KubeObject {
     { name: "metrics", port: 9153, protocol: "TCP", targetPort: 9153 },
   ];
   // No selector: the dns process is on a host of the fabric, not in a pod.
-  return object("v1", "Service", { name: "kube-dns", namespace, labels }, { spec: { clusterIP: fabric.dnsServiceIP, ports } });
+  return object("v1", "Service", { name: "kube-dns", namespace, labels }, { spec: { clusterIP: addressPlan.dnsServiceIP, ports } });
 }
 
 /** `areReady`: of each replica, whether it answers. */

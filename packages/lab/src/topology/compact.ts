@@ -1,14 +1,14 @@
 // A lab in fewer processes (`lenj up --compact`): the agents of a node share one, and so do controller-manager, scheduler and DNS. Pure.
 //
 // C1. Components keep their names, addresses and flags, so a lab may be compact at one start and not at the next.
-import type { ProcessSpec, Topology } from "./topology.js";
+import type { ProcessSpec, Topology } from "./spec.js";
 
-const lodgerKinds = ["controller-manager", "scheduler", "dns", "runtime", "kubelet", "proxy"] as const;
-export type LodgerKind = (typeof lodgerKinds)[number];
+const colocatedKinds = ["controller-manager", "scheduler", "dns", "runtime", "kubelet", "proxy"] as const;
+export type ColocatedKind = (typeof colocatedKinds)[number];
 
 /** One of several components in a process. */
-export interface Lodger {
-  readonly kind: LodgerKind;
+export interface ColocatedComponent {
+  readonly kind: ColocatedKind;
   readonly args: readonly string[];
   readonly logFile: string;
 }
@@ -19,7 +19,7 @@ const movedHosts = ["scheduler-1", "dns-1"];
 
 export function compacted({ hosts, processes }: Topology): Topology {
   const aliases = hosts.filter(({ name }) => movedHosts.includes(name)).map(({ address }) => address);
-  const canShare = ({ kind, program }: ProcessSpec): boolean => program === undefined && lodgerKinds.some((one) => one === kind);
+  const canShare = ({ kind, program }: ProcessSpec): boolean => program === undefined && colocatedKinds.some((one) => one === kind);
   return {
     hosts: hosts.filter(({ name }) => !movedHosts.includes(name)).map((host) => (host.name === sharedHost ? { ...host, aliases } : host)),
     processes: processes.map((spec) =>

@@ -8,7 +8,7 @@ export interface GroupNode {
   readonly address: string;
 }
 
-export interface MachineRoom {
+export interface HostCapacity {
   readonly cpus: number;
   readonly memoryBytes: number;
   readonly hasCgroups: boolean;
@@ -22,7 +22,7 @@ const takenNames = ["node", "store", "apiserver", "balancer", "scheduler", "cont
 export const realGroupsOf = (texts: readonly string[] = []): NodeGroup[] => texts.map(parseNodeGroup).filter(({ isReal }) => isReal);
 
 /** Why this machine cannot have these groups; undefined: it can. */
-export function realGroupsProblem(groups: readonly NodeGroup[], machine: MachineRoom): string | undefined {
+export function realGroupsProblem(groups: readonly NodeGroup[], machine: HostCapacity): string | undefined {
   for (const group of groups) {
     const { cpus, memoryBytes } = sizeOf(group);
     const said = `node group ${group.name}`;

@@ -1,5 +1,5 @@
 // How Node.js is started for a lab's processes: eighteen of them start at once, and then share a laptop, mostly idle. Pure.
-import type { ProcessSpec } from "./topology.js";
+import type { ProcessSpec } from "./spec.js";
 
 export type ProgramKind = ProcessSpec["kind"] | "ingress" | "supervisor" | "helper";
 

@@ -1,4 +1,7 @@
-import { clusterAddress, type LabConfig, type LabPaths, type ProcessSpec, planTopology, pretendNodeAddresses } from "./topology.js";
+import { clusterAddress, fakeNodeAddresses } from "./addresses.js";
+import type { LabConfig, LabPaths } from "./config.js";
+import type { ProcessSpec } from "./spec.js";
+import { planTopology } from "./topology.js";
 
 const paths: LabPaths = Object.fromEntries(
   ["state", "pki", "logs", "hosts", "kubeconfigs", "sockets"].map((name) => [name, `/lab/${name}`]),
@@ -61,7 +64,7 @@ describe("the plan of a lab", () => {
       expect(rangeOf(name, { pretendNodes: 1_000 })).toBe("--cluster-cidr=10.244.0.0/14");
     expect(find("pretend-nodes", { pretendNodes: 1_000 }).args).toContain("--nodes=1000");
     // As their process gives them out: its certificate is good for these.
-    const addresses = pretendNodeAddresses(1_000);
+    const addresses = fakeNodeAddresses(1_000);
     expect([addresses[0], addresses[253], addresses[254]]).toEqual(["10.200.128.2", "10.200.128.255", "10.200.129.0"]);
   });
 });

@@ -4,7 +4,7 @@ import { request } from "node:http";
 import { createInterface } from "node:readline";
 import type { HostFlow } from "../../backends/namespaces/network/host-flows.js";
 import { descendantsOf } from "../../host/drivers/process-tree.js";
-import { type Lab, readWorldPid } from "../../state/drivers/lab-state.js";
+import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
 import { type LabStatus, type ProgressEvent, sessionHeader } from "../control.js";
 import type { Entrance } from "./tunnels.js";
 
@@ -27,7 +27,7 @@ export class ControlClient {
   constructor(readonly lab: Lab) {}
 
   async isUp(): Promise<boolean> {
-    if (readWorldPid(this.lab) === undefined) return false;
+    if (readLabPid(this.lab) === undefined) return false;
     try {
       await this.#call("GET", "/status");
       return true;
@@ -144,7 +144,7 @@ export class ControlClient {
 
 /** From pids in the lab's pid namespace to pids in this one: the kernel lists both for every process of the lab. */
 function pidTranslation(lab: Lab): ReadonlyMap<number, number> {
-  const world = readWorldPid(lab);
+  const world = readLabPid(lab);
   const processes = world === undefined ? [] : descendantsOf(world);
   return new Map(processes.flatMap(({ pid, nestedPids: [inside] }) => (inside === undefined ? [] : [[inside, pid]])));
 }

@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { dirname } from "node:path";
 import { SystemClock } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
-import type { ImageWishes } from "@lenj/images/drivers/pull-requests";
+import type { PullRequestQueue } from "@lenj/images";
 import { FaultKeeper, type LabChange } from "../../backends/fault-keeper.js";
 import { type Supervisor, UnknownNameError } from "../../backends/namespaces/drivers/supervisor.js";
 import { changeLab, type Parameters } from "../../backends/namespaces/faults/drivers/lab-changes.js";
@@ -22,7 +22,7 @@ export interface ControlHandlers {
   /** Past and future steps of the start; ends with "ready" or "failed". */
   readonly progress: () => AsyncIterable<ProgressEvent>;
   readonly stop: () => void;
-  readonly wishes: ImageWishes;
+  readonly wishes: PullRequestQueue;
   readonly ports: Pick<LoadBalancerPorts, "serve">;
   readonly refusals: Pick<Refusals, "refuse" | "accept">;
   /** Deletes the objects of experiments. Absent on a node that joined another host's lab. */

@@ -1,7 +1,7 @@
 // What happened to a lab, one line each: faults that the user made, and what its processes did. `lenj events` shows it.
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, statSync } from "node:fs";
 import type { Clock } from "@lenj/base";
-import type { LabPaths } from "../../topology/topology.js";
+import type { LabPaths } from "../../topology/config.js";
 
 /** Past this size the file is kept once as events.log.1 when the lab starts. */
 const bytesMax = 8 * 1024 * 1024;

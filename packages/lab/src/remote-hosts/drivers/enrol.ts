@@ -7,9 +7,10 @@ import { type ApiClient, type ClientConfig, createApiClient, formatKubeconfig, i
 import type { KeyedCertificate } from "@lenj/component-base/pki";
 import { type CertificateWish, clientCertificateOf, requestCertificate, servingCertificateOf } from "@lenj/kubelet/identity";
 import type { corev1 } from "@lenj/proto/k8s";
-import { apiserverPorts, type LabPaths } from "../../topology/topology.js";
+import { apiserverPorts } from "../../topology/addresses.js";
+import type { LabPaths, RemoteLink } from "../../topology/config.js";
 import { proxyUser } from "../approval.js";
-import { linkAnnotation, type MachineLink, machineAnnotation, machineLabel, parseLink } from "../link.js";
+import { hostAddressAnnotation, linkAnnotation, parseLink, remoteHostLabel } from "../link.js";
 
 const stepMsMax = 30_000;
 const pollMs = 200;
@@ -60,8 +61,8 @@ async function enrolmentOf(asker: ApiClient, config: ClientConfig, name: string,
 }
 
 /** Says where this machine is; resolves with the link that the lab has made to it. */
-export async function askForLink(client: ApiClient, name: string, address: string, clock: Clock): Promise<MachineLink> {
-  const metadata = { name, annotations: { [machineAnnotation]: address }, labels: { [machineLabel]: "true" } };
+export async function requestLink(client: ApiClient, name: string, address: string, clock: Clock): Promise<RemoteLink> {
+  const metadata = { name, annotations: { [hostAddressAnnotation]: address }, labels: { [remoteHostLabel]: "true" } };
   const found = await client.get<corev1.Node>(resources.nodes, { name }).catch(unlessMissing);
   if (found === undefined) await client.create<corev1.Node>(resources.nodes, { apiVersion: "v1", kind: "Node", metadata });
   else await client.patch(resources.nodes, { name }, { type: "merge", body: { metadata } });
@@ -78,7 +79,7 @@ export async function askForLink(client: ApiClient, name: string, address: strin
 /** Writes what the node's processes need to be known to the lab. */
 export async function writeIdentity(
   { client, clock }: { readonly client: ApiClient; readonly clock: Clock },
-  node: { readonly name: string; readonly link: MachineLink; readonly identity: KeyedCertificate; readonly ca: string },
+  node: { readonly name: string; readonly link: RemoteLink; readonly identity: KeyedCertificate; readonly ca: string },
   paths: LabPaths,
 ): Promise<void> {
   const { name, link, identity, ca } = node;

@@ -22,8 +22,10 @@ import {
   unfinishedSnapshot,
 } from "../../state/drivers/state-directory.js";
 import { recordRevision, revisionsSkipped, unseenRevision } from "../../state/drivers/store-revision.js";
+import { ordinals, storeAddress, storePorts } from "../../topology/addresses.js";
+import type { LabConfig, LabPaths } from "../../topology/config.js";
+import { nodesOf } from "../../topology/nodes.js";
 import type { PublishedPort } from "../../topology/published-port.js";
-import { type LabConfig, type LabPaths, nodesOf, ordinals, storeAddress, storePorts } from "../../topology/topology.js";
 import { FreezeBusyError, whileFrozen } from "./freeze.js";
 
 const unfinishedFork = ".lenj-unfinished-fork";

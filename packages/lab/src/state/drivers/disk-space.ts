@@ -1,5 +1,5 @@
 import { rmSync, statfsSync, writeFileSync } from "node:fs";
-import type { LabPaths } from "../../topology/topology.js";
+import type { LabPaths } from "../../topology/config.js";
 
 const lowBytes = 64 * 2 ** 20;
 const probeBytes = 2 ** 20;

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import type { LabConfig, LabPaths } from "../../topology/topology.js";
+import type { LabConfig, LabPaths } from "../../topology/config.js";
 
 export interface Lab {
   readonly config: LabConfig;
@@ -90,21 +90,21 @@ export function updateLab(paths: LabPaths, change: Partial<LabConfig>): void {
 }
 
 /** Pid, in the machine's view, of the process that holds the lab's namespaces; undefined when none is alive. */
-export function readWorldPid(lab: Lab): number | undefined {
+export function readLabPid(lab: Lab): number | undefined {
   const file = `${lab.paths.state}/world.pid`;
   if (!existsSync(file)) return undefined;
   const pid = Number(readFileSync(file, "utf8"));
   try {
     // A recycled pid belongs to somebody else: only a command line with the lab's name is ours.
-    return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(worldMark(lab.config.id)) ? pid : undefined;
+    return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(labMark(lab.config.id)) ? pid : undefined;
   } catch {
     return undefined;
   }
 }
 
-export function writeWorldPid(lab: Lab, pid: number): void {
+export function writeLabPid(lab: Lab, pid: number): void {
   writeFileSync(`${lab.paths.state}/world.pid`, String(pid));
 }
 
 /** Stands in the command line of the process that holds the lab's namespaces. */
-export const worldMark = (id: string): string => `lenj-world-${id}`;
+export const labMark = (id: string): string => `lenj-world-${id}`;

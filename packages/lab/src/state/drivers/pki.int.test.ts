@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import type { LabConfig } from "../../topology/topology.js";
+import type { LabConfig } from "../../topology/config.js";
 import { labPaths } from "./lab-state.js";
 import { ensureCredentials } from "./pki.js";
 

@@ -3,21 +3,20 @@ import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { formatKubeconfig } from "@lenj/client";
 import { createAuthority, createServiceAccountKey, issueCertificate, type KeyedCertificate, withKeyKind } from "@lenj/component-base/pki";
-import { ingressAccount } from "../../topology/ingress-objects.js";
 import {
+  addressPlan,
   apiserverAddress,
   apiserverPorts,
   clusterAddress,
-  fabric,
+  fakeNodeAddresses,
   groupNodeAddresses,
   groupNodesMax,
-  type LabConfig,
-  type LabPaths,
-  nodesOf,
   ordinals,
-  pretendNodeAddresses,
   storeAddress,
-} from "../../topology/topology.js";
+} from "../../topology/addresses.js";
+import type { LabConfig, LabPaths } from "../../topology/config.js";
+import { ingressAccount } from "../../topology/ingress-objects.js";
+import { nodesOf } from "../../topology/nodes.js";
 
 const authorityDays = 3650;
 const leafDays = 365;
@@ -81,14 +80,14 @@ function leaves(config: LabConfig): Leaf[] {
         "kubernetes",
         "kubernetes.default",
         "kubernetes.default.svc",
-        `kubernetes.default.svc.${fabric.clusterDomain}`,
+        `kubernetes.default.svc.${addressPlan.clusterDomain}`,
         "apiserver-1",
       ],
       // The addresses of all that serve, and the one under which they are found.
       ipAddresses: [
         ...local.ipAddresses,
         ...new Set([...ordinals(config.apiservers ?? 1).map(apiserverAddress), clusterAddress(config)]),
-        fabric.kubernetesServiceIP,
+        addressPlan.kubernetesServiceIP,
       ],
       usages: ["server"],
     },
@@ -130,7 +129,7 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
     write(`${paths.pki}/sa.key`, keys.privateKey);
   }
   const pretenders = [
-    ["pretend-nodes", pretendNodeAddresses(config.pretendNodes ?? 0)],
+    ["pretend-nodes", fakeNodeAddresses(config.pretendNodes ?? 0)],
     ["node-autoscaler", groupNodeAddresses(groupNodesMax(config))],
   ] as const;
   for (const [name, ipAddresses] of pretenders) {
@@ -144,7 +143,7 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
 }
 
 /** For a node that is not part of the plan and joins a cluster whose credentials are there. Made anew each time: its address may have changed. */
-export async function makeNodeCredentials(
+export async function issueNodeCredentials(
   paths: Pick<LabPaths, "pki" | "kubeconfigs">,
   node: { readonly name: string; readonly address: string },
   nowMs: number,

@@ -1,6 +1,6 @@
 // A lower bound of the store's revision, kept outside the store: `lenj rewind` must go past it even if the store is down or damaged.
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import type { LabPaths } from "../../topology/topology.js";
+import type { LabPaths } from "../../topology/config.js";
 
 /** More than a lab writes between two starts. */
 export const revisionsSkipped = 1_000_000_000;

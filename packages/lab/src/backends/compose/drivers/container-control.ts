@@ -11,7 +11,7 @@ import type { Entrance } from "../../../api/drivers/tunnels.js";
 import { EventLog } from "../../../events/drivers/event-log.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
-import { storePorts } from "../../../topology/topology.js";
+import { storePorts } from "../../../topology/addresses.js";
 import type { LabChange } from "../../fault-keeper.js";
 import { isNodeReady } from "../../namespaces/drivers/bring-up.js";
 import { linkOf } from "../../namespaces/faults/drivers/lab-changes.js";

@@ -10,7 +10,8 @@ import { networkInterfaces } from "node:os";
 import { type Entrance, openTunnel } from "../../../api/drivers/tunnels.js";
 import { ownProgram } from "../../../host/drivers/own-programs.js";
 import { tryRun } from "../../../host/drivers/run.js";
-import { fabric, type LabPaths } from "../../../topology/topology.js";
+import { addressPlan } from "../../../topology/addresses.js";
+import type { LabPaths } from "../../../topology/config.js";
 import { SupervisedProcess } from "../../namespaces/drivers/supervised-process.js";
 import { Gateway } from "../../namespaces/network/drivers/gateway.js";
 import { type Container, serviceOf } from "../status.js";
@@ -55,7 +56,7 @@ export async function serveEntrance(paths: Pick<LabPaths, "kubeconfigs">): Promi
   if (address === undefined) throw new Error("There is no eth0");
   const ended = new Promise<void>((resolve) => process.stdin.resume().once("end", resolve));
   // Packets need a route before the proxy's rules rewrite their destination.
-  await tryRun("ip", ["route", "add", fabric.serviceCIDR, "dev", "eth0", "src", address]);
+  await tryRun("ip", ["route", "add", addressPlan.serviceCIDR, "dev", "eth0", "src", address]);
   const gateway = new Gateway(
     new SupervisedProcess({
       spec: { name: "proxy" },

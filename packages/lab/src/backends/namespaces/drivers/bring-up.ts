@@ -9,9 +9,12 @@ import type { ProgressEvent } from "../../../api/control.js";
 import { recordRevision } from "../../../state/drivers/store-revision.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
+import { plural } from "../../../text/plural.js";
+import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
 import { clusterObjects } from "../../../topology/cluster-objects.js";
+import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
-import { type LabConfig, nodesOf, ordinals, plural, storeAddress, storePorts } from "../../../topology/topology.js";
+import { nodesOf } from "../../../topology/nodes.js";
 import { ensureObject } from "../../drivers/ensure-object.js";
 import type { Supervisor } from "./supervisor.js";
 

@@ -11,9 +11,9 @@ import { programFile } from "@lenj/base/programs";
 import type { SupervisorStart } from "../../../api/control.js";
 import { nodeArgs } from "../../../host/drivers/own-programs.js";
 import { tryRun } from "../../../host/drivers/run.js";
-import { type Lab, readWorldPid, worldMark, writeWorldPid } from "../../../state/drivers/lab-state.js";
+import { type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
+import { podRangesOf } from "../../../topology/addresses.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
-import { podRangesOf } from "../../../topology/topology.js";
 import { addGuardRoutes, removeGuardRoutes } from "../network/drivers/guard-routes.js";
 import { removeCgroups } from "../nodes/drivers/cgroups.js";
 import { detachLoopDevices } from "../nodes/drivers/loop-devices.js";
@@ -55,7 +55,7 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
       "sh",
       "-c",
       '"$@" & wait $!',
-      worldMark(lab.config.id),
+      labMark(lab.config.id),
       process.execPath,
       ...nodeArgs(["supervisor"], programFile("lab/dist/bin/supervise.js")),
     ],
@@ -63,7 +63,7 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
   );
   closeSync(log);
   if (child.pid === undefined) throw new Error("Cannot start the supervisor: unshare could not be run");
-  writeWorldPid(lab, child.pid);
+  writeLabPid(lab, child.pid);
   const start: SupervisorStart = { type: "start", state: lab.paths.state, listeners: listeners.map(({ name }) => name) };
   const received = new Promise<void>((resolve, reject) => {
     child.once("message", () => resolve());
@@ -80,10 +80,10 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
 
 /** Ends what is left of the lab outside its state folder. Safe to call at any time, again and again. */
 export async function leaveWorld(lab: Lab): Promise<void> {
-  const pid = readWorldPid(lab);
+  const pid = readLabPid(lab);
   if (pid !== undefined) {
     process.kill(pid, "SIGKILL");
-    while (readWorldPid(lab) !== undefined) await new Promise((resolve) => setTimeout(resolve, 10));
+    while (readLabPid(lab) !== undefined) await new Promise((resolve) => setTimeout(resolve, 10));
   }
   for (let attempt = 0; attempt < 250 && !removeCgroups(lab.config.id); attempt++) await new Promise((resolve) => setTimeout(resolve, 20));
   rmSync(lab.paths.sockets, { recursive: true, force: true });
@@ -93,7 +93,7 @@ export async function leaveWorld(lab: Lab): Promise<void> {
 
 /** A command line that runs another on the lab's network, with the machine's files. Throws Error when the lab is down. */
 export function insideNetwork(lab: Lab, command: readonly string[]): string[] {
-  const pid = readWorldPid(lab);
+  const pid = readLabPid(lab);
   if (pid === undefined) throw new Error(`The lab in ${lab.paths.state} is not running: start it with \`lenj up\``);
   return ["nsenter", `--target=${pid}`, ...(isRoot() ? [] : ["--user", "--preserve-credentials"]), "--net", "--", ...command];
 }

@@ -1,8 +1,8 @@
 // The helper's side of wishes.ts: pulls the images that a lab's nodes ask for.
 import { createInterface } from "node:readline";
-import { ImageStore } from "@lenj/images/drivers/image-store";
-import { pullForNode } from "@lenj/images/drivers/pull";
-import type { PullRequest } from "@lenj/images/drivers/pull-requests";
+import type { PullRequest } from "@lenj/images";
+import { pullForNode } from "@lenj/images/pull";
+import { ImageStore } from "@lenj/images/store";
 import type { ControlClient } from "../../../api/drivers/control-client.js";
 
 /** The result travels in a URL, which has a size limit. */

@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import type { LabConfig, LabPaths } from "../../../topology/topology.js";
+import type { LabConfig, LabPaths } from "../../../topology/config.js";
 import { StoreReplacement } from "./store-replacement.js";
 
 let state: string;

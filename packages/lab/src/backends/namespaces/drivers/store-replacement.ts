@@ -7,7 +7,9 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { ownProgram } from "../../../host/drivers/own-programs.js";
 import { tryRun } from "../../../host/drivers/run.js";
-import { type LabConfig, type LabPaths, ordinals, type ProcessSpec, storeAddress, storePorts } from "../../../topology/topology.js";
+import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
+import type { LabConfig, LabPaths } from "../../../topology/config.js";
+import type { ProcessSpec } from "../../../topology/spec.js";
 
 /** How long the new member may take to have all data; its process goes on, and `lenj replace` begins anew. */
 const syncTimeout = "5m";

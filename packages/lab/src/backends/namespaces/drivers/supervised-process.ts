@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readSync, renameSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname } from "node:path";
-import type { ProcessSpec } from "../../../topology/topology.js";
+import type { ProcessSpec } from "../../../topology/spec.js";
 import { lastWords } from "../exit-reason.js";
 import { childrenOf, observeProcess } from "../nodes/drivers/node-sandbox.js";
 import { applyExit, applyStart, isKilledByUser, newRecord, type ProcessPhase, type ProcessRecord } from "../process-state.js";

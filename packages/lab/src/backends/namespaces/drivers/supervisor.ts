@@ -14,26 +14,17 @@ import type { LabStatus, NodeStatus, ProcessStatus } from "../../../api/control.
 import type { EventLog } from "../../../events/drivers/event-log.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
 import { run } from "../../../host/drivers/run.js";
-import { machineBridgeAddress } from "../../../remote-hosts/link.js";
+import { remoteBridgeAddress } from "../../../remote-hosts/link.js";
 import { isDiskFull } from "../../../state/drivers/disk-space.js";
 import type { StoreStatus } from "../../../status/store-status.js";
+import { addressPlan as addresses, apiserverPorts, clusterAddress, storePorts } from "../../../topology/addresses.js";
 import { groupByProcess } from "../../../topology/compact.js";
+import type { LabConfig, LabPaths } from "../../../topology/config.js";
+import { volumeDirectory } from "../../../topology/control-plane.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
-import {
-  fabric as addresses,
-  apiserverPorts,
-  clusterAddress,
-  type Host,
-  type LabConfig,
-  type LabPaths,
-  nodesOf,
-  type ProcessSpec,
-  planTopology,
-  shutdownSeconds,
-  storePorts,
-  type Topology,
-  volumeFolder,
-} from "../../../topology/topology.js";
+import { nodesOf, shutdownSeconds } from "../../../topology/nodes.js";
+import type { Host, ProcessSpec, Topology } from "../../../topology/spec.js";
+import { planTopology } from "../../../topology/topology.js";
 import { Hardships } from "../faults/drivers/process-faults.js";
 import { withSkew } from "../faults/skewed-clock.js";
 import { Gateway } from "../network/drivers/gateway.js";
@@ -114,14 +105,14 @@ export class Supervisor {
   async buildWorld(): Promise<void> {
     // A private /run: the namespaces named in /run/netns are this lab's alone and go with it.
     await run("mount", ["-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"]);
-    for (const folder of ["/run/netns", volumeFolder, `${this.paths.hosts}/volumes`]) mkdirSync(folder, { recursive: true });
-    await run("mount", ["--bind", `${this.paths.hosts}/volumes`, volumeFolder]);
+    for (const folder of ["/run/netns", volumeDirectory, `${this.paths.hosts}/volumes`]) mkdirSync(folder, { recursive: true });
+    await run("mount", ["--bind", `${this.paths.hosts}/volumes`, volumeDirectory]);
     await run("sh", [
       "-c",
       "echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding || true; echo 0 > /proc/sys/net/ipv4/conf/all/send_redirects; echo 0 > /proc/sys/net/ipv4/conf/default/send_redirects",
     ]);
     this.#fabric = await Fabric.create(this.#topology.hosts, {
-      partAddress: this.config.member && machineBridgeAddress(this.config.member.link),
+      partAddress: this.config.member && remoteBridgeAddress(this.config.member.link),
       hasIPv6: this.config.hasIPv6 === true,
       hasOutside: this.config.hasOutside === true,
     });

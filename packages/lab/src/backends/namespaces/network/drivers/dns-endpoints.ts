@@ -3,8 +3,8 @@ import { type Clock, delay, type Logger } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
 import type { discoveryv1 } from "@lenj/proto/k8s";
 import { readPage } from "../../../../status/drivers/read-page.js";
+import { dnsAddress, dnsHealthPort, ordinals } from "../../../../topology/addresses.js";
 import { dnsEndpoints, dnsSlice } from "../../../../topology/cluster-objects.js";
-import { dnsAddress, dnsHealthPort, ordinals } from "../../../../topology/topology.js";
 import { ensureObject } from "../../../drivers/ensure-object.js";
 
 const lookMs = 1_000;

@@ -3,8 +3,9 @@
 // Owns:  the proxy's process. It runs only while somebody needs it.
 
 import { readPage } from "../../../../status/drivers/read-page.js";
-import type { LabConfig, LabPaths } from "../../../../topology/topology.js";
-import { fabric, nodeName } from "../../../../topology/topology.js";
+import { addressPlan } from "../../../../topology/addresses.js";
+import type { LabConfig, LabPaths } from "../../../../topology/config.js";
+import { nodeName } from "../../../../topology/nodes.js";
 import type { SupervisedProcess } from "../../drivers/supervised-process.js";
 
 const proxyHealthPort = 10256;
@@ -30,7 +31,7 @@ export class Gateway {
     return [
       `--kubeconfig=${paths.kubeconfigs}/${nodeName(1)}-proxy`,
       "--hostname-override=gateway",
-      `--cluster-cidr=${[fabric.podCIDR, ...(hasIPv6 === true ? [fabric.podCIDRIPv6] : [])].join()}`,
+      `--cluster-cidr=${[addressPlan.podCIDR, ...(hasIPv6 === true ? [addressPlan.podCIDRIPv6] : [])].join()}`,
       `--healthz-bind-address=127.0.0.1:${proxyHealthPort}`,
     ];
   }

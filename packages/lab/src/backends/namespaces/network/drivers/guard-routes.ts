@@ -2,7 +2,7 @@
 // for them ever leaves by one of its interfaces. They carry a protocol number of their own and stay while any lab runs.
 import { readdirSync, readFileSync } from "node:fs";
 import { tryRun } from "../../../../host/drivers/run.js";
-import { fabric } from "../../../../topology/topology.js";
+import { addressPlan } from "../../../../topology/addresses.js";
 
 /** Marks routes as ours (rtnetlink protocol numbers above 127 are free for use). */
 const protocol = "187";
@@ -13,7 +13,7 @@ const metric = "4278198272";
 export async function addGuardRoutes(podRanges: string): Promise<void> {
   // Those of IPv6 are the lab's own, too: they all begin with the same.
   const ipv6 = podRanges.includes(":") ? ["fd00:10::/32"] : [];
-  for (const range of [...podRanges.split(",").filter((range) => !range.includes(":")), fabric.serviceCIDR, "10.200.0.0/16", ...ipv6])
+  for (const range of [...podRanges.split(",").filter((range) => !range.includes(":")), addressPlan.serviceCIDR, "10.200.0.0/16", ...ipv6])
     await tryRun("ip", ["route", "add", "unreachable", range, "metric", metric, "proto", protocol]);
 }
 

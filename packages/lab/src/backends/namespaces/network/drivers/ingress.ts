@@ -1,8 +1,9 @@
 // The lab's ingress proxy, which runs on the fabric from the first Ingress, Gateway API or request for one on: most labs have none.
 import type { Clock, Logger, Random } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, InformerFactory, resources } from "@lenj/client";
+import { addressPlan, dnsAddress, ingressAddressesOf, ordinals } from "../../../../topology/addresses.js";
+import type { LabConfig, LabPaths } from "../../../../topology/config.js";
 import { gatewayDefinition } from "../../../../topology/ingress-objects.js";
-import { dnsAddress, fabric, ingressAddressesOf, type LabConfig, type LabPaths, ordinals } from "../../../../topology/topology.js";
 import type { Gateway } from "./gateway.js";
 import type { RelayTarget } from "./relay.js";
 
@@ -12,10 +13,10 @@ const definitions: GroupVersionResource = { group: "apiextensions.k8s.io", versi
 
 export const ingressArgs = (paths: LabPaths, config: Pick<LabConfig, "hasIPv6" | "ports" | "dnsReplicas">): string[] => [
   `--kubeconfig=${paths.kubeconfigs}/ingress`,
-  `--bind-address=${fabric.ingressAddress}`,
-  `--publish-address=${fabric.ingressAddress}`,
+  `--bind-address=${addressPlan.ingressAddress}`,
+  `--publish-address=${addressPlan.ingressAddress}`,
   `--source-addresses=${ingressAddressesOf(config).join()}`,
-  `--gateway-address-range=${fabric.gatewayRange}`,
+  `--gateway-address-range=${addressPlan.gatewayRange}`,
   `--dns-servers=${ordinals(config.dnsReplicas ?? 1)
     .map(dnsAddress)
     .join()}`,
@@ -51,7 +52,7 @@ export class IngressOnDemand {
   /** Where a connection for it goes. */
   async locate(port: 80 | 443): Promise<RelayTarget> {
     await this.#start();
-    return { address: fabric.ingressAddress, port };
+    return { address: addressPlan.ingressAddress, port };
   }
 
   async close(): Promise<void> {

@@ -8,8 +8,8 @@
 // F3. A slow link belongs to its host: it is as slow after the host was off and on again.
 import type { LinkQuality } from "@lenj/faults";
 import { run, tryRun } from "../../../../host/drivers/run.js";
-import type { Host } from "../../../../topology/topology.js";
-import { addressIPv6Of, fabric } from "../../../../topology/topology.js";
+import { addressIPv6Of, addressPlan } from "../../../../topology/addresses.js";
+import type { Host } from "../../../../topology/spec.js";
 import { type DelayLine, startDelayLine } from "../../../netem/drivers/delay-line.js";
 import { formatLossRules, isUnknownDiscipline, planShaping } from "../../../netem/link-plan.js";
 import { type HostFlow, parseFlows } from "../host-flows.js";
@@ -49,30 +49,30 @@ export class Fabric {
    */
   static async create(hosts: readonly Host[], { partAddress, hasIPv6 = false, hasOutside = false }: FabricOptions = {}): Promise<Fabric> {
     const created = new Fabric(hasIPv6, hasOutside);
-    const [address, length] = [addressIPv6Of(fabric.address), fabric.prefixLengthIPv6];
+    const [address, length] = [addressIPv6Of(addressPlan.address), addressPlan.prefixLengthIPv6];
     const whole = [
-      `addr add ${fabric.address}/${fabric.prefixLength} dev ${fabric.bridge}`,
-      `addr add ${fabric.ingressAddress}/32 dev ${fabric.bridge}`,
-      `link set ${fabric.bridge} up`,
-      `route add local ${fabric.gatewayRange} dev lo`,
+      `addr add ${addressPlan.address}/${addressPlan.prefixLength} dev ${addressPlan.bridge}`,
+      `addr add ${addressPlan.ingressAddress}/32 dev ${addressPlan.bridge}`,
+      `link set ${addressPlan.bridge} up`,
+      `route add local ${addressPlan.gatewayRange} dev lo`,
       // For the gateway: packets need a route before its rules rewrite their destination.
-      `route add ${fabric.serviceCIDR} dev ${fabric.bridge} src ${fabric.address}`,
+      `route add ${addressPlan.serviceCIDR} dev ${addressPlan.bridge} src ${addressPlan.address}`,
       ...(hasIPv6
         ? [
-            `addr add ${address}/${length} dev ${fabric.bridge} nodad`,
+            `addr add ${address}/${length} dev ${addressPlan.bridge} nodad`,
             // Marked as deprecated, so that it is the source address only of connections that ask for it.
-            `addr add ${addressIPv6Of(fabric.ingressAddress)}/128 dev ${fabric.bridge} nodad preferred_lft 0`,
-            `route add ${fabric.serviceCIDRIPv6} dev ${fabric.bridge} src ${address}`,
+            `addr add ${addressIPv6Of(addressPlan.ingressAddress)}/128 dev ${addressPlan.bridge} nodad preferred_lft 0`,
+            `route add ${addressPlan.serviceCIDRIPv6} dev ${addressPlan.bridge} src ${address}`,
           ]
         : []),
     ];
     await run("ip", ["-batch", "-"], {
       input: [
         "link set lo up",
-        `link add ${fabric.bridge} type bridge forward_delay 0`,
+        `link add ${addressPlan.bridge} type bridge forward_delay 0`,
         ...(partAddress === undefined
           ? whole
-          : [`addr add ${partAddress}/${fabric.prefixLength} dev ${fabric.bridge}`, `link set ${fabric.bridge} up`]),
+          : [`addr add ${partAddress}/${addressPlan.prefixLength} dev ${addressPlan.bridge}`, `link set ${addressPlan.bridge} up`]),
       ].join("\n"),
     });
     await run("nft", ["-f", "-"], {
@@ -103,19 +103,23 @@ export class Fabric {
     const link = this.#interface(host.name);
     await run("ip", ["netns", "add", host.name]);
     await run("ip", ["-batch", "-"], {
-      input: [`link add ${link} type veth peer name eth0 netns ${host.name}`, `link set ${link} master ${fabric.bridge} up`].join("\n"),
+      input: [`link add ${link} type veth peer name eth0 netns ${host.name}`, `link set ${link} master ${addressPlan.bridge} up`].join(
+        "\n",
+      ),
     });
     const isNode = host.kind === "node";
     await run("ip", ["-n", host.name, "-batch", "-"], {
       input: [
         "link set lo up",
-        ...[host.address, ...(host.aliases ?? [])].map((address) => `addr add ${address}/${fabric.prefixLength} dev eth0`),
+        ...[host.address, ...(host.aliases ?? [])].map((address) => `addr add ${address}/${addressPlan.prefixLength} dev eth0`),
         "link set eth0 up",
         ...(host.range === undefined ? [] : [`route add local ${host.range} dev lo`]),
         // Locally made packets need a route before the service rules rewrite their destination.
-        isNode ? `route add ${fabric.serviceCIDR} dev eth0 src ${host.address}` : `route add ${fabric.widePodCIDR} via ${fabric.address}`,
+        isNode
+          ? `route add ${addressPlan.serviceCIDR} dev eth0 src ${host.address}`
+          : `route add ${addressPlan.widePodCIDR} via ${addressPlan.address}`,
         ...(this.hasIPv6 ? ipv6LinesOf(host) : []),
-        ...(this.hasOutside ? [`route add default via ${fabric.address}`] : []),
+        ...(this.hasOutside ? [`route add default via ${addressPlan.address}`] : []),
       ].join("\n"),
     });
     this.#attached.add(host.name);
@@ -125,7 +129,7 @@ export class Fabric {
 
   /** Takes a link to a host on another machine, which came into this namespace, for that host's interface. */
   async adopt(name: string, link: string): Promise<void> {
-    await run("ip", ["link", "set", link, "master", fabric.bridge, "up"]);
+    await run("ip", ["link", "set", link, "master", addressPlan.bridge, "up"]);
     this.#interfaces.set(name, link);
     this.#attached.add(name);
   }
@@ -248,9 +252,9 @@ export class Fabric {
 function ipv6LinesOf({ address, kind }: Host): string[] {
   const own = addressIPv6Of(address);
   return [
-    `addr add ${own}/${fabric.prefixLengthIPv6} dev eth0 nodad`,
+    `addr add ${own}/${addressPlan.prefixLengthIPv6} dev eth0 nodad`,
     kind === "node"
-      ? `route add ${fabric.serviceCIDRIPv6} dev eth0 src ${own}`
-      : `route add ${fabric.podCIDRIPv6} via ${addressIPv6Of(fabric.address)}`,
+      ? `route add ${addressPlan.serviceCIDRIPv6} dev eth0 src ${own}`
+      : `route add ${addressPlan.podCIDRIPv6} via ${addressIPv6Of(addressPlan.address)}`,
   ];
 }

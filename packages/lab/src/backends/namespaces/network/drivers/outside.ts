@@ -3,8 +3,8 @@
 // O1. What is changed here is undone by `lenj down`, after a crash too: a table of rules with the lab's name, and forwarding where it was off.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { run, tryRun } from "../../../../host/drivers/run.js";
-import { type Lab, readWorldPid } from "../../../../state/drivers/lab-state.js";
-import { type LabPaths, resolvConfOf } from "../../../../topology/topology.js";
+import { type Lab, readLabPid } from "../../../../state/drivers/lab-state.js";
+import { type LabPaths, resolvConfOf } from "../../../../topology/config.js";
 import { insideNetwork } from "../../drivers/lab-namespaces.js";
 import { formatMasquerade, outsideLink, reachableServers } from "../outside.js";
 
@@ -24,7 +24,7 @@ export async function openOutside(lab: Lab): Promise<void> {
   const { device, table, range, gateway, address } = outsideLink(lab.config.id);
   await run("ip", ["-batch", "-"], {
     input: [
-      `link add ${device} type veth peer name outside netns ${readWorldPid(lab) ?? 0}`,
+      `link add ${device} type veth peer name outside netns ${readLabPid(lab) ?? 0}`,
       `addr add ${gateway}/30 dev ${device}`,
       `link set ${device} up`,
       "",

@@ -8,9 +8,9 @@ import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { groupLabel, pretendLabel } from "@lenj/node-autoscaler/groups";
 import type { corev1 } from "@lenj/proto/k8s";
 import { updateLab } from "../../../../state/drivers/lab-state.js";
-import { makeNodeCredentials } from "../../../../state/drivers/pki.js";
+import { issueNodeCredentials } from "../../../../state/drivers/pki.js";
+import { clusterAddress } from "../../../../topology/addresses.js";
 import { type GroupNode, planGroupNode, realGroupsOf } from "../../../../topology/group-nodes.js";
-import { clusterAddress } from "../../../../topology/topology.js";
 import type { Supervisor } from "../../drivers/supervisor.js";
 
 const pollMs = 500;
@@ -59,7 +59,7 @@ export class GroupNodes {
       if (others.some((node) => node.name === name)) return;
       if (supervisor.hosts.some((host) => host.name === name)) throw new Error(`The lab has another host of the name ${name}`);
       const node = planGroupNode(others, realGroupsOf(config.nodeGroups), { name, group });
-      await makeNodeCredentials(paths, node, clock.wallMs(), clusterAddress(config));
+      await issueNodeCredentials(paths, node, clock.wallMs(), clusterAddress(config));
       updateLab(paths, { groupNodes: [...others, node] });
       try {
         await supervisor.setNodes({ groupNodes: [...others, node] });

@@ -3,7 +3,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import type { Host } from "../../../../topology/topology.js";
+import type { Host } from "../../../../topology/spec.js";
 import { createNodeCgroup, detectCgroups, removeCgroups } from "./cgroups.js";
 import { Capsule } from "./node-sandbox.js";
 

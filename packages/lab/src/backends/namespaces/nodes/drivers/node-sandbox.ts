@@ -1,14 +1,14 @@
 // A node on one machine: its own mount, pid, uts, ipc, cgroup and network namespaces with an init of its own.
 //
 // Owns:  the init process and what is inside its namespaces; the node's cgroups.
-// Not:   the network namespace (see fabric.ts) and which processes run in the node (see supervisor.ts).
+// Not:   the network namespace (see addressPlan.ts) and which processes run in the node (see supervisor.ts).
 // C1. Killing the init ends every process and mount of the node at once, as pulling the plug does.
 // C2. What the node had in its folder on disk stays for the next power on.
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Host } from "../../../../topology/topology.js";
+import type { Host } from "../../../../topology/spec.js";
 import { type CgroupLayout, createNodeCgroup, initFileOf, type NodeLimits, removeCgroups } from "./cgroups.js";
 import { prepareNodeLib } from "./node-lib.js";
 

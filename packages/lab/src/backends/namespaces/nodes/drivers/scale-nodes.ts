@@ -4,7 +4,9 @@ import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } fr
 import type { corev1 } from "@lenj/proto/k8s";
 import { updateLab } from "../../../../state/drivers/lab-state.js";
 import { ensureCredentials } from "../../../../state/drivers/pki.js";
-import { nodeAddress, nodeName, ordinals, plural, podCIDROf } from "../../../../topology/topology.js";
+import { plural } from "../../../../text/plural.js";
+import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
+import { nodeName } from "../../../../topology/nodes.js";
 import { isNodeReady } from "../../drivers/bring-up.js";
 import type { Supervisor } from "../../drivers/supervisor.js";
 

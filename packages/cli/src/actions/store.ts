@@ -5,7 +5,7 @@ import { ControlClient } from "@lenj/lab/api/drivers/control-client";
 import { insideNetwork } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { ordinals, storeAddress, storePorts } from "@lenj/lab/topology/topology";
+import { ordinals, storeAddress, storePorts } from "@lenj/lab/topology/addresses";
 import { endpointArguments, needsEndpoints } from "../store-arguments.js";
 
 /** Runs `lenj-store` with these arguments; resolves with its exit code. */

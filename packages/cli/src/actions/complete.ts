@@ -4,8 +4,8 @@ import { listSnapshots } from "@lenj/lab/snapshots/drivers/snapshots";
 import { readLab } from "@lenj/lab/state/drivers/lab-state";
 import { planTopology } from "@lenj/lab/topology/topology";
 import type { Command } from "commander";
+import type { ProgramContext } from "../commands/context.js";
 import { type CommandShape, complete } from "../completion.js";
-import type { ProgramContext } from "./context.js";
 
 export function completeWords(program: Command, words: readonly string[], context: ProgramContext): string {
   return complete(shapeOf(program), words, (argument) => candidates(argument, context))

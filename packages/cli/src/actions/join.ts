@@ -5,16 +5,16 @@ import { loadKubeconfig } from "@lenj/client";
 import { ControlClient } from "@lenj/lab/api/drivers/control-client";
 import { enterWorld, isRoot, leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { parseToken } from "@lenj/lab/remote-hosts/discovery";
+import { createLink } from "@lenj/lab/remote-hosts/drivers/controller";
 import { discoverLab } from "@lenj/lab/remote-hosts/drivers/discover";
-import { addressTowards, askForLink, becomeNode, type Enrolment, remainNode, writeIdentity } from "@lenj/lab/remote-hosts/drivers/enrol";
-import { bringLink } from "@lenj/lab/remote-hosts/drivers/machine-keeper";
+import { addressTowards, becomeNode, type Enrolment, remainNode, requestLink, writeIdentity } from "@lenj/lab/remote-hosts/drivers/enrol";
 import { linkDevice } from "@lenj/lab/remote-hosts/link";
 import { rememberLab } from "@lenj/lab/state/drivers/known-labs";
 import { findLab, type Lab, labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
 import { checkNewStateDirectory, createStateDirectory } from "@lenj/lab/state/drivers/state-directory";
-import type { LabConfig, Member } from "@lenj/lab/topology/topology";
+import type { LabConfig, Member } from "@lenj/lab/topology/config";
 import { followStart } from "../drivers/follow-start.js";
-import { checkMachine } from "./up.js";
+import { checkHost } from "./up.js";
 
 export interface JoinOptions {
   readonly state: string;
@@ -56,7 +56,7 @@ async function enrol({ state, server = "", hashes, ...options }: JoinOptions, sa
     throw new Error(`Cannot name a node ${JSON.stringify(name)}: choose a --node-name of small letters, digits and dashes`);
   const config = await discoverLab(server, token, hashes);
   say(`found the lab at ${server}`);
-  await checkMachine(say);
+  await checkHost(say);
   const enrolment = await becomeNode(config, name, new SystemClock());
   say(`known there as ${name}`);
   const undo = findLab(state) === undefined ? createStateDirectory(labPaths(state).state) : undefined;
@@ -85,7 +85,7 @@ async function settle(
   const { name, lab, ca } = node;
   const clock = new SystemClock();
   try {
-    const link = await askForLink(client, name, await addressTowards(lab), clock);
+    const link = await requestLink(client, name, await addressTowards(lab), clock);
     const paths = labPaths(state);
     const made = { config: memberConfig(labIdentity(state), { name, link, lab }), paths };
     writeLab(made);
@@ -112,7 +112,7 @@ async function start(lab: Lab, say: Say): Promise<void> {
   await leaveWorld(lab);
   rememberLab(lab.config.id, lab.paths.state);
   await enterWorld(lab, []);
-  await bringLink(lab, link, { local: await addressTowards(other), remote: other.address });
+  await createLink(lab, link, { local: await addressTowards(other), remote: other.address });
   await new ControlClient(lab).post("/machine", { name: "lab", address: link.apiserver, link: linkDevice(link.id) });
   say(`linked with ${other.address}`);
   await followStart(lab, say);

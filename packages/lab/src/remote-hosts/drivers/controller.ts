@@ -11,19 +11,19 @@ import type { certificatesv1, corev1 } from "@lenj/proto/k8s";
 import type { ControlClient } from "../../api/drivers/control-client.js";
 import { insideNetwork } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { run } from "../../host/drivers/run.js";
-import { type Lab, readWorldPid } from "../../state/drivers/lab-state.js";
-import { clusterAddress, podCIDROf } from "../../topology/topology.js";
-import { approvalOfMachine, asksForMachine } from "../approval.js";
+import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
+import { clusterAddress, podCIDROf } from "../../topology/addresses.js";
+import type { RemoteLink } from "../../topology/config.js";
+import { approvalOfRemoteNode, isRemoteNodeRequest } from "../approval.js";
 import {
   formatLink,
+  hostAddressAnnotation,
   linkAnnotation,
   linkDevice,
-  type Machine,
-  type MachineLink,
-  type Machines,
-  machineAnnotation,
-  machineNodeAddress,
-  rememberMachine,
+  type RemoteHost,
+  type RemoteHosts,
+  registerRemoteHost,
+  remoteNodeAddress,
   vxlanPort,
 } from "../link.js";
 
@@ -31,7 +31,7 @@ type CSR = KubeObject & certificatesv1.CertificateSigningRequest;
 const forgetAfterMs = 60_000;
 const retryMs = 1_000;
 
-export interface MachineKeeperOptions {
+export interface RemoteHostControllerOptions {
   readonly lab: Lab;
   /** The machine's own address, to which the others' links lead. */
   readonly address: string;
@@ -42,18 +42,18 @@ export interface MachineKeeperOptions {
   readonly logger: Logger;
 }
 
-export class MachineKeeper {
+export class RemoteHostController {
   readonly #file: string;
-  #machines: Machines;
+  #machines: RemoteHosts;
   /** Links that were made, by node, with the machine's address that they lead to. */
   readonly #linked = new Map<string, string>();
   readonly #routed = new Map<string, string>();
   readonly #missingSinceMs = new Map<string, number>();
   readonly #news = new Doorbell();
 
-  constructor(readonly options: MachineKeeperOptions) {
+  constructor(readonly options: RemoteHostControllerOptions) {
     this.#file = `${options.lab.paths.state}/machines.json`;
-    this.#machines = existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, "utf8")) as Machines) : {};
+    this.#machines = existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, "utf8")) as RemoteHosts) : {};
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -68,7 +68,7 @@ export class MachineKeeper {
     while (!signal.aborted) {
       try {
         await this.#keepLinks(nodes.lister.list());
-        for (const request of requests.lister.list()) if (asksForMachine(request, this.#machines)) await this.#decide(request);
+        for (const request of requests.lister.list()) if (isRemoteNodeRequest(request, this.#machines)) await this.#decide(request);
       } catch (error) {
         logger.warn("Another machine's node could not be served, will retry", { error });
         await delay(clock, retryMs, signal);
@@ -82,7 +82,7 @@ export class MachineKeeper {
   async #keepLinks(nodes: readonly corev1.Node[]): Promise<void> {
     for (const node of nodes) {
       const { name = "", annotations = {} } = node.metadata ?? {};
-      const address = annotations[machineAnnotation];
+      const address = annotations[hostAddressAnnotation];
       if (address !== undefined) this.#remember(name, address);
       const machine = this.#machines[name];
       if (machine === undefined) continue;
@@ -96,39 +96,39 @@ export class MachineKeeper {
   }
 
   #remember(name: string, address: string): void {
-    const next = rememberMachine(this.#machines, { name, address }, (bound) => randomInt(bound));
+    const next = registerRemoteHost(this.#machines, { name, address }, (bound) => randomInt(bound));
     if (next === undefined) this.options.logger.warn("A node says that it is on a machine that cannot be linked", { node: name, address });
     else if (next !== this.#machines) this.#save(next);
   }
 
-  #save(machines: Machines): void {
+  #save(machines: RemoteHosts): void {
     writeFileSync(`${this.#file}.tmp`, `${JSON.stringify(machines, null, 2)}\n`, { mode: 0o600 });
     renameSync(`${this.#file}.tmp`, this.#file);
     this.#machines = machines;
   }
 
   /** One end of the VXLAN is made where the machine's network is, and moves into the lab's. */
-  async #link(name: string, machine: Machine): Promise<void> {
+  async #link(name: string, machine: RemoteHost): Promise<void> {
     if (this.#linked.get(name) === machine.address) return;
     const { lab, address, control, logger } = this.options;
     await this.#unlink(machine);
-    await bringLink(lab, { id: machine.id, port: vxlanPort }, { local: address, remote: machine.address });
-    await control.post("/machine", { name, address: machineNodeAddress(machine.ordinal), link: linkDevice(machine.id) });
+    await createLink(lab, { id: machine.id, port: vxlanPort }, { local: address, remote: machine.address });
+    await control.post("/machine", { name, address: remoteNodeAddress(machine.ordinal), link: linkDevice(machine.id) });
     this.#linked.set(name, machine.address);
     logger.info("Linked with another machine", { node: name, address: machine.address });
   }
 
-  async #unlink({ id }: Machine): Promise<void> {
+  async #unlink({ id }: RemoteHost): Promise<void> {
     const [program = "", ...args] = insideNetwork(this.options.lab, ["sh", "-c", `ip link del ${linkDevice(id)} 2> /dev/null || true`]);
     await run(program, args);
   }
 
-  async #tell({ metadata }: corev1.Node, { id, ordinal }: Machine): Promise<void> {
+  async #tell({ metadata }: corev1.Node, { id, ordinal }: RemoteHost): Promise<void> {
     const { config } = this.options.lab;
-    const link: MachineLink = {
+    const link: RemoteLink = {
       id,
       port: vxlanPort,
-      address: machineNodeAddress(ordinal),
+      address: remoteNodeAddress(ordinal),
       apiserver: clusterAddress(config),
       podCIDR: podCIDROf(config),
       ...(config.hasIPv6 === undefined ? {} : { hasIPv6: config.hasIPv6 }),
@@ -141,11 +141,11 @@ export class MachineKeeper {
   }
 
   /** Lets the control plane reach its pods. */
-  async #route({ metadata, spec }: corev1.Node, { ordinal }: Machine): Promise<void> {
+  async #route({ metadata, spec }: corev1.Node, { ordinal }: RemoteHost): Promise<void> {
     const name = metadata?.name ?? "";
     const podCIDRs = (spec?.podCIDRs ?? []).join();
     if (podCIDRs === "" || this.#routed.get(name) === podCIDRs) return;
-    await this.options.control.post("/pod-route", { podCIDRs, address: machineNodeAddress(ordinal) });
+    await this.options.control.post("/pod-route", { podCIDRs, address: remoteNodeAddress(ordinal) });
     this.#routed.set(name, podCIDRs);
   }
 
@@ -163,7 +163,7 @@ export class MachineKeeper {
 
   async #decide(request: CSR): Promise<void> {
     const text = Buffer.from(request.spec.request, "base64").toString();
-    const message = approvalOfMachine(request, await parseSigningRequest(text), this.#machines);
+    const message = approvalOfRemoteNode(request, await parseSigningRequest(text), this.#machines);
     if (message === undefined) return;
     const now = new Date(this.options.clock.wallMs()).toISOString().replace(/\.\d+/, "");
     const approved = { type: "Approved", status: "True" as const, reason: "NodeOfLab", message, lastUpdateTime: now };
@@ -173,13 +173,13 @@ export class MachineKeeper {
 }
 
 /** Makes one end of a link here, and moves it into the network of the lab's world. */
-export async function bringLink(
+export async function createLink(
   lab: Lab,
-  link: Pick<MachineLink, "id" | "port">,
+  link: Pick<RemoteLink, "id" | "port">,
   ends: { readonly local: string; readonly remote: string },
 ): Promise<void> {
   const device = linkDevice(link.id);
-  await run("ip", ["-batch", "-"], { input: `${formatLink(link, ends)}link set ${device} netns ${readWorldPid(lab) ?? 0}\n` });
+  await run("ip", ["-batch", "-"], { input: `${formatLink(link, ends)}link set ${device} netns ${readLabPid(lab) ?? 0}\n` });
 }
 
 function unlessGone(error: unknown): void {

@@ -1,14 +1,14 @@
 // `lenj list`: the user's labs.
 
 import { knownLabs, nameOfState } from "@lenj/lab/state/drivers/known-labs";
-import { readLab, readWorldPid } from "@lenj/lab/state/drivers/lab-state";
-import { plural } from "@lenj/lab/topology/topology";
+import { readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
+import { plural } from "@lenj/lab/text/plural";
 import { formatTable } from "../table.js";
 
 export function list(): void {
   const rows = knownLabs().map((state) => {
     const lab = readLab(state);
-    const isUp = readWorldPid(lab) !== undefined;
+    const isUp = readLabPid(lab) !== undefined;
     const { member, ports, nodes } = lab.config;
     return [
       nameOfState(state) ?? "-",

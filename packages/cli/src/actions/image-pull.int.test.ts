@@ -4,17 +4,15 @@ import { createServer } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
-import { loginFor } from "@lenj/images/drivers/docker-credentials";
-import { ImageStore } from "@lenj/images/drivers/image-store";
-import { pullImage } from "@lenj/images/drivers/pull";
-import { ImageWishes } from "@lenj/images/drivers/pull-requests";
-import { serveRegistry } from "@lenj/images/drivers/registry";
+import { PullRequestQueue, serveRegistry } from "@lenj/images";
+import { loginFor, pullImage } from "@lenj/images/pull";
+import { ImageStore } from "@lenj/images/store";
 import { serveControl } from "@lenj/lab/api/drivers/control-server";
 import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
 import type { Supervisor } from "@lenj/lab/backends/namespaces/drivers/supervisor";
 import { run } from "@lenj/lab/host/drivers/run";
 import { labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
-import type { LabConfig } from "@lenj/lab/topology/topology";
+import type { LabConfig } from "@lenj/lab/topology/config";
 import { makeCertificates, TestRegistry } from "@lenj/runtime/testing";
 
 const program = fileURLToPath(new URL("../../dist/main.js", import.meta.url));
@@ -56,7 +54,7 @@ describe("an image in a registry", () => {
   }, 90_000);
 
   it("comes when a node asks for it, and the node hears why when it does not", async () => {
-    const wishes = new ImageWishes();
+    const wishes = new PullRequestQueue();
     const lab = { config: { id: labIdentity(folder) } as LabConfig, paths: labPaths(folder) };
     writeLab(lab);
     mkdirSync(lab.paths.logs);

@@ -1,15 +1,15 @@
 import { createHmac } from "node:crypto";
 import { createAuthority, type SigningRequest } from "@lenj/component-base/pki";
 import type { certificatesv1, corev1 } from "@lenj/proto/k8s";
-import { approvalOfMachine, asksForMachine } from "./approval.js";
+import { approvalOfRemoteNode, isRemoteNodeRequest } from "./approval.js";
 import { hashOfAuthority, readClusterInfo } from "./discovery.js";
 import { clusterInfo } from "./join-objects.js";
-import { formatLink, type Machines, parseLink, rememberMachine } from "./link.js";
+import { formatLink, parseLink, type RemoteHosts, registerRemoteHost } from "./link.js";
 
-const machines: Machines = { far: { ordinal: 2, id: 7, address: "192.0.2.2" } };
+const machines: RemoteHosts = { far: { ordinal: 2, id: 7, address: "192.0.2.2" } };
 
-describe("rememberMachine()", () => {
-  const remember = (name: string, address: string, ids = [9]) => rememberMachine(machines, { name, address }, () => ids.shift() ?? 0);
+describe("registerRemoteHost()", () => {
+  const remember = (name: string, address: string, ids = [9]) => registerRemoteHost(machines, { name, address }, () => ids.shift() ?? 0);
 
   it("gives a new node an address and an identifier that no other has", () => {
     expect(remember("new", "192.0.2.9", [0, 7, 9])).toEqual({ ...machines, new: { ordinal: 1, id: 9, address: "192.0.2.9" } });
@@ -70,7 +70,7 @@ describe("readClusterInfo()", () => {
   ])("names %s", (_what, change, words) => expect(() => read(change)).toThrow(words));
 });
 
-describe("approvalOfMachine()", () => {
+describe("approvalOfRemoteNode()", () => {
   const none: SigningRequest = { commonName: "", organizations: [], dnsNames: [], ipAddresses: [], emailAddresses: [], uris: [] };
   const csr = (signerName: string, username = "system:node:far"): certificatesv1.CertificateSigningRequest => ({
     spec: { request: "", signerName, username, groups: ["system:nodes"] },
@@ -82,7 +82,7 @@ describe("approvalOfMachine()", () => {
     dnsNames: ["far"],
     ipAddresses: ["10.200.2.2"],
   };
-  const decide = (signer: string, request: SigningRequest) => approvalOfMachine(csr(`kubernetes.io/${signer}`), request, machines);
+  const decide = (signer: string, request: SigningRequest) => approvalOfRemoteNode(csr(`kubernetes.io/${signer}`), request, machines);
 
   it("lets a node serve under its own name and address, and its proxy be one", () => {
     expect(decide("kubelet-serving", serving)).toMatch("own name");
@@ -97,8 +97,8 @@ describe("approvalOfMachine()", () => {
   ])("leaves %s to people", (_what, signer, request) => expect(decide(signer, request)).toBeUndefined());
 
   it("is about nodes of other machines that nobody decided on", () => {
-    expect(asksForMachine(csr("x"), machines)).toBe(true);
-    expect(asksForMachine(csr("x", "system:node:node-1"), machines)).toBe(false);
-    expect(asksForMachine({ ...csr("x"), status: { conditions: [{ type: "Denied", status: "True" }] } }, machines)).toBe(false);
+    expect(isRemoteNodeRequest(csr("x"), machines)).toBe(true);
+    expect(isRemoteNodeRequest(csr("x", "system:node:node-1"), machines)).toBe(false);
+    expect(isRemoteNodeRequest({ ...csr("x"), status: { conditions: [{ type: "Denied", status: "True" }] } }, machines)).toBe(false);
   });
 });

@@ -4,8 +4,8 @@ import type { Server } from "node:net";
 import { availableParallelism, totalmem } from "node:os";
 import { SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
-import { ensureOwnImages } from "@lenj/images/drivers/build";
-import { ImageStore } from "@lenj/images/drivers/image-store";
+import { ensureBuiltInImages } from "@lenj/images/build";
+import { ImageStore } from "@lenj/images/store";
 import { ControlClient } from "@lenj/lab/api/drivers/control-client";
 import { refuseContainers } from "@lenj/lab/api/drivers/control-of";
 import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
@@ -20,19 +20,21 @@ import { rememberLab } from "@lenj/lab/state/drivers/known-labs";
 import { findLab, kubeconfigVariableOf, type Lab, labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
 import { ensureCredentials } from "@lenj/lab/state/drivers/pki";
 import { checkNewStateDirectory, createStateDirectory } from "@lenj/lab/state/drivers/state-directory";
+import { plural } from "@lenj/lab/text/plural";
 import { quoteForShell } from "@lenj/lab/text/shell";
+import { ordinals } from "@lenj/lab/topology/addresses";
 import { groupByProcess } from "@lenj/lab/topology/compact";
+import type { ContainerRuntime, LabConfig } from "@lenj/lab/topology/config";
 import { keptNodes, realGroupsOf, realGroupsProblem } from "@lenj/lab/topology/group-nodes";
-import { type ClockWish, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
+import { type ClockOptions, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
 import { formatPublishedPort, type PublishedPort, publishedListener } from "@lenj/lab/topology/published-port";
-import type { ContainerRuntime, LabConfig } from "@lenj/lab/topology/topology";
-import { ordinals, planTopology, plural } from "@lenj/lab/topology/topology";
+import { planTopology } from "@lenj/lab/topology/topology";
 import type { IPFamily } from "../arguments.js";
 import { followStart } from "../drivers/follow-start.js";
 import { hasExamples } from "./examples.js";
 import { refreshKubeconfig } from "./kubeconfig.js";
 
-export interface UpOptions extends ClockWish {
+export interface UpOptions extends ClockOptions {
   readonly state: string;
   readonly nodes?: number;
   readonly storeReplicas?: number;
@@ -83,7 +85,7 @@ export async function up(options: UpOptions): Promise<void> {
     printNextSteps(existing);
     return;
   }
-  await checkMachine(say);
+  await checkHost(say);
   if (existing !== undefined) {
     await leaveWorld(existing);
     await closeOutside(existing);
@@ -126,7 +128,7 @@ async function writeState(lab: Lab, isNew: boolean): Promise<void> {
 }
 
 async function makeOwnImages({ paths }: Lab, say: (text: string) => void): Promise<void> {
-  const made = await ensureOwnImages(new ImageStore(`${paths.state}/registry`));
+  const made = await ensureBuiltInImages(new ImageStore(`${paths.state}/registry`));
   if (made.length > 0) say(`images of this machine's programs: ${made.join(", ")}`);
 }
 
@@ -163,7 +165,7 @@ function differencesOf(options: UpOptions, config: LabConfig): string[] {
 }
 
 /** Throws Error with everything that is missing. */
-export async function checkMachine(say: (text: string) => void): Promise<void> {
+export async function checkHost(say: (text: string) => void): Promise<void> {
   let missing = missingPrograms(requiredPrograms);
   if (missing.some(({ isOptional }) => isOptional !== true) && isRoot()) {
     say(`installing ${[...new Set(missing.map(({ debianPackage }) => debianPackage))].join(", ")}`);

@@ -4,7 +4,7 @@ import { refuseContainers } from "@lenj/lab/api/drivers/control-of";
 import { leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { closeOutside } from "@lenj/lab/backends/namespaces/network/drivers/outside";
 import { forgetLab } from "@lenj/lab/state/drivers/known-labs";
-import { findLab, labPaths, readWorldPid } from "@lenj/lab/state/drivers/lab-state";
+import { findLab, labPaths, readLabPid } from "@lenj/lab/state/drivers/lab-state";
 import { namesIn, purgeStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { removeFromKubeconfig } from "./kubeconfig.js";
 
@@ -25,7 +25,7 @@ export async function down(options: { state: string; purge: boolean }): Promise<
     process.stdout.write("Stopping all processes (some seconds)\n");
     await control.post("/stop");
     const deadlineMs = performance.now() + orderlyStopMs;
-    while (readWorldPid(lab) !== undefined && performance.now() < deadlineMs) await new Promise((resolve) => setTimeout(resolve, 50));
+    while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await new Promise((resolve) => setTimeout(resolve, 50));
   }
   await leaveWorld(lab);
   await closeOutside(lab);

@@ -14,7 +14,7 @@ import { clusterInfoKey, formatToken, hashOfAuthority, isSigned } from "@lenj/la
 import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
 import { clusterInfo, joinRules, tokenSecret } from "@lenj/lab/remote-hosts/join-objects";
 import { type Lab, readOwnLab, writeLab } from "@lenj/lab/state/drivers/lab-state";
-import type { LabConfig } from "@lenj/lab/topology/topology";
+import type { LabConfig } from "@lenj/lab/topology/config";
 import type { corev1 } from "@lenj/proto/k8s";
 
 const signedMsMax = 30_000;

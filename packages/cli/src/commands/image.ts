@@ -1,6 +1,6 @@
 // `lenj image`: commands for the images in the lab's registry.
 
-import type { ImageStore } from "@lenj/images/drivers/image-store";
+import type { ImageStore } from "@lenj/images/store";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import type { Command } from "commander";
 import { type ProgramContext, withPatience } from "./context.js";
@@ -13,7 +13,7 @@ export function addImageCommands(program: Command, context: ProgramContext): voi
       throw new Error(
         "`lenj image` does not work in a Compose lab: its nodes cannot read images from this host. Use a lab started with `lenj up`.",
       );
-    const { ImageStore } = await import("@lenj/images/drivers/image-store");
+    const { ImageStore } = await import("@lenj/images/store");
     return new ImageStore(`${paths.state}/registry`);
   };
   const print = (names: readonly string[]): void => void process.stdout.write(names.map((name) => `${name}\n`).join(""));
@@ -24,14 +24,14 @@ export function addImageCommands(program: Command, context: ProgramContext): voi
     .description("load an image onto all nodes from a `docker save` or OCI archive, compressed or not, or from an OCI layout directory")
     .option("--name <name>", "name to give the image")
     .action(async (archive: string, options: { name?: string }) => {
-      const [store, { loadArchive }] = await Promise.all([openStore(), import("@lenj/images/drivers/load-archive")]);
+      const [store, { loadArchive }] = await Promise.all([openStore(), import("@lenj/images/load")]);
       print(await withPatience(loadArchive(store, archive, options.name)));
     });
   image
     .command("pull <name>")
     .description("pull an image for all nodes, with the host's proxy settings, CA certificates and registry credentials")
     .action(async (name: string) => {
-      const [store, { pullImage }] = await Promise.all([openStore(), import("@lenj/images/drivers/pull")]);
+      const [store, { pullImage }] = await Promise.all([openStore(), import("@lenj/images/pull")]);
       const onProgress = (text: string): void => void process.stderr.write(`${name}: ${text}\n`);
       const pulled = await pullImage(name, { store, signal: new AbortController().signal, onProgress }).catch((error: Error) => {
         throw new Error(`Cannot pull ${name}: ${error.message}`, { cause: error });
@@ -46,7 +46,7 @@ export function addImageCommands(program: Command, context: ProgramContext): voi
     .command("remove <name>")
     .description("remove an image from the lab's registry; nodes keep the copies that they already have")
     .action(async (name: string) => {
-      const [store, { normalizeImageName }] = await Promise.all([openStore(), import("@lenj/images/drivers/image-store")]);
+      const [store, { normalizeImageName }] = await Promise.all([openStore(), import("@lenj/images/store")]);
       const full = normalizeImageName(name);
       store.remove(full);
       print([full]);

@@ -5,7 +5,7 @@ import { ControlClient } from "@lenj/lab/api/drivers/control-client";
 import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
 import { run } from "@lenj/lab/host/drivers/run";
 import { forkState, listSnapshots, readFacts, removeSnapshot, rewindState, saveSnapshot } from "@lenj/lab/snapshots/drivers/snapshots";
-import { labIdentity, labPaths, readOwnLab, readWorldPid } from "@lenj/lab/state/drivers/lab-state";
+import { labIdentity, labPaths, readLabPid, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { formatTable } from "../table.js";
 import { down } from "./down.js";
 import { storeCommand } from "./store.js";
@@ -28,7 +28,7 @@ export async function save(name: string, { state }: StateOption): Promise<void> 
   };
   // The controller-manager creates and deletes volumes.
   const controllers = processes.filter(({ kind }) => kind === "controller-manager").map(({ pid }) => pid);
-  const world = readWorldPid(lab);
+  const world = readLabPid(lab);
   const listWriters = (): number[] =>
     (world === undefined ? [] : descendantsOf(world))
       .filter(({ pid, nestedPids }) => nestedPids.length > 1 || controllers.includes(pid))

@@ -1,0 +1,95 @@
+// The configuration of a lab. Everything else about the lab follows from it, so `up` after a crash starts the same cluster again. Pure.
+import type { ClockSpeed } from "@lenj/base";
+import type { GroupNode } from "./group-nodes.js";
+import type { PublishedPort } from "./published-port.js";
+
+/** What the user chose, plus what was decided once at the first `up`. Kept in <state>/lab.json. */
+export interface LabConfig {
+  /** Short and unique on the machine: names cgroups and the socket folder. */
+  readonly id: string;
+  readonly nodes: number;
+  readonly storeReplicas: number;
+  /** Ports on 127.0.0.1 through which the machine's own programs reach the lab. */
+  readonly ports: {
+    readonly apiserver: number;
+    readonly grpc: number;
+    readonly stores: readonly number[];
+    /** For Ingresses and Gateways: HTTP and HTTPS. */
+    readonly ingress?: readonly [number, number];
+  };
+  /** Per node; undefined: no bound but the machine's own. */
+  readonly nodeMemoryBytes?: number;
+  readonly nodeCPUs?: number;
+  /** Of the file system that each kubelet has for its pods. Absent: the machine's. */
+  readonly nodeDiskBytes?: number;
+  readonly containerRuntime: ContainerRuntime;
+  /** How long pods stay bound to a node that is gone, unless they say so themselves; undefined: upstream's five minutes. */
+  readonly evictionAfterSeconds?: number;
+  /** Services that the machine's own programs reach at a port of 127.0.0.1. */
+  readonly published?: readonly PublishedPort[];
+  /** False: images are only what was brought. Undefined: what nodes ask for is pulled from its registry. */
+  readonly pullThrough?: boolean;
+  /** Undefined: one. Several are behind a balancer. */
+  readonly apiservers?: number;
+  /** Undefined: one. */
+  readonly dnsReplicas?: number;
+  /** Nodes that only pretend to run pods, beside the others; undefined: none. */
+  readonly pretendNodes?: number;
+  /** Groups of nodes that grow and shrink with their pods, as `--node-group` has them. */
+  readonly nodeGroups?: readonly string[];
+  /** The real nodes that these groups have now. */
+  readonly groupNodes?: readonly GroupNode[];
+  /** Its hosts are containers, which an engine starts and ends (deploy/docker-compose.yml). */
+  readonly containers?: true;
+  /** The cluster's time of day goes faster than the machine's, or began at another time. */
+  readonly clock?: ClockSpeed;
+  /** Nodes, pods and Services have IPv6 addresses, too. */
+  readonly hasIPv6?: true;
+  /** Pods and nodes reach what the machine reaches. */
+  readonly hasOutside?: true;
+  /** Components share processes. */
+  readonly isCompact?: true;
+  /** Where other machines find this lab, to join it. */
+  readonly joinAddress?: { readonly address: string; readonly port: number };
+  /** It is no lab of its own: this machine has one node of another machine's. */
+  readonly member?: Member;
+}
+
+export interface Member {
+  /** Of the node. */
+  readonly name: string;
+  readonly link: RemoteLink;
+  /** Where the lab lets other machines in. */
+  readonly lab: NonNullable<LabConfig["joinAddress"]>;
+}
+
+/** What a node on another machine is told of the lab. */
+export interface RemoteLink {
+  /** Network identifier and UDP port of the VXLAN. */
+  readonly id: number;
+  readonly port: number;
+  /** The node's address on the lab's network. */
+  readonly address: string;
+  /** Where the cluster's own processes find an api-server on that network. */
+  readonly apiserver: string;
+  readonly podCIDR: string;
+  readonly hasIPv6?: true;
+  readonly clock?: ClockSpeed;
+}
+
+/** The embedded runtime, or the containerd installed on the machine, one daemon a node. */
+export type ContainerRuntime = "embedded" | "containerd";
+
+/** Folders of a lab, absolute. */
+export interface LabPaths {
+  readonly state: string;
+  readonly pki: string;
+  readonly logs: string;
+  readonly hosts: string;
+  readonly kubeconfigs: string;
+  /** Short path for unix sockets (their paths are limited to 107 bytes). */
+  readonly sockets: string;
+}
+
+/** The name servers that the machine asks, for a lab with a way out. */
+export const resolvConfOf = ({ state }: Pick<LabPaths, "state">): string => `${state}/resolv.conf`;

@@ -1,0 +1,112 @@
+// The real nodes of a lab, and the runtime, kubelet and proxy of each with their flags. Pure.
+import { keptMemory, type NodeGroup } from "@lenj/node-autoscaler/groups";
+import {
+  addressIPv6Of,
+  addressPlan,
+  dnsAddress,
+  dnsAddressCount,
+  ingressAddressesOf,
+  nodeAddress,
+  ordinals,
+  podRangesOf,
+} from "./addresses.js";
+import type { LabConfig, LabPaths } from "./config.js";
+import { kubeletArgsOf, realGroupsOf } from "./group-nodes.js";
+import type { Host, ProcessSpec } from "./spec.js";
+
+export const nodeName = (ordinal: number): string => `node-${ordinal}`;
+
+export interface LabNode extends Pick<Host, "name" | "address"> {
+  /** Absent: it is one of `--nodes`. */
+  readonly group?: NodeGroup;
+}
+
+/** All that are capsules of a lab on its own machine. */
+export function nodesOf({ nodes, nodeGroups, groupNodes = [] }: Pick<LabConfig, "nodes" | "nodeGroups" | "groupNodes">): LabNode[] {
+  return [
+    ...ordinals(nodes).map((n) => ({ name: nodeName(n), address: nodeAddress(n) })),
+    ...realGroupsOf(nodeGroups).flatMap((group) =>
+      groupNodes.filter((node) => node.group === group.name).map((node) => ({ ...node, group })),
+    ),
+  ];
+}
+
+/** Where the embedded runtime of a node listens; inside the node's own /run. */
+export const runtimeSocket = "unix:///run/lenj/runtime.sock";
+
+/** How long pods of a node may take to end when it is shut down, and how much of it is for critical ones. */
+export const shutdownSeconds = { total: 30, critical: 10 } as const;
+
+export const containerdSocket = "unix:///run/containerd/containerd.sock";
+
+export function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, paths: LabPaths): ProcessSpec[] {
+  const folder = `${paths.hosts}/${name}`;
+  const embedded: ProcessSpec = {
+    name: `${name}/runtime`,
+    kind: "runtime",
+    host: name,
+    health: "127.0.0.1:10351",
+    args: [
+      `--listen=${runtimeSocket}`,
+      `--root=${folder}/runtime`,
+      "--state=/run/lenj/runtime",
+      `--registry-mirror=http://${addressPlan.address}:${addressPlan.registryPort}`,
+      "--registry-mirror-auth",
+      `--shared-image-root=${paths.hosts}/images`,
+      `--cni-conf-dir=${paths.state}/cni`,
+      "--health-port=10351",
+    ],
+  };
+  const kubelet: ProcessSpec = {
+    name: `${name}/kubelet`,
+    kind: "kubelet",
+    host: name,
+    health: "127.0.0.1:10248",
+    args: [
+      `--kubeconfig=${paths.kubeconfigs}/${name}`,
+      `--hostname-override=${name}`,
+      `--node-ip=${[address, ...(config.hasIPv6 === true ? [addressIPv6Of(address)] : [])].join()}`,
+      "--root-dir=/var/lib/kubelet",
+      `--container-runtime-endpoint=${config.containerRuntime === "embedded" ? runtimeSocket : containerdSocket}`,
+      `--client-ca-file=${paths.pki}/ca.crt`,
+      `--tls-cert-file=${paths.pki}/${name}.crt`,
+      `--tls-private-key-file=${paths.pki}/${name}.key`,
+      `--cluster-dns=${addressPlan.dnsServiceIP}`,
+      `--cluster-domain=${addressPlan.clusterDomain}`,
+      `--pod-manifest-path=${folder}/manifests`,
+      "--node-status-update-frequency=5s",
+      `--shutdown-grace-period=${shutdownSeconds.total}s`,
+      `--shutdown-grace-period-critical-pods=${shutdownSeconds.critical}s`,
+      // How full the machine's own disk is, is no reason to end the lab's pods.
+      `--eviction-hard=memory.available<${keptMemory}${config.nodeDiskBytes === undefined ? "" : ",nodefs.available<10%,nodefs.inodesFree<5%"}`,
+      "--image-gc-high-threshold=100",
+      `--preloaded-images-url=http://${addressPlan.address}:${addressPlan.registryPort}/preloaded`,
+      ...(group === undefined ? [] : kubeletArgsOf(group)),
+      // Where there is no authority that a start could renew certificates with.
+      ...(config.member === undefined ? [] : ["--rotate-certificates"]),
+    ],
+  };
+  const proxy: ProcessSpec = {
+    name: `${name}/proxy`,
+    kind: "proxy",
+    host: name,
+    health: "127.0.0.1:10256",
+    args: [
+      `--kubeconfig=${paths.kubeconfigs}/${name}-proxy`,
+      `--hostname-override=${name}`,
+      `--cluster-cidr=${podRangesOf(config)}`,
+      `--dns-addresses=${ordinals(dnsAddressCount).map(dnsAddress).join()}`,
+      `--ingress-addresses=${[...ingressAddressesOf(config), addressPlan.gatewayRange].join()}`,
+      "--healthz-bind-address=127.0.0.1:10256",
+    ],
+  };
+  const containerd: ProcessSpec = {
+    name: `${name}/runtime`,
+    kind: "runtime",
+    host: name,
+    health: "",
+    program: "containerd",
+    args: [`--config=${folder}/containerd.toml`],
+  };
+  return [config.containerRuntime === "embedded" ? embedded : containerd, kubelet, proxy];
+}

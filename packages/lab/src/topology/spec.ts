@@ -1,0 +1,44 @@
+// The types of a lab's topology: its hosts and the processes on them.
+
+export type ProcessKind =
+  | "store"
+  | "apiserver"
+  | "balancer"
+  | "scheduler"
+  | "controller-manager"
+  | "dns"
+  | "kubelet"
+  | "runtime"
+  | "proxy"
+  | "pretend-nodes"
+  | "node-autoscaler";
+
+export interface Host {
+  readonly name: string;
+  readonly address: string;
+  /** A node is a capsule with namespaces of its own; a control-plane host is a network namespace; the rest is on another machine. */
+  readonly kind: "control-plane" | "node" | "machine";
+  /** It answers at all of these addresses, too. */
+  readonly range?: string;
+  /** Addresses of the hosts whose place it takes. */
+  readonly aliases?: readonly string[];
+}
+
+export interface ProcessSpec {
+  /** As users name it: "store-1", "node-1/kubelet". */
+  readonly name: string;
+  readonly kind: ProcessKind;
+  readonly host: string;
+  readonly args: readonly string[];
+  /** Absent: a program of ours, run by node. */
+  readonly program?: string;
+  /** With the others of its host that do. */
+  readonly sharesProcess?: true;
+  /** Plain-HTTP health endpoint on the fabric, or inside the node, as host:port. */
+  readonly health: string;
+}
+
+export interface Topology {
+  readonly hosts: readonly Host[];
+  readonly processes: readonly ProcessSpec[];
+}
