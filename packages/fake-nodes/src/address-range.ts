@@ -1,4 +1,4 @@
-// Addresses of a pretend node's pods: those of its range in turn, so that one is not used again soon.
+// Addresses of a fake node's pods: those of its range in turn, so that one is not used again soon.
 export class AddressRange {
   readonly #first: number;
   readonly #count: number;

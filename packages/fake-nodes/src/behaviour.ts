@@ -1,4 +1,4 @@
-// What the pods of a pretend node do: told by a function, or by an annotation of the pod.
+// What the pods of a fake node do: told by a function, or by an annotation of the pod.
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** What a container does once it was started. Times are in milliseconds. */

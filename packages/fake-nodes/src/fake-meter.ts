@@ -1,10 +1,8 @@
-// What pods of a pretend node use: as their behaviour says, with what the node has as the limit.
-import type { PodUse, Used } from "@lenj/kubelet/eviction/core/eviction";
-import type { NodeFacts } from "@lenj/kubelet/node/core/node-status";
-import type { NodeMeter } from "@lenj/kubelet/node/node-meter";
-import type { PretendRuntime } from "./fake-runtime.js";
+// What pods of a fake node use: as their behaviour says, with what the node has as the limit.
+import type { NodeFacts, NodeMeter, PodUse, Used } from "@lenj/kubelet";
+import type { FakeRuntime } from "./fake-runtime.js";
 
-export function pretendMeter(runtime: PretendRuntime, facts: Pick<NodeFacts, "memoryBytes" | "storageBytes">): NodeMeter {
+export function fakeMeter(runtime: FakeRuntime, facts: Pick<NodeFacts, "memoryBytes" | "storageBytes">): NodeMeter {
   const pods = (): Map<string, PodUse> =>
     new Map(
       runtime.all().map(({ uid }) => {

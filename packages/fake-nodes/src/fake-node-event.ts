@@ -1,8 +1,6 @@
 // The event that tells a user that their pod is on a fake node, where it looks healthy although nothing runs. Pure.
 import type { corev1 } from "@lenj/proto/k8s";
-
-/** Has the value "true" on the fake nodes of a lab. */
-export const pretendLabel = "lenj.dev/pretend";
+import { fakeNodeLabel, hasFakeNodeLabel } from "./labels.js";
 
 export interface FakeNodeEvent {
   readonly type: "Normal" | "Warning";
@@ -14,9 +12,9 @@ export interface FakeNodeEvent {
 export function fakeNodeEvent(pod: corev1.Pod, nodeName: string): FakeNodeEvent {
   const reason = "FakeNode";
   const fact = `Node ${nodeName} is a fake node: the pod's status is simulated, and no container really runs.`;
-  if (pod.spec?.nodeSelector?.[pretendLabel] === "true") return { type: "Normal", reason, message: fact };
+  if (hasFakeNodeLabel(pod.spec?.nodeSelector)) return { type: "Normal", reason, message: fact };
   const advice =
-    `To run it on a real node, give it a required node affinity with key ${pretendLabel} and operator DoesNotExist, ` +
-    `or keep all new pods off fake nodes: kubectl taint nodes -l ${pretendLabel} ${pretendLabel}=true:NoSchedule`;
+    `To run it on a real node, give it a required node affinity with key ${fakeNodeLabel} and operator DoesNotExist, ` +
+    `or keep all new pods off fake nodes: kubectl taint nodes -l ${fakeNodeLabel} ${fakeNodeLabel}=true:NoSchedule`;
   return { type: "Warning", reason, message: `${fact} ${advice}` };
 }

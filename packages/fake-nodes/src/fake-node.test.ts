@@ -3,7 +3,7 @@ import { resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import { key, startNode } from "./testing/virtual-node.js";
 
-describe("PretendNode", () => {
+describe("FakeNode", () => {
   it("is a ready node with what it was given, and keeps its lease", async () => {
     const { client, node, pass } = await startNode();
     const shown = await client.get<corev1.Node>(resources.nodes, { name: "n1" });

@@ -1,4 +1,4 @@
-// A whole node that runs nothing: the real kubelet over a pretend runtime.
+// A whole node that runs nothing: the real kubelet over a fake runtime.
 //
 // Owns:  the node's runtime, and the kubelet that lives while the power is on.
 // N1. While the power is off the node says nothing; when it is back its kubelet finds its containers ended, as after a restart of a machine.
@@ -6,28 +6,34 @@
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import { parseFlags } from "@lenj/component-base";
-import { Kubelet, type KubeletPorts } from "@lenj/kubelet/assembly";
-import { milliUnits, wholeUnits } from "@lenj/kubelet/cgroups/core/amount";
-import { type ClusterView, watchCluster } from "@lenj/kubelet/cluster-view";
-import { decideConfig, type KubeletConfig } from "@lenj/kubelet/config/config";
-import { ObjectSource } from "@lenj/kubelet/objects/object-source";
-import { kubeletFlags } from "@lenj/kubelet/options";
-import { podUID } from "@lenj/kubelet/pods/core/identity";
-import { summary } from "@lenj/kubelet/stats/core/summary";
-import { PodVolumes } from "@lenj/kubelet/volumes/pod-volumes";
+import {
+  type ClusterView,
+  decideConfig,
+  Kubelet,
+  type KubeletConfig,
+  type KubeletPorts,
+  kubeletFlags,
+  milliUnits,
+  ObjectSource,
+  PodVolumes,
+  podUID,
+  summary,
+  watchCluster,
+  wholeUnits,
+} from "@lenj/kubelet";
 import type { corev1 } from "@lenj/proto/k8s";
 import { annotatedBehaviour, type PodBehaviour } from "./behaviour.js";
 import { withDefaultExits } from "./default-exits.js";
-import { pretendMeter } from "./fake-meter.js";
+import { fakeMeter } from "./fake-meter.js";
 import { fakeNodeEvent } from "./fake-node-event.js";
-import { pretendProber, withAskedProbes } from "./fake-probes.js";
-import { PretendRuntime } from "./fake-runtime.js";
-import { pretendFiles, pretendVolumePlace } from "./fake-volumes.js";
+import { fakeProber, withAskedProbes } from "./fake-probes.js";
+import { FakeRuntime } from "./fake-runtime.js";
+import { fakeFiles, fakeVolumePlace } from "./fake-volumes.js";
 import type { GeneratedSecrets } from "./generated-secrets.js";
 import { Plug } from "./plug.js";
 import { type FakeUsage, fakeUsage } from "./usage.js";
 
-export interface PretendNodeOptions {
+export interface FakeNodeOptions {
   readonly name: string;
   /** Of the node itself, primary first. */
   readonly addresses: readonly string[];
@@ -43,7 +49,7 @@ export interface PretendNodeOptions {
   readonly leaseSeconds?: number;
 }
 
-export interface PretendNodePorts {
+export interface FakeNodePorts {
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly random: Random;
@@ -63,9 +69,9 @@ const defaultStorage = "100Gi";
 /** Nothing resolves names on a fake node, but a kubelet without this address warns about every pod. */
 const clusterDNSAddress = "10.96.0.10";
 
-export class PretendNode {
+export class FakeNode {
   readonly config: KubeletConfig;
-  readonly runtime: PretendRuntime;
+  readonly runtime: FakeRuntime;
   readonly #view: ClusterView;
   readonly #tasks = new TaskGroup();
   readonly #behaviours = new Map<string, { readonly behaviour: PodBehaviour; readonly problem?: Error }>();
@@ -75,8 +81,8 @@ export class PretendNode {
   #ending: Promise<void> = Promise.resolve();
 
   constructor(
-    readonly options: PretendNodeOptions,
-    readonly ports: PretendNodePorts,
+    readonly options: FakeNodeOptions,
+    readonly ports: FakeNodePorts,
   ) {
     const { name, addresses, labels = {}, taints = [], capacity, port = 10250 } = options;
     const flags = parseFlags(kubeletFlags, [`--hostname-override=${name}`, `--node-ip=${addresses.join(",")}`, `--port=${port}`]).values;
@@ -92,7 +98,7 @@ export class PretendNode {
       nodeLeaseSeconds: options.leaseSeconds ?? defaultLeaseSeconds,
       checks: { runtimeMs: undefined, imagesMs: 5 * minute, pressureMs: undefined, leftoversMs: undefined },
     };
-    this.runtime = new PretendRuntime({ ...ports, behaviourOf: (uid) => this.#behaviour(uid) });
+    this.runtime = new FakeRuntime({ ...ports, behaviourOf: (uid) => this.#behaviour(uid) });
     const view = ports.view ?? watchCluster(name, ports);
     this.#view = { ...view, pods: this.#withBehaviour(view.pods) };
   }
@@ -186,8 +192,8 @@ export class PretendNode {
       view: this.#view,
       cri: runtime,
       observer: runtime,
-      volumes: new PodVolumes(pretendVolumePlace(objects, this.ports.generatedSecrets)),
-      files: pretendFiles,
+      volumes: new PodVolumes(fakeVolumePlace(objects, this.ports.generatedSecrets)),
+      files: fakeFiles,
       devices: { prepare: () => Promise.resolve(new Map()), release: () => Promise.resolve() },
       tokens: {
         token: () => Promise.resolve(""),
@@ -203,12 +209,12 @@ export class PretendNode {
         read: () => Promise.resolve(undefined),
         keepOnly: () => Promise.resolve(),
       },
-      probe: pretendProber(clock, runtime),
+      probe: fakeProber(clock, runtime),
       getHTTP: () => Promise.resolve({ code: 200 }),
       staticPods: { hasSynced: true, all: () => [], start: () => {} },
       nodeDNS: () => ({ servers: [], searches: [], options: [] }),
       facts: this.#facts(),
-      meter: pretendMeter(runtime, this.#facts()),
+      meter: fakeMeter(runtime, this.#facts()),
       hasAppArmor: true,
     };
   }
@@ -225,7 +231,7 @@ export class PretendNode {
       maxPods: this.config.maxPods,
       reserved: { milliCPU: 0, memoryBytes: 0, storageBytes: 0 },
       others,
-      system: { machineID: name, systemUUID: name, bootID: name, kernelVersion: "6.1.0", osImage: "Pretend node", architecture: "amd64" },
+      system: { machineID: name, systemUUID: name, bootID: name, kernelVersion: "6.1.0", osImage: "Fake node", architecture: "amd64" },
       port,
     };
   }

@@ -1,9 +1,9 @@
-// How containers of a pretend node answer their probes.
+// How containers of a fake node answer their probes.
 import { type Clock, delay } from "@lenj/base";
-import type { Prober } from "@lenj/kubelet/probes/prober";
+import type { Prober } from "@lenj/kubelet";
 import type { corev1 } from "@lenj/proto/k8s";
 import { behaviourOfContainer, type ContainerBehaviour, type PodBehaviour } from "./behaviour.js";
-import type { PretendRuntime } from "./fake-runtime.js";
+import type { FakeRuntime } from "./fake-runtime.js";
 
 const refused = "connect: connection refused";
 /** A probe that a program does not answer. */
@@ -11,7 +11,7 @@ const silent = "context deadline exceeded";
 /** Between the probes of a container that is ready from some time on and stays so. */
 const restSeconds = 3_600;
 
-export function pretendProber(clock: Clock, runtime: PretendRuntime): Prober {
+export function fakeProber(clock: Clock, runtime: FakeRuntime): Prober {
   return async (probe, { container, containerID }, timeoutMs) => {
     const found = runtime.find(containerID);
     if (found === undefined) return { result: "error", output: `container ${containerID} not found` };

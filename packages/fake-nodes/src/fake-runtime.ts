@@ -4,17 +4,26 @@
 // T1. Everything that a caller did can be read when the call resolves; what happens by itself is told after it can be read.
 import { createHash } from "node:crypto";
 import { type Clock, delay, type Random, type TaskGroup, type Timer } from "@lenj/base";
-import type { ObservedRuntime } from "@lenj/kubelet/assembly";
-import type { CallLimits, CommandResult, ContainerRuntime, ImageService, RuntimeControl } from "@lenj/kubelet/cri/container-runtime";
-import type { Draft } from "@lenj/kubelet/cri/core/draft";
-import { criNotFound } from "@lenj/kubelet/cri/core/errors";
-import type { cri } from "@lenj/kubelet/cri/core/messages";
-import { type ContainerRecord, emptyRuntimeState, type PodRuntimeState, type SandboxRecord } from "@lenj/kubelet/cri/core/runtime-state";
-import { annotations } from "@lenj/kubelet/pods/core/identity";
+import {
+  annotations,
+  type CallLimits,
+  type CommandResult,
+  type ContainerRecord,
+  type ContainerRuntime,
+  type cri,
+  criNotFound,
+  type Draft,
+  emptyRuntimeState,
+  type ImageService,
+  type ObservedRuntime,
+  type PodRuntimeState,
+  type RuntimeControl,
+  type SandboxRecord,
+} from "@lenj/kubelet";
 import { AddressRange } from "./address-range.js";
 import { behaviourOfContainer, type ContainerBehaviour, exitOf, type PodBehaviour, type Usage } from "./behaviour.js";
 
-export interface PretendRuntimeOptions {
+export interface FakeRuntimeOptions {
   readonly clock: Clock;
   readonly random: Random;
   /** Of a pod that is about to start. Throws what is wrong with it. */
@@ -38,7 +47,7 @@ const imageUserID = 65_532n;
 /** Of a process that got SIGKILL. */
 const killedCode = 137;
 
-export class PretendRuntime implements ContainerRuntime, ImageService, RuntimeControl, ObservedRuntime {
+export class FakeRuntime implements ContainerRuntime, ImageService, RuntimeControl, ObservedRuntime {
   readonly #pods = new Map<string, PodRuntimeState>();
   readonly #behaviours = new Map<string, PodBehaviour>();
   readonly #containers = new Map<string, Container>();
@@ -47,7 +56,7 @@ export class PretendRuntime implements ContainerRuntime, ImageService, RuntimeCo
   #addresses: AddressRange | undefined;
   #onChange: (uid: string) => void = () => {};
 
-  constructor(readonly options: PretendRuntimeOptions) {}
+  constructor(readonly options: FakeRuntimeOptions) {}
 
   get lastListMs(): number {
     return this.options.clock.monotonicMs();

@@ -1,17 +1,21 @@
 // Volumes and files of pods on a node without a disk. What a volume is made from has to exist, as on any node; nothing is written.
 import type { KubeObject } from "@lenj/client";
-import type { APIObjects, PodFiles } from "@lenj/kubelet/pods/pod-ports";
-import { claimPlugin } from "@lenj/kubelet/volumes/claim";
-import { volumePayload } from "@lenj/kubelet/volumes/core/payload";
-import { payloadSources } from "@lenj/kubelet/volumes/payload-sources";
-import type { VolumePlace, VolumePlugin } from "@lenj/kubelet/volumes/plugin";
+import {
+  type APIObjects,
+  claimPlugin,
+  type PodFiles,
+  payloadSources,
+  type VolumePlace,
+  type VolumePlugin,
+  volumePayload,
+} from "@lenj/kubelet";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { GeneratedSecrets } from "./generated-secrets.js";
 
 /** Every pod mounts it, and nobody here reads it: it need not be asked for. */
 const rootAuthority = "kube-root-ca.crt";
 
-export function pretendVolumePlace(objects: APIObjects, generatedSecrets?: GeneratedSecrets): VolumePlace {
+export function fakeVolumePlace(objects: APIObjects, generatedSecrets?: GeneratedSecrets): VolumePlace {
   const folders = new Set<string>();
   const empty: VolumePlugin = {
     find: () => Promise.resolve(undefined),
@@ -71,7 +75,7 @@ function withRootAuthority(objects: APIObjects): APIObjects {
   };
 }
 
-export const pretendFiles: PodFiles = {
+export const fakeFiles: PodFiles = {
   prepare: () => Promise.resolve(),
   nodeHosts: () => Promise.resolve(""),
   writeHosts: (uid) => Promise.resolve(`/var/lib/kubelet/pods/${uid}/etc-hosts`),

@@ -1,3 +1,4 @@
 export type { ContainerBehaviour, ContainerExit, PodBehaviour, ProbeTrouble, Usage } from "./behaviour.js";
-export { PretendNode, type PretendNodeOptions, type PretendNodePorts } from "./fake-node.js";
+export * from "./deprecated.js";
+export { FakeNode, type FakeNodeOptions, type FakeNodePorts } from "./fake-node.js";
 export { NodeWatch } from "./node-watch.js";

@@ -1,15 +1,15 @@
 #!/usr/bin/env node
-// lenj-pretend-nodes: many nodes of a cluster in one process, whose pods only pretend to run.
+// lenj-fake-nodes: many fake nodes in one process.
 import { runComponent } from "@lenj/component-base";
-import { pretendFlags, validatePretendOptions } from "./options.js";
+import { fakeNodesFlags, validateOptions } from "./options.js";
 
 await runComponent({
-  name: "lenj-pretend-nodes",
-  description: "Joins nodes to a cluster that run the pods bound to them without running anything.",
-  flags: pretendFlags,
-  validate: validatePretendOptions,
+  name: "lenj-fake-nodes",
+  description: "Registers fake nodes with a cluster. They report the status of their pods without running any container.",
+  flags: fakeNodesFlags,
+  validate: validateOptions,
   start: async (options, context) => {
-    const { startPretendNodes } = await import("./drivers/process.js");
-    return startPretendNodes(options, context);
+    const { startFakeNodes } = await import("./drivers/process.js");
+    return startFakeNodes(options, context);
   },
 });

@@ -1,32 +1,30 @@
-// What users see of their pods is the same on every runtime. A container's part is said twice: as a script, and for pretend nodes.
+// What users see of their pods is the same on every runtime. A container's part is said twice: as a script, and for fake nodes.
 // With LENJ_TEST_KUBELET=PROGRAM the same is asked of upstream's kubelet on the embedded runtime.
 import { SystemClock, SystemRandom, silentLogger } from "@lenj/base";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
-import { testImage } from "@lenj/kubelet/testing/containerd-node";
-import { embeddedTestImage } from "@lenj/kubelet/testing/embedded-node";
-import { NodeCapsule } from "@lenj/kubelet/testing/node-capsule";
+import { embeddedTestImage, NodeSandbox, testImage } from "@lenj/kubelet/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import { behaviourAnnotation, type ContainerBehaviour } from "./behaviour.js";
-import { PretendNode } from "./fake-node.js";
+import { FakeNode } from "./fake-node.js";
 
 jest.setTimeout(120_000);
 
 type Resource = keyof typeof resources;
 
-interface SuiteNode extends Pick<NodeCapsule, "create" | "get" | "list" | "close"> {
+interface SuiteNode extends Pick<NodeSandbox, "create" | "get" | "list" | "close"> {
   deletePod(name: string): Promise<unknown>;
 }
 
-async function startCapsule(runtime: string, kubelet = ""): Promise<SuiteNode> {
-  const node = await NodeCapsule.start({ runtime, kubelet });
+async function startInSandbox(runtime: string, kubelet = ""): Promise<SuiteNode> {
+  const node = await NodeSandbox.start({ runtime, kubelet });
   return Object.assign(node, { deletePod: (name: string) => node.call("delete", "pods", "default", name) });
 }
 
-async function startPretend(): Promise<SuiteNode> {
+async function startFake(): Promise<SuiteNode> {
   const clock = new SystemClock();
   const client = new FakeApiClient({ clock });
-  const node = new PretendNode(
+  const node = new FakeNode(
     { name: "n1", addresses: ["10.200.1.1"], capacity: { cpu: "2", memory: "4Gi" } },
     { client, clock, random: new SystemRandom(), logger: silentLogger },
   );
@@ -180,11 +178,11 @@ function podOf({ main, init, spec }: Case, name: string, image: string): corev1.
 
 const upstreamKubelet = process.env["LENJ_TEST_KUBELET"];
 const nodes: [string, () => Promise<SuiteNode>, string][] = [
-  ["the embedded runtime", () => startCapsule("lenj"), embeddedTestImage],
-  ["containerd", () => startCapsule("containerd"), testImage],
-  ["a pretend node", startPretend, "busybox:1"],
+  ["the embedded runtime", () => startInSandbox("lenj"), embeddedTestImage],
+  ["containerd", () => startInSandbox("containerd"), testImage],
+  ["a fake node", startFake, "busybox:1"],
 ];
-if (upstreamKubelet !== undefined) nodes.push(["upstream's kubelet", () => startCapsule("lenj", upstreamKubelet), embeddedTestImage]);
+if (upstreamKubelet !== undefined) nodes.push(["upstream's kubelet", () => startInSandbox("lenj", upstreamKubelet), embeddedTestImage]);
 
 describe.each(nodes)("a pod on %s", (_, start, image) => {
   let node: SuiteNode;

@@ -1,9 +1,9 @@
 // What many nodes of one process see of the cluster, by one watch a resource for all of them together.
 import { InformerFactory, type InformerHandler, type KubeObject, resources } from "@lenj/client";
-import { type ClusterView, type ClusterViewPorts, type Watched, watched } from "@lenj/kubelet/cluster-view";
+import { type ClusterView, type ClusterViewPorts, type Watched, watched } from "@lenj/kubelet";
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
-import { pretendLabel } from "./fake-node-event.js";
 import { GeneratedSecrets } from "./generated-secrets.js";
+import { hasFakeNodeLabel } from "./labels.js";
 
 /** One node's objects, told apart from those of others. */
 interface Share<T extends KubeObject> {
@@ -34,7 +34,7 @@ export class NodeWatch {
     pods.addHandler({ onAdd: (pod) => this.generatedSecrets.onPod(pod), onUpdate: (_, pod) => this.generatedSecrets.onPod(pod) });
     nodes.addHandler(divide(this.#nodes, (node) => node.metadata?.name));
     const classify = (node: corev1.Node): void => {
-      if (node.metadata?.labels?.[pretendLabel] === "true") this.#realNodes.delete(keyOf(node));
+      if (hasFakeNodeLabel(node.metadata?.labels)) this.#realNodes.delete(keyOf(node));
       else this.#realNodes.add(keyOf(node));
     };
     nodes.addHandler({ onAdd: classify, onUpdate: (_, node) => classify(node), onDelete: (node) => this.#realNodes.delete(keyOf(node)) });

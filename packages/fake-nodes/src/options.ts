@@ -1,29 +1,38 @@
-// Flags of the process that runs pretend nodes.
-import { boolFlag, type FlagValues, intFlag, mapFlag, stringFlag } from "@lenj/component-base";
-import { parseAmount } from "@lenj/kubelet/cgroups/core/amount";
+// Flags of the process that runs fake nodes.
 
-export const pretendFlags = {
-  kubeconfig: stringFlag("Path of a kubeconfig file of somebody who may act for nodes; its gRPC server is used"),
-  nodes: intFlag("How many nodes", 1),
-  "node-address-range": stringFlag("Where the nodes' addresses are taken from; this host answers at all of them", "10.200.128.0/17"),
-  "node-capacity": mapFlag("What each node has: cpu=4,memory=8Gi,pods=110"),
-  port: intFlag("Port of the nodes' servers", 10250),
+import { Quantity } from "@lenj/apimachinery";
+import { boolFlag, type FlagValues, intFlag, mapFlag, stringFlag } from "@lenj/component-base";
+
+export const fakeNodesFlags = {
+  kubeconfig: stringFlag("Path to the kubeconfig of a user who may impersonate nodes; its gRPC endpoint is used"),
+  nodes: intFlag("Number of fake nodes", 1),
+  "node-address-range": stringFlag(
+    "CIDR that the node addresses are allocated from; every address must be local to this host",
+    "10.200.128.0/17",
+  ),
+  "node-capacity": mapFlag("Capacity of each node, for example cpu=4,memory=8Gi,pods=110"),
+  port: intFlag("Port of the kubelet API of all nodes", 10250),
   "client-ca-file": stringFlag("CA that signs client certificates accepted on --port"),
-  "tls-cert-file": stringFlag("Serving certificate, good for all addresses of the nodes"),
+  "tls-cert-file": stringFlag("Serving certificate, valid for every node address"),
   "tls-private-key-file": stringFlag("Key of the serving certificate"),
   "healthz-bind-address": stringFlag("Address of the health endpoint", "127.0.0.1"),
   "healthz-port": intFlag("Port of the health endpoint", 10248),
-  "remove-others": boolFlag("Remove pretend nodes of earlier starts that are not among these", true),
+  "remove-others": boolFlag("Delete the fake nodes of earlier runs that this run does not recreate", true),
 } as const;
 
-export type PretendOptions = FlagValues<typeof pretendFlags>;
+export type FakeNodesOptions = FlagValues<typeof fakeNodesFlags>;
 
-export function validatePretendOptions(options: PretendOptions): string[] {
+export function validateOptions(options: FakeNodesOptions): string[] {
   const problems: string[] = [];
   for (const flag of ["kubeconfig", "tlsCertFile", "tlsPrivateKeyFile", "clientCaFile"] as const)
     if (options[flag] === "") problems.push(`--${flag.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)} is required`);
   if (options.nodes < 1) problems.push("--nodes must be greater than 0");
-  for (const [name, amount] of Object.entries(options.nodeCapacity))
-    if (parseAmount(amount) === undefined) problems.push(`--node-capacity ${name}: ${JSON.stringify(amount)} is not a quantity`);
+  for (const [name, amount] of Object.entries(options.nodeCapacity)) {
+    try {
+      Quantity.parse(amount);
+    } catch {
+      problems.push(`--node-capacity ${name}: ${JSON.stringify(amount)} is not a quantity`);
+    }
+  }
   return problems;
 }

@@ -1,9 +1,7 @@
-import type { APIObjects } from "@lenj/kubelet/pods/pod-ports";
-import { container, pod } from "@lenj/kubelet/testing/pod-fixtures";
-import { volumePlugin } from "@lenj/kubelet/volumes/core/plan";
-import { PodVolumes } from "@lenj/kubelet/volumes/pod-volumes";
+import { type APIObjects, PodVolumes, volumePlugin } from "@lenj/kubelet";
+import { container, pod } from "@lenj/kubelet/testing";
 import { loadSchemaTable } from "@lenj/proto/k8s-schema";
-import { pretendVolumePlace } from "./fake-volumes.js";
+import { fakeVolumePlace } from "./fake-volumes.js";
 
 // Every source that the API knows and no plugin here makes; images are the runtime's.
 const foreign = (loadSchemaTable().types["io.k8s.api.core.v1.VolumeSource"]?.fields ?? [])
@@ -17,7 +15,7 @@ it("lets no pod run without a volume that nothing here can make", async () => {
       volumes: [{ name: "v", [source]: {} }],
       containers: [container("app", { volumeMounts: [{ name: "v", mountPath: "/v" }] })],
     });
-    const volumes = new PodVolumes(pretendVolumePlace({} as APIObjects));
+    const volumes = new PodVolumes(fakeVolumePlace({} as APIObjects));
     await expect(
       volumes.prepare({ pod: mounting, podIPs: [], hostIPs: [], allocatable: {} }, new AbortController().signal),
     ).rejects.toThrow('failed to get Plugin from volumeSpec for volume "v": no volume plugin matched');

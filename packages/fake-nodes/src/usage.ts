@@ -2,10 +2,9 @@
 //
 // U1. No CPU counter and no working set is zero: metrics-server discards such samples as incomplete.
 // U2. The node's CPU counter never decreases, because collectors derive rates from it.
-import type { NodeFacts } from "@lenj/kubelet/node/core/node-status";
-import type { ContainerUsage, CPUUsage, MemoryUsage, NodeUsage, PodUsage } from "@lenj/kubelet/stats/core/usage";
+import type { ContainerUsage, CPUUsage, MemoryUsage, NodeFacts, NodeUsage, PodUsage } from "@lenj/kubelet";
 import type { Usage } from "./behaviour.js";
-import type { PretendRuntime } from "./fake-runtime.js";
+import type { FakeRuntime } from "./fake-runtime.js";
 
 export interface FakeUsage {
   readonly node: NodeUsage;
@@ -17,7 +16,7 @@ const startNanoSeconds = 1_000_000;
 const idleMemoryBytes = 4_096;
 
 export function fakeUsage(
-  runtime: PretendRuntime,
+  runtime: FakeRuntime,
   facts: Pick<NodeFacts, "hostname" | "memoryBytes" | "milliCPU">,
   { wallMs: atMs, bootedAtMs }: { readonly wallMs: number; readonly bootedAtMs: number },
 ): FakeUsage {

@@ -1,4 +1,4 @@
-// The kubelet, put together from ports: on a machine (drivers/machine-kubelet.ts), or on a node that only pretends (pretend/).
+// The kubelet, assembled from ports: those of a real host (drivers/host-kubelet.ts) or those of a fake node (@lenj/fake-nodes).
 //
 // Owns:  the pods' workers, probes and statuses, the node's own reports; close() ends them and leaves all containers running.
 // Not:   the ports, which their maker closes.

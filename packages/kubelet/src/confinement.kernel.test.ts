@@ -1,15 +1,15 @@
 // What needs cgroup v2 with its controllers, swap and AppArmor: `npm run test:kernel`.
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage as image } from "./testing/embedded-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 // The processor is emulated.
 const waitMsMax = 180_000;
 jest.setTimeout(2 * waitMsMax);
 
-let node: NodeCapsule;
+let node: NodeSandbox;
 beforeAll(async () => {
-  node = await NodeCapsule.start({ runtime: "lenj" });
+  node = await NodeSandbox.start({ runtime: "lenj" });
 });
 afterAll(async () => {
   await node?.close();

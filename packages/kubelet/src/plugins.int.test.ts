@@ -4,18 +4,18 @@ import { attachmentName } from "@lenj/api/volume-attachment";
 import type { corev1, resourcev1, storagev1 } from "@lenj/proto/k8s";
 import type { DriverOptions } from "./testing/csi-driver.js";
 import { embeddedTestImage } from "./testing/embedded-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
 const driver = "disk.example.com";
 
 describe("drivers beside the kubelet", () => {
-  let node: NodeCapsule;
+  let node: NodeSandbox;
   const folder = (): string => `${node.folder}/driver`;
 
   beforeAll(async () => {
-    node = await NodeCapsule.start({ runtime: "lenj", flags: ["--sync-frequency=1s"] });
+    node = await NodeSandbox.start({ runtime: "lenj", flags: ["--sync-frequency=1s"] });
   });
   afterAll(async () => {
     await node?.close();

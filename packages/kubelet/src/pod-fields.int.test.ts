@@ -1,7 +1,7 @@
 // Fields of a pod that change how its containers run, on both runtimes.
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage, privateTestImage } from "./testing/embedded-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
@@ -9,7 +9,7 @@ describe.each([
   ["containerd", "lenj.local/busybox:1"],
   ["lenj", embeddedTestImage],
 ])("fields of pods on %s", (runtime, image) => {
-  let node: NodeCapsule;
+  let node: NodeSandbox;
   const read = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
   const shell = (name: string, script: string, more: Partial<corev1.Container> = {}): corev1.Container => ({
     name,
@@ -34,7 +34,7 @@ describe.each([
     pod.status?.containerStatuses?.[position]?.state?.terminated?.message;
 
   beforeAll(async () => {
-    node = await NodeCapsule.start({ runtime, flags: ["--sync-frequency=1s"] });
+    node = await NodeSandbox.start({ runtime, flags: ["--sync-frequency=1s"] });
   });
   afterAll(async () => {
     await node?.close();

@@ -1,6 +1,6 @@
-// Pods from an api-server to running containers, on a real containerd in a capsule of its own.
+// Pods from an api-server to running containers, on a real containerd in a node sandbox of its own.
 import type { corev1 } from "@lenj/proto/k8s";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 const image = "lenj.local/busybox:1";
 
@@ -14,11 +14,11 @@ function pod(name: string, spec: Partial<corev1.PodSpec> & { containers: corev1.
 }
 
 describe("kubelet on containerd", () => {
-  let node: NodeCapsule;
+  let node: NodeSandbox;
   const read = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
 
   beforeAll(async () => {
-    node = await NodeCapsule.start();
+    node = await NodeSandbox.start();
   }, 60_000);
   afterAll(async () => {
     await node?.close();

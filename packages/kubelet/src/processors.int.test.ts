@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { ContainerConfig } from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage } from "./testing/embedded-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 jest.setTimeout(180_000);
 
@@ -11,13 +11,13 @@ jest.setTimeout(180_000);
 const describeWithProcessors = availableParallelism() > 1 ? describe : describe.skip;
 
 describeWithProcessors("the static policies for processors and memory", () => {
-  let node: NodeCapsule;
+  let node: NodeSandbox;
   const flags = [
     ...["--cpu-manager-policy=static", "--reserved-cpus=0", "--cpu-manager-reconcile-period=200ms"],
     ...["--memory-manager-policy=Static", "--kube-reserved=memory=28Mi", "--reserved-memory=0:memory=128Mi"],
   ];
   beforeAll(async () => {
-    node = await NodeCapsule.start({ runtime: "lenj", flags });
+    node = await NodeSandbox.start({ runtime: "lenj", flags });
   });
   afterAll(() => node?.close());
 

@@ -1,7 +1,7 @@
 // Kubelet and runtime may end at any time: what runs goes on, and nobody is told otherwise.
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage as image } from "./testing/embedded-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
@@ -9,7 +9,7 @@ type Conditions = readonly { readonly type: string; readonly status: string; rea
 const ready = (conditions: Conditions | undefined) => conditions?.find((condition) => condition.type === "Ready");
 
 describe("a node whose kubelet or runtime restarts", () => {
-  let node: NodeCapsule;
+  let node: NodeSandbox;
   const readPod = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
   const runPod = async (name: string): Promise<void> => {
     const exec = { command: ["true"] };
@@ -48,7 +48,7 @@ describe("a node whose kubelet or runtime restarts", () => {
   };
 
   beforeAll(async () => {
-    node = await NodeCapsule.start({ runtime: "lenj" });
+    node = await NodeSandbox.start({ runtime: "lenj" });
     await runPod("web");
   });
   afterAll(async () => {

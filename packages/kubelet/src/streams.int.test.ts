@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage } from "./testing/embedded-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
 import type { StreamRequest } from "./testing/node-host.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
@@ -26,7 +26,7 @@ describe.each([
   ["containerd", "lenj.local/busybox:1"],
   ["lenj", embeddedTestImage],
 ])("streams of pods on %s", (runtime, image) => {
-  let node: NodeCapsule;
+  let node: NodeSandbox;
   let folder: string;
   let tls: { cert: string; key: string };
 
@@ -36,7 +36,7 @@ describe.each([
     const authority = await createAuthority({ commonName: "clients", ...times });
     tls = await issueCertificate(authority, { commonName: "tester", usages: ["client"], ...times });
     await writeFile(join(folder, "ca.crt"), authority.cert);
-    node = await NodeCapsule.start({ runtime, flags: [`--client-ca-file=${join(folder, "ca.crt")}`, "--authorization-mode=AlwaysAllow"] });
+    node = await NodeSandbox.start({ runtime, flags: [`--client-ca-file=${join(folder, "ca.crt")}`, "--authorization-mode=AlwaysAllow"] });
     const container = (name: string, script: string, more: Partial<corev1.Container> = {}): corev1.Container => ({
       name,
       image,

@@ -1,13 +1,13 @@
 // A node whose control groups systemd makes: systemd itself, containerd with SystemdCgroup, and the kubelet.
 import type { corev1 } from "@lenj/proto/k8s";
 import { testImage } from "./testing/containerd-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 jest.setTimeout(180_000);
 
-let node: NodeCapsule;
+let node: NodeSandbox;
 beforeAll(async () => {
-  node = await NodeCapsule.start({
+  node = await NodeSandbox.start({
     init: "systemd",
     flags: ["--cgroup-driver=systemd", "--anonymous-auth", "--authorization-mode=AlwaysAllow"],
   });

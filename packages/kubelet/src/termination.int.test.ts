@@ -1,12 +1,12 @@
 // How pods end, and what may start beside them: hooks, grace periods, files of static pods that change.
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage as image } from "./testing/embedded-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
 describe("the end of pods", () => {
-  let node: NodeCapsule;
+  let node: NodeSandbox;
   const manifest = (name: string): string => `${node.folder}/manifests/${name}.yaml`;
   const read = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
   const shell = async (script: string): Promise<string> => (await node.run("sh", "-c", script)).text.trim();
@@ -47,7 +47,7 @@ describe("the end of pods", () => {
   };
 
   beforeAll(async () => {
-    node = await NodeCapsule.start({ runtime: "lenj" });
+    node = await NodeSandbox.start({ runtime: "lenj" });
     await shell(`mkdir -m 777 ${node.folder}/story ${node.folder}/manifests`);
     await node.call("restart", `--pod-manifest-path=${node.folder}/manifests`);
   });

@@ -1,7 +1,7 @@
 // What containers find in their volumes, on both runtimes.
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage } from "./testing/embedded-node.js";
-import { NodeCapsule } from "./testing/node-capsule.js";
+import { NodeSandbox } from "./testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
@@ -9,7 +9,7 @@ describe.each([
   ["containerd", "lenj.local/busybox:1"],
   ["lenj", embeddedTestImage],
 ])("volumes of pods on %s", (runtime, image) => {
-  let node: NodeCapsule;
+  let node: NodeSandbox;
   const read = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
   const configMap = (color: string): corev1.ConfigMap => ({
     apiVersion: "v1",
@@ -19,7 +19,7 @@ describe.each([
   });
 
   beforeAll(async () => {
-    node = await NodeCapsule.start({ runtime, flags: ["--sync-frequency=1s"] });
+    node = await NodeSandbox.start({ runtime, flags: ["--sync-frequency=1s"] });
     await node.create("configMaps", configMap("blue"));
     await node.create("secrets", {
       apiVersion: "v1",

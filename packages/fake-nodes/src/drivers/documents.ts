@@ -1,15 +1,10 @@
 // The read-only endpoints of a fake node that metrics-server, Prometheus and the api-server scrape.
 import type { ServerResponse } from "node:http";
-import { KubeletMetrics } from "@lenj/kubelet/metrics/drivers/kubelet-metrics";
-import { sendJSON } from "@lenj/kubelet/server/drivers/answers";
-import { containerMetrics } from "@lenj/kubelet/stats/core/container-metrics";
-import { formatMetrics } from "@lenj/kubelet/stats/core/exposition";
-import { resourceMetrics } from "@lenj/kubelet/stats/core/resource-metrics";
-import { kubeletVersion } from "@lenj/kubelet/version";
+import { containerMetrics, formatMetrics, KubeletMetrics, kubeletVersion, resourceMetrics, sendJSON } from "@lenj/kubelet";
 import { Registry } from "prom-client";
-import type { PretendNode } from "../fake-node.js";
+import type { FakeNode } from "../fake-node.js";
 
-type Document = (node: PretendNode, response: ServerResponse) => Promise<void> | void;
+type Document = (node: FakeNode, response: ServerResponse) => Promise<void> | void;
 
 /** By path. */
 export const documents: ReadonlyMap<string, Document> = new Map<string, Document>([
@@ -36,7 +31,7 @@ export const documents: ReadonlyMap<string, Document> = new Map<string, Document
   ],
 ]);
 
-function metrics(format: (node: PretendNode) => Promise<string> | string): Document {
+function metrics(format: (node: FakeNode) => Promise<string> | string): Document {
   return async (node, response) => {
     const text = await format(node);
     response.writeHead(200, { "content-type": Registry.PROMETHEUS_CONTENT_TYPE, "content-length": Buffer.byteLength(text) }).end(text);
@@ -44,7 +39,7 @@ function metrics(format: (node: PretendNode) => Promise<string> | string): Docum
 }
 
 /** Only the gauges of the current state: a fake node measures no operations. */
-async function kubeletGauges(node: PretendNode): Promise<string> {
+async function kubeletGauges(node: FakeNode): Promise<string> {
   const registry = new Registry();
   const kubeletMetrics = new KubeletMetrics(registry);
   registry.clear();

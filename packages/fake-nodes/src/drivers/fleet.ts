@@ -1,4 +1,4 @@
-// Many pretend nodes in one process: one connection and one watch a resource for all, each under its own name at the api-server.
+// Many fake nodes in one process: one connection and one watch a resource for all, each under its own name at the api-server.
 //
 // Owns:  the nodes, their server, the connection.
 
@@ -7,9 +7,9 @@ import { componentAgent } from "@lenj/base";
 import { type ApiClient, createActingClients, loadKubeconfig } from "@lenj/client";
 import { readTLSFiles } from "@lenj/component-base";
 import { AddressRange } from "../address-range.js";
-import { PretendNode, type PretendNodeOptions } from "../fake-node.js";
+import { FakeNode, type FakeNodeOptions } from "../fake-node.js";
 import { NodeWatch } from "../node-watch.js";
-import { servePretendNodes } from "./server.js";
+import { serveFakeNodes } from "./server.js";
 
 /** As a kubelet's: a lab takes a node for dead that is silent for 16 s. */
 const leaseSeconds = 40;
@@ -29,8 +29,8 @@ export interface FleetPorts {
   readonly logger: Logger;
 }
 
-export class PretendFleet {
-  readonly nodes = new Map<string, PretendNode>();
+export class FakeNodeFleet {
+  readonly nodes = new Map<string, FakeNode>();
   readonly #addresses: AddressRange;
   #server: { close(): Promise<void> } | undefined;
 
@@ -46,19 +46,19 @@ export class PretendFleet {
   }
 
   /** Rejects when its port cannot be had. */
-  static async open(options: FleetOptions, ports: FleetPorts): Promise<PretendFleet> {
+  static async open(options: FleetOptions, ports: FleetPorts): Promise<FakeNodeFleet> {
     const config = { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kubelet") };
     const { own, clientOf } = await createActingClients(config, { clock: ports.clock });
-    const fleet = new PretendFleet(options, ports, own, clientOf, new NodeWatch({ client: own, ...ports }));
+    const fleet = new FakeNodeFleet(options, ports, own, clientOf, new NodeWatch({ client: own, ...ports }));
     const tls = readTLSFiles({ certFile: options.tlsCertFile, keyFile: options.tlsPrivateKeyFile, caFile: options.clientCaFile });
-    fleet.#server = await servePretendNodes({ address: "0.0.0.0", port: options.port }, tls, (address) =>
+    fleet.#server = await serveFakeNodes({ address: "0.0.0.0", port: options.port }, tls, (address) =>
       [...fleet.nodes.values()].find((node) => node.options.addresses[0] === address),
     );
     return fleet;
   }
 
   /** A node that is not started yet. Throws when no address is left. */
-  add(options: Omit<PretendNodeOptions, "addresses" | "port">): PretendNode {
+  add(options: Omit<FakeNodeOptions, "addresses" | "port">): FakeNode {
     const address = this.#addresses.take();
     if (address === undefined)
       throw new Error(`--node-address-range ${this.options.nodeAddressRange} has no room for more than ${this.nodes.size} nodes`);
@@ -66,7 +66,7 @@ export class PretendFleet {
     const { watch } = this;
     const cluster = { view: watch.viewOf(options.name), generatedSecrets: watch.generatedSecrets, hasRealNodes: () => watch.hasRealNodes };
     const ports = { ...this.ports, client, ...cluster };
-    const node = new PretendNode({ leaseSeconds, ...options, addresses: [address], port: this.options.port }, ports);
+    const node = new FakeNode({ leaseSeconds, ...options, addresses: [address], port: this.options.port }, ports);
     this.nodes.set(options.name, node);
     return node;
   }
@@ -85,3 +85,8 @@ export class PretendFleet {
     await this.client.close();
   }
 }
+
+/** @deprecated Use {@link FakeNodeFleet}. */
+export const PretendFleet = FakeNodeFleet;
+/** @deprecated Use {@link FakeNodeFleet}. */
+export type PretendFleet = FakeNodeFleet;

@@ -1,12 +1,12 @@
-// The process behind `lenj-pretend-nodes`: as many nodes as it was told, all alike.
+// The `lenj-fake-nodes` process: runs a fixed number of identical fake nodes.
 import { delay, TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { type ComponentContext, type RunningComponent, serveHealth } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { PretendNode } from "../fake-node.js";
-import { pretendLabel } from "../fake-node-event.js";
-import type { PretendOptions } from "../options.js";
-import { PretendFleet } from "./fleet.js";
+import type { FakeNode } from "../fake-node.js";
+import { fakeNodeLabels, fakeNodeSelector } from "../labels.js";
+import type { FakeNodesOptions } from "../options.js";
+import { FakeNodeFleet } from "./fleet.js";
 
 /** On nodes that come and go with their pods, which are somebody else's. */
 const groupLabel = "lenj.dev/node-group";
@@ -16,14 +16,15 @@ const spreadMs = 8;
 /** So many may be about to register: an api-server that is slow is not made slower. */
 const joiningMax = 20;
 
-export const pretendNodeName = (ordinal: number): string => `pretend-${ordinal}`;
+/** Released names: scripts and the pods of stored labs refer to them. */
+const nodeName = (ordinal: number): string => `pretend-${ordinal}`;
 
-export async function startPretendNodes(options: PretendOptions, context: ComponentContext): Promise<RunningComponent> {
+export async function startFakeNodes(options: FakeNodesOptions, context: ComponentContext): Promise<RunningComponent> {
   const { clock, logger } = context;
-  const fleet = await PretendFleet.open(options, context);
+  const fleet = await FakeNodeFleet.open(options, context);
   const capacity = { ...defaultCapacity, ...options.nodeCapacity };
   const nodes = Array.from({ length: options.nodes }, (_, position) =>
-    fleet.add({ name: pretendNodeName(position + 1), labels: { [pretendLabel]: "true" }, capacity }),
+    fleet.add({ name: nodeName(position + 1), labels: fakeNodeLabels, capacity }),
   );
   const health = await serveHealth({
     address: options.healthzBindAddress,
@@ -35,7 +36,7 @@ export async function startPretendNodes(options: PretendOptions, context: Compon
   tasks.run("starting", async (signal) => {
     await fleet.watch.whenSynced(signal);
     if (options.removeOthers) await removeOthers(fleet.client, new Set(fleet.nodes.keys()), signal).catch(() => undefined);
-    let joining: PretendNode[] = [];
+    let joining: FakeNode[] = [];
     for (const node of nodes) {
       await node.start();
       joining.push(node);
@@ -44,7 +45,7 @@ export async function startPretendNodes(options: PretendOptions, context: Compon
         joining = joining.filter(({ isRegistered }) => !isRegistered);
       } while (joining.length >= joiningMax);
     }
-    logger.info("All pretend nodes started", { nodes: nodes.length });
+    logger.info("All fake nodes started", { nodes: nodes.length });
   });
   return {
     failed: Promise.race([tasks.failed, ...nodes.map((node) => node.failed)]),
@@ -58,7 +59,7 @@ export async function startPretendNodes(options: PretendOptions, context: Compon
 
 /** Those that an earlier start had more of. */
 async function removeOthers(client: ApiClient, names: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
-  const labelSelector = `${pretendLabel}=true,!${groupLabel}`;
+  const labelSelector = `${fakeNodeSelector},!${groupLabel}`;
   const { items } = await client.list<corev1.Node>(resources.nodes, { labelSelector, signal });
   for (const { metadata } of items) {
     const name = metadata?.name ?? "";

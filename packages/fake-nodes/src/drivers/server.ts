@@ -6,10 +6,9 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { TLSMaterial } from "@lenj/component-base";
-import { sendText } from "@lenj/kubelet/server/drivers/answers";
-import { Gate } from "@lenj/kubelet/server/drivers/caller";
+import { Gate, sendText } from "@lenj/kubelet";
 import { refuseUpgrade } from "@lenj/streaming";
-import type { PretendNode } from "../fake-node.js";
+import type { FakeNode } from "../fake-node.js";
 import { documents } from "./documents.js";
 
 interface TextResponse {
@@ -27,15 +26,15 @@ const absent: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Rejects with the listen error. */
-export async function servePretendNodes(
+export async function serveFakeNodes(
   { address, port }: { readonly address: string; readonly port: number },
   { cert, key, ca }: TLSMaterial,
-  nodeAt: (address: string | undefined) => PretendNode | undefined,
+  nodeAt: (address: string | undefined) => FakeNode | undefined,
 ): Promise<{ readonly port: number; close(): Promise<void> }> {
-  const gates = new WeakMap<PretendNode, Gate>();
+  const gates = new WeakMap<FakeNode, Gate>();
 
   /** S1. Resolves with the node that the caller may use, or with the refusal. */
-  async function admit(request: IncomingMessage): Promise<{ readonly node: PretendNode } | TextResponse> {
+  async function admit(request: IncomingMessage): Promise<{ readonly node: FakeNode } | TextResponse> {
     const node = nodeAt(request.socket.localAddress);
     if (node === undefined) return notFound;
     const gate =

@@ -1,11 +1,11 @@
-// A pretend node under virtual time, with an api-server in memory.
+// A fake node under virtual time, with an api-server in memory.
 import { SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { resources } from "@lenj/client";
 import { FakeApiClient, settle } from "@lenj/client/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { PodBehaviour } from "../behaviour.js";
-import { PretendNode } from "../fake-node.js";
+import { FakeNode } from "../fake-node.js";
 
 export const key = { namespace: "default", name: "web" };
 
@@ -13,7 +13,7 @@ export async function startNode(behaviourOf?: (pod: corev1.Pod) => PodBehaviour,
   const clock = new ManualClock();
   const client = new FakeApiClient({ clock });
   const options = { name: "n1", addresses: ["10.200.1.1"], capacity: { cpu: "4", memory: "8Gi", "example.com/gpu": "2", ...more } };
-  const node = new PretendNode(
+  const node = new FakeNode(
     { ...options, ...(behaviourOf !== undefined && { behaviourOf }) },
     { client, clock, random: new SeededRandom(1), logger: silentLogger },
   );

@@ -1,5 +1,5 @@
 // What the kubelet asks of a container runtime, in the messages of the Container Runtime Interface. drivers/cri speaks to one over its
-// socket; pretend/ is one in memory. Errors carry gRPC codes (core/cri/errors.ts).
+// socket; @lenj/fake-nodes has one in memory. Errors carry gRPC codes (core/errors.ts).
 import type { Draft } from "./core/draft.js";
 import type { cri } from "./core/messages.js";
 import type { PodRuntimeState } from "./core/runtime-state.js";

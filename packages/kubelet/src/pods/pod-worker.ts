@@ -14,13 +14,13 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { Backoff } from "./core/backoff.js";
 import type { WaitingReason } from "./core/container-status.js";
+import { hasDesiredStateChanged } from "./core/desired-state.js";
 import { podKey, podUID } from "./core/identity.js";
 import { isTerminalPhase, podPhase } from "./core/phase.js";
 import { appliedBefore, isResized, isResizing, type ResizeProblem, type ResizeState, withApplied } from "./core/resize.js";
 import { type PodVerdict, podStatus } from "./core/status.js";
 import { activeDeadlineMs, graceSeconds } from "./core/termination.js";
 import { parseTime } from "./core/time-text.js";
-import { asksForMore } from "./core/wish.js";
 import type { PodPorts } from "./pod-ports.js";
 import { stopPod } from "./pod-stopper.js";
 import { PodSyncer } from "./pod-syncer.js";
@@ -105,7 +105,7 @@ export class PodWorker {
 
   /** A new version of the pod. */
   update(pod: corev1.Pod): void {
-    const isNews = asksForMore(this.#pod, pod);
+    const isNews = hasDesiredStateChanged(this.#pod, pod);
     this.#pod = pod;
     if (pod.metadata?.deletionTimestamp !== undefined) this.stop({ graceSeconds: graceSeconds(pod, undefined) });
     if (isNews) this.retry();

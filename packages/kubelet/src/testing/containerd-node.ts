@@ -16,7 +16,7 @@ export interface ContainerdNode {
   readonly process: ChildProcess;
 }
 
-/** Starts containerd below `folder` and imports the test images. Needs to run inside a capsule. */
+/** Starts containerd below `folder` and imports the test images. Needs to run inside a node sandbox. */
 export async function startContainerd(folder: string, sandboxImage = "lenj.local/pause:1"): Promise<ContainerdNode> {
   const socket = join(folder, "containerd.sock");
   await mkdir(join(folder, "net.d"), { recursive: true });

@@ -9,7 +9,7 @@ import { PluginServer } from "./plugin-server.js";
 const [folder = "", registry = "", name = ""] = process.argv.slice(2);
 const kind = `${name}/card`;
 
-/** Where container runtimes look; the folder is the capsule's own. */
+/** Where container runtimes look; the folder is the node sandbox's own. */
 const specs = "/var/run/cdi";
 mkdirSync(specs, { recursive: true });
 const device = (card: string): object => ({

@@ -14,7 +14,7 @@ export const embeddedTestImage = "127.0.0.1:5000/test/busybox:1";
 export const privateTestImage = { name: "127.0.0.1:5001/test/busybox:1", username: "alice", password: "open sesame" };
 
 /**
- * Starts both below `folder`; resolves with the runtime's socket. Needs to run inside a capsule, with which both end.
+ * Starts both below `folder`; resolves with the runtime's socket. Needs to run inside a node sandbox, with which both end.
  * A runtime that ends is started again half a second later.
  */
 export async function startEmbeddedRuntime(folder: string): Promise<string> {

@@ -1,4 +1,7 @@
-export { removeCapsuleCgroups } from "./capsule-cgroups.js";
-export { capsuleProgram } from "./capsule-program.js";
-export { startContainerd } from "./containerd-node.js";
-export { NodeCapsule } from "./node-capsule.js";
+export { startContainerd, testImage } from "./containerd-node.js";
+export * from "./deprecated.js";
+export { embeddedTestImage } from "./embedded-node.js";
+export { NodeSandbox } from "./node-sandbox.js";
+export { container, pod } from "./pod-fixtures.js";
+export { removeNodeSandboxCgroups } from "./sandbox-cgroups.js";
+export { nodeSandboxScript } from "./sandbox-script.js";

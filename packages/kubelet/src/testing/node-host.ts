@@ -1,4 +1,4 @@
-// A node for integration tests: runs as the first process of a capsule, with a container runtime, a kubelet and an
+// A node for integration tests: runs as the first process of a node sandbox, with a container runtime, a kubelet and an
 // in-memory api-server, and does what its parent asks over the process channel.
 import { spawn } from "node:child_process";
 import { mkdir } from "node:fs/promises";
@@ -131,7 +131,7 @@ const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unkn
     await this.leave();
     await start(flags);
   },
-  /** With an api-server that is not there: nobody listens in the capsule. */
+  /** With an api-server that is not there: nobody listens in the node sandbox. */
   async restartAlone(...flags: string[]) {
     await this.leave();
     const kubeconfig = formatKubeconfig({ cluster: "none", user: "n1", server: "https://127.0.0.1:6443", ca: "", cert: "", key: "" });

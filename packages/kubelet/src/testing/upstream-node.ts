@@ -1,6 +1,6 @@
-// Another kubelet than ours in a test's capsule: upstream's, with our store and api-server to work for.
+// Another kubelet than ours in a test's node sandbox: upstream's, with our store and api-server to work for.
 //
-// U1. It changes nothing outside of the capsule: the settings of the kernel and the folders that it would write to are covered first.
+// U1. It changes nothing outside of the node sandbox: the settings of the kernel and the folders that it would write to are covered first.
 import { execFileSync, spawn } from "node:child_process";
 import { openSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -22,7 +22,7 @@ const kernelSettings = {
   "kernel/keys/root_maxbytes": 25_000_000,
 };
 
-/** Everything ends with the capsule. Resolves with an administrator's client. */
+/** Everything ends with the node sandbox. Resolves with an administrator's client. */
 export async function startUpstreamKubelet(folder: string, program: string, runtimeEndpoint: string): Promise<ApiClient> {
   const client = await startControlPlane(folder);
   for (const [name, value] of Object.entries(kernelSettings)) {

@@ -1,5 +1,5 @@
 // What a kind of volume has to be able to do, and the place that volumes are made in. drivers/volumes has both for a machine,
-// pretend/ for a node that has no disk.
+// @lenj/fake-nodes for a node that has no disk.
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DownwardFacts } from "../pods/core/env/field-ref.js";
 import type { PodVolumesPort, ReadyVolume } from "../pods/pod-ports.js";

@@ -1,11 +1,11 @@
-// systemd, its bus and logind in a capsule, where "power off" is a unit that does nothing.
-import { NodeCapsule } from "../../testing/node-capsule.js";
+// systemd, its bus and logind in a node sandbox, where "power off" is a unit that does nothing.
+import { NodeSandbox } from "../../testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
-let node: NodeCapsule;
+let node: NodeSandbox;
 beforeAll(async () => {
-  node = await NodeCapsule.start({ init: "systemd" });
+  node = await NodeSandbox.start({ init: "systemd" });
 });
 afterAll(() => node?.close());
 

@@ -1,4 +1,4 @@
-// What this machine, or the capsule it pretends to be, has: read from its cgroup first, because /proc shows the host's.
+// The capacity of this host or node sandbox. It is read from the cgroup first, because /proc shows the whole host.
 import { readFile, stat, statfs } from "node:fs/promises";
 import { arch, availableParallelism, release, totalmem } from "node:os";
 import type { Logger } from "@lenj/base";

@@ -1,8 +1,8 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { container, pod } from "../../testing/pod-fixtures.js";
+import { hasDesiredStateChanged } from "./desired-state.js";
 import { annotations } from "./identity.js";
 import { apiReference, isOtherGeneration, placeStaticPod, withMirrorStatus } from "./static-pod.js";
-import { asksForMore } from "./wish.js";
 
 describe("apiReference()", () => {
   const from = (valueFrom: corev1.EnvVarSource): corev1.Pod => pod({ containers: [container("app", { env: [{ name: "X", valueFrom }] })] });
@@ -50,22 +50,22 @@ describe("generations of a static pod", () => {
   });
 });
 
-describe("asksForMore()", () => {
+describe("hasDesiredStateChanged()", () => {
   const gated = (status: "True" | "False", version: string): corev1.Pod => ({
     ...pod({ readinessGates: [{ conditionType: "example.com/open" }] }, { resourceVersion: version }),
     status: { phase: "Running", conditions: [{ type: "example.com/open" as never, status }] },
   });
 
   it("is not moved by what the kubelet writes itself", () => {
-    expect(asksForMore(pod({}, { resourceVersion: "1" }), { ...pod({}, { resourceVersion: "2" }), status: { phase: "Running" } })).toBe(
-      false,
-    );
+    expect(
+      hasDesiredStateChanged(pod({}, { resourceVersion: "1" }), { ...pod({}, { resourceVersion: "2" }), status: { phase: "Running" } }),
+    ).toBe(false);
   });
 
   it("sees a changed spec, a deletion and an opened readiness gate", () => {
-    expect(asksForMore(pod({}), pod({ activeDeadlineSeconds: 5 }))).toBe(true);
-    expect(asksForMore(pod({}), pod({}, { deletionTimestamp: "2026-01-01T00:00:00Z" }))).toBe(true);
-    expect(asksForMore(gated("False", "1"), gated("True", "2"))).toBe(true);
-    expect(asksForMore(gated("True", "1"), gated("True", "2"))).toBe(false);
+    expect(hasDesiredStateChanged(pod({}), pod({ activeDeadlineSeconds: 5 }))).toBe(true);
+    expect(hasDesiredStateChanged(pod({}), pod({}, { deletionTimestamp: "2026-01-01T00:00:00Z" }))).toBe(true);
+    expect(hasDesiredStateChanged(gated("False", "1"), gated("True", "2"))).toBe(true);
+    expect(hasDesiredStateChanged(gated("True", "1"), gated("True", "2"))).toBe(false);
   });
 });

@@ -1,17 +1,17 @@
-// Starts a test's node in a capsule and talks to it.
+// Starts a test's node in a node sandbox and talks to it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { KubeObject, resources } from "@lenj/client";
-import { removeCapsuleCgroups } from "./capsule-cgroups.js";
-import { capsuleProgram } from "./capsule-program.js";
 import type { HostRequest } from "./node-host.js";
+import { removeNodeSandboxCgroups } from "./sandbox-cgroups.js";
+import { nodeSandboxScript } from "./sandbox-script.js";
 
 type Resource = keyof typeof resources;
 
-export class NodeCapsule {
+export class NodeSandbox {
   #sequence = 0;
   readonly #waiting = new Map<number, { resolve: (value: unknown) => void; reject: (error: Error) => void }>();
 
@@ -27,7 +27,7 @@ export class NodeCapsule {
       else waiting?.resolve(answer.result);
     });
     child.once("exit", (code, signal) => {
-      for (const waiting of this.#waiting.values()) waiting.reject(new Error(`The capsule ended (${code ?? signal})`));
+      for (const waiting of this.#waiting.values()) waiting.reject(new Error(`The node sandbox exited (${code ?? signal})`));
       this.#waiting.clear();
     });
   }
@@ -35,23 +35,23 @@ export class NodeCapsule {
   /** `runtime`: "containerd", "lenj" for the embedded one, or the socket of one that the caller runs. `kubelet`: upstream's program. */
   static async start(
     options: { readonly runtime?: string; readonly flags?: readonly string[]; readonly init?: "systemd"; readonly kubelet?: string } = {},
-  ): Promise<NodeCapsule> {
+  ): Promise<NodeSandbox> {
     const folder = await mkdtemp(join(tmpdir(), "lenj-kubelet-"));
     const name = folder.split("/").at(-1) as string;
     const host = fileURLToPath(new URL("./node-host.js", import.meta.url));
     const { runtime = "containerd", kubelet = "" } = options;
-    const child = spawn("sh", ["-c", capsuleProgram, "sh", name, process.execPath, host, folder, runtime, kubelet], {
+    const child = spawn("sh", ["-c", nodeSandboxScript, "sh", name, process.execPath, host, folder, runtime, kubelet], {
       stdio: ["ignore", "inherit", "inherit", "ipc"],
-      env: { ...process.env, CAPSULE_INIT: options.init ?? "" },
+      env: { ...process.env, NODE_SANDBOX_INIT: options.init ?? "" },
     });
-    const capsule = new NodeCapsule(name, folder, child);
+    const sandbox = new NodeSandbox(name, folder, child);
     try {
-      await capsule.call("start", ...(options.flags ?? []));
+      await sandbox.call("start", ...(options.flags ?? []));
     } catch (error) {
-      await capsule.close();
+      await sandbox.close();
       throw error;
     }
-    return capsule;
+    return sandbox;
   }
 
   call<T>(method: HostRequest["method"], ...args: unknown[]): Promise<T> {
@@ -74,7 +74,7 @@ export class NodeCapsule {
     return this.call("list", resource);
   }
 
-  /** Runs a program inside the capsule. */
+  /** Runs a program inside the node sandbox. */
   run(program: string, ...args: string[]): Promise<{ code: number; text: string }> {
     return this.call("run", program, ...args);
   }
@@ -90,7 +90,7 @@ export class NodeCapsule {
     }
   }
 
-  /** Kills the capsule with everything in it and removes what it left. */
+  /** Kills the node sandbox with everything in it and removes what it left. */
   async close(): Promise<void> {
     const exited =
       this.child.exitCode !== null || this.child.signalCode !== null
@@ -98,7 +98,7 @@ export class NodeCapsule {
         : new Promise((resolve) => this.child.once("exit", resolve));
     this.child.kill("SIGKILL");
     await exited;
-    await removeCapsuleCgroups(this.name);
+    await removeNodeSandboxCgroups(this.name);
     await rm(this.folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
   }
 }

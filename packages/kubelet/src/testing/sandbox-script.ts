@@ -1,9 +1,9 @@
 /**
- * Shell program that runs its arguments as the first process of a node capsule: own network, mount, pid, uts, ipc and
- * cgroup namespaces, and a cgroup of its own that looks like a machine's root. $1 names the capsule. With CAPSULE_INIT=systemd
+ * Shell program that runs its arguments as the first process of a node sandbox: own network, mount, pid, uts, ipc and
+ * cgroup namespaces, and a cgroup of its own that looks like a machine's root. $1 names the node sandbox. With NODE_SANDBOX_INIT=systemd
  * in the environment, systemd is the first process, and they run beside it.
  */
-export const capsuleProgram = `
+export const nodeSandboxScript = `
 set -e
 name=$1; shift
 leave=
@@ -50,7 +50,7 @@ fi
 mount -t tmpfs tmpfs /run
 # Where libcni keeps notes of pods.
 mkdir -p /var/lib/cni; mount -t tmpfs tmpfs /var/lib/cni
-[ "$CAPSULE_INIT" = systemd ] || exec "$@"
+[ "$NODE_SANDBOX_INIT" = systemd ] || exec "$@"
 # Only systemd itself: no unit and no generator of the machine.
 mkdir -p /run/lenj-units /run/lenj-empty
 mount --bind /run/lenj-empty /lib/systemd/system-generators

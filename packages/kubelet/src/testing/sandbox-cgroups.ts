@@ -1,9 +1,9 @@
-// What a capsule (capsule-program.ts) leaves on the machine after its end.
+// What a node sandbox (sandbox-script.ts) leaves on the machine after its end.
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 
 /** Processes of a killed pid namespace leave their cgroups a moment later. */
-export async function removeCapsuleCgroups(name: string): Promise<void> {
+export async function removeNodeSandboxCgroups(name: string): Promise<void> {
   const entries = await readdir("/sys/fs/cgroup");
   for (const controller of entries.includes("cgroup.controllers") ? [""] : entries) {
     for (let attempt = 0; attempt < 20; attempt += 1) {

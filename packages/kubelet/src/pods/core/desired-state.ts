@@ -2,7 +2,7 @@
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** Whether `after` asks for anything else than `before`. What the kubelet itself wrote into the status does not count. */
-export function asksForMore(before: corev1.Pod, after: corev1.Pod): boolean {
+export function hasDesiredStateChanged(before: corev1.Pod, after: corev1.Pod): boolean {
   return textOf(before) !== textOf(after);
 }
 
@@ -10,12 +10,12 @@ export function asksForMore(before: corev1.Pod, after: corev1.Pod): boolean {
 const texts = new WeakMap<corev1.Pod, string>();
 
 function textOf(pod: corev1.Pod): string {
-  const text = texts.get(pod) ?? JSON.stringify(wishOf(pod));
+  const text = texts.get(pod) ?? JSON.stringify(desiredStateOf(pod));
   texts.set(pod, text);
   return text;
 }
 
-function wishOf(pod: corev1.Pod): unknown {
+function desiredStateOf(pod: corev1.Pod): unknown {
   const { resourceVersion: _version, managedFields: _fields, ...metadata } = pod.metadata ?? {};
   // Others report on these conditions, and the pod's readiness waits for them.
   const gates = (pod.spec?.readinessGates ?? []).map(
