@@ -1,7 +1,9 @@
 // What the `lenj` command and the supervisor say to each other, as JSON over HTTP on a unix socket.
-import type { LinkQuality } from "@lenj/faults";
+import type { Fault, LinkQuality } from "@lenj/faults";
 import type { ProcessPhase } from "../backends/namespaces/process-state.js";
 import type { StoreStatus } from "../status/store-status.js";
+
+export type BackendName = "namespaces" | "compose" | "in-process";
 
 export interface ProcessStatus {
   readonly name: string;
@@ -24,8 +26,24 @@ export interface NodeStatus {
   readonly address: string;
 }
 
+export interface ActiveFault {
+  readonly id: string;
+  readonly fault: Fault;
+  /** Milliseconds since 1970. */
+  readonly injectedAtMs: number;
+  /** Absent: it lasts until it is cleared or its session ends. */
+  readonly durationMs?: number;
+  readonly session?: string;
+  /** Why the last attempt to clear it failed. The lab retries every second. */
+  readonly clearError?: string;
+}
+
 export interface LabStatus {
   readonly id: string;
+  readonly backend?: BackendName;
+  /** HOST:PORT of the lab API for gRPC clients, with TLS. */
+  readonly labApi?: string;
+  readonly faults?: readonly ActiveFault[];
   /** "starting" until everything was Ready once. */
   readonly phase: "starting" | "ready" | "failed";
   readonly processes: readonly ProcessStatus[];

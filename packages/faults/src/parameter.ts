@@ -1,0 +1,62 @@
+// The parameters of faults: their units, and which values are valid.
+
+/** The comments give the value in a `Fault`. `expectationOf` describes the text that a user writes. */
+export type Unit =
+  | "duration" // milliseconds, above 0
+  | "offset" // milliseconds, positive or negative
+  | "percent" // 0 to 100
+  | "bitrate" // bits per second
+  | "bytes"
+  | "count"
+  | "flag"
+  | "host" // the name of a host
+  | "choice"; // one of `choices`
+
+export type ParameterValue = string | number | boolean;
+
+export interface Parameter {
+  /** The key in an experiment file. The CLI flag is the same in kebab case. */
+  readonly name: string;
+  readonly unit: Unit;
+  readonly help: string;
+  /** A valid value as a user writes it. Absent for flags and hosts. */
+  readonly example?: string;
+  readonly choices?: readonly string[];
+  readonly isRequired?: true;
+  /** The CLI takes it as an argument after the target, not as a flag. */
+  readonly isPositional?: true;
+}
+
+/** A parameter with the name of the property that holds its value in a `Fault`. */
+export interface FieldParameter extends Parameter {
+  readonly field: string;
+}
+
+/** Longer timers overflow. */
+export const durationMsMax = 24 * 86_400_000;
+
+const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) > 0;
+
+const units: Readonly<Record<Exclude<Unit, "choice">, { readonly expected: string; readonly accepts: (value: unknown) => boolean }>> = {
+  duration: {
+    expected: "a duration above 0 and at most 576h",
+    accepts: (value) => typeof value === "number" && value > 0 && value <= durationMsMax,
+  },
+  offset: { expected: "a positive or negative duration", accepts: (value) => Number.isSafeInteger(value) && value !== 0 },
+  percent: { expected: "a percentage from 0 to 100", accepts: (value) => typeof value === "number" && value >= 0 && value <= 100 },
+  bitrate: { expected: "a rate in bits per second", accepts: isWhole },
+  bytes: { expected: "a quantity of bytes", accepts: isWhole },
+  count: { expected: "a whole number of at least 1", accepts: isWhole },
+  flag: { expected: "true or false", accepts: (value) => typeof value === "boolean" },
+  host: { expected: "the name of a host", accepts: (value) => typeof value === "string" && value !== "" },
+};
+
+export function isValidValue({ unit, choices = [] }: Parameter, value: unknown): value is ParameterValue {
+  return unit === "choice" ? choices.some((choice) => choice === value) : units[unit].accepts(value);
+}
+
+/** Completes "must be ...". */
+export function expectationOf({ unit, choices = [], example }: Parameter): string {
+  if (unit === "choice") return `one of ${choices.join(", ")}`;
+  return example === undefined ? units[unit].expected : `${units[unit].expected}, such as ${example}`;
+}

@@ -1,0 +1,132 @@
+// What the CLI, the dashboard and experiments can do with a lab. proto/lenj/lab/v1 declares the same API for other languages.
+//
+// `connectLab` (drivers/connect.ts) returns a client of a running lab. `LabService` implements the interface directly on a backend.
+// Methods reject with LabError when the lab refuses, and with LabDownError when it does not respond.
+import type { Fault, FaultType } from "@lenj/faults";
+import type { HostFlow } from "../backends/namespaces/network/host-flows.js";
+import type { ActiveFault, BackendName, LabStatus } from "./control.js";
+
+/** A line of `lenj events`, without its time. `${subject} ${text}` is a sentence. */
+export interface Change {
+  /** A process, a host, an object such as "deployment/web", or "lab". */
+  readonly subject: string;
+  readonly text: string;
+}
+
+export interface LabEvent extends Change {
+  /** Milliseconds since 1970. */
+  readonly timeMs: number;
+}
+
+export interface EventOptions {
+  /** Start with the retained events from this time on; 0 gives all of them. Default: no past events. */
+  readonly sinceMs?: number;
+  /** Continue with new events until `signal` aborts. Default: false. */
+  readonly follow?: boolean;
+  /** Ends the iteration without an error. */
+  readonly signal?: AbortSignal;
+}
+
+export interface InjectOptions {
+  /** The lab clears the fault after this time, even if the client has died. A killed process stays down for this time. */
+  readonly durationMs?: number;
+  /** Only check that the lab would accept the fault. */
+  readonly dryRun?: boolean;
+}
+
+export interface Injected extends Change {
+  /** Absent for a fault that ends by itself (see `isLasting`), and for a dry run. */
+  readonly id?: string;
+}
+
+/** Selects the faults that match every property that is given, so `{}` selects all. An unknown ID is an error. */
+export interface FaultSelector {
+  readonly ids?: readonly string[];
+  readonly types?: readonly FaultType[];
+  readonly target?: string;
+}
+
+export interface ObjectReference {
+  readonly group: string;
+  readonly version: string;
+  readonly resource: string;
+  /** Empty for a cluster-scoped object. */
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+}
+
+/** The lab clears a session's faults when the session is closed or its client dies. */
+export interface LabSession {
+  readonly id: string;
+  inject(fault: Fault, options?: InjectOptions): Promise<Injected>;
+  /** The lab deletes the API object when the session ends. */
+  own(object: ObjectReference): Promise<void>;
+  /** Resolves when the lab has tried once to clear each fault; it keeps retrying those that failed. Idempotent. */
+  close(): Promise<void>;
+}
+
+/** An HTTP CONNECT proxy that reaches the cluster's Services. `connectInside` (drivers/tunnels.ts) opens connections through it. */
+export interface ServiceProxy {
+  readonly server: {
+    readonly socketPath?: string;
+    readonly host?: string;
+    readonly port?: number;
+    readonly headers?: Readonly<Record<string, string>>;
+  };
+  readonly close: () => Promise<void>;
+}
+
+export interface Snapshot {
+  readonly name: string;
+  /** RFC 3339. */
+  readonly savedAt: string;
+}
+
+/** What a lab may offer besides faults. */
+export interface LabOperations {
+  /** Resumes a paused process or node. */
+  resume(target: string): Promise<Change>;
+  /** Starts a process that is down. */
+  start(target: string): Promise<Change>;
+  /** Replaces a store member by a new one with an empty disk. */
+  replace(target: string): Promise<Change>;
+  powerOn(node: string): Promise<Change>;
+  /** Reconnects two hosts, one host with all others, or all hosts. Unlike `clear`, it can end a part of a partition. */
+  heal(host?: string, other?: string): Promise<Change>;
+  /** Adds or drains nodes until the lab has this many. */
+  scale(nodes: number): Promise<Change>;
+  saveSnapshot(name: string): Promise<Snapshot>;
+  listSnapshots(): Promise<Snapshot[]>;
+  deleteSnapshot(name: string): Promise<void>;
+  /** Traffic counters between hosts. */
+  flows(): Promise<HostFlow[]>;
+  openServiceProxy(): Promise<ServiceProxy>;
+}
+
+export interface Capabilities {
+  readonly backend: BackendName;
+  /** The supported faults, each with the targets that it accepts now. */
+  readonly faults: Readonly<Partial<Record<FaultType, readonly string[]>>>;
+  /** The other operations reject with UNIMPLEMENTED. */
+  readonly operations: readonly (keyof LabOperations)[];
+}
+
+export interface LabClient extends LabOperations {
+  /** PIDs are those of the lab's PID namespace; `withHostPids` (drivers/connect.ts) translates them. */
+  status(): Promise<LabStatus>;
+  capabilities(): Promise<Capabilities>;
+  events(options?: EventOptions): AsyncIterable<LabEvent>;
+  /**
+   * A fault without a session replaces an earlier one without a session that changes the same setting (see `settingOf`). Other such
+   * faults overlap: the newest is in effect, and the setting is restored when the last one ends.
+   */
+  inject(fault: Fault, options?: InjectOptions): Promise<Injected>;
+  /** The faults that are in effect, oldest first. */
+  faults(): Promise<ActiveFault[]>;
+  /** Returns one change for each selected fault. Rejects if one cannot be cleared yet; the lab then keeps retrying. */
+  clear(selector: FaultSelector): Promise<Change[]>;
+  openSession(): Promise<LabSession>;
+  /** Releases the client's connection or timers. It does not stop the lab. */
+  close(): void;
+}

@@ -1,0 +1,37 @@
+// What runs a lab: namespaces, Compose or one process. A backend only injects and clears. LabService (api/lab-service.ts) adds
+// validation, IDs, durations, sessions and events, and refuses whatever the backend does not declare. contract.ts tests every backend.
+import type { Fault, FaultType } from "@lenj/faults";
+import type { BackendName, LabStatus } from "../api/control.js";
+import type { LabOperations, ObjectReference } from "../api/lab-client.js";
+
+export interface LabBackend {
+  readonly name: BackendName;
+  /** A backend supports exactly the faults that have a handler here. */
+  readonly faults: FaultHandlers;
+  /** A backend supports exactly the operations that are present here. */
+  readonly operations: Partial<LabOperations>;
+  status(): Promise<BackendStatus>;
+  /** Deletes an API object if it still has that UID. Succeeds if the object is gone. */
+  deleteObject(object: ObjectReference): Promise<void>;
+}
+
+/** The rest of the status is derived from the active faults. */
+export type BackendStatus = Omit<LabStatus, "backend" | "faults" | "hardships" | "failedUndos" | "labApi">;
+
+export type FaultHandlers = { readonly [T in FaultType]?: FaultHandler<T> };
+
+export interface FaultHandler<T extends FaultType> {
+  /** The names that the fault accepts now, as its target and for its parameters that name a host. */
+  targets(): readonly string[] | Promise<readonly string[]>;
+  /** Throws if this lab cannot inject this particular fault. Called first, so it may explain a target that is not among `targets`. */
+  check?(fault: Fault<T>): void | Promise<void>;
+  /**
+   * Resolves when the fault is in effect. It replaces a fault that changes the same setting (see `settingOf`), and leaves all others alone:
+   * delay, loss and bandwidth on one host add up. Throws PartialChangeError if it fails and leaves something behind.
+   */
+  inject(fault: Fault<T>): Promise<void>;
+  /** Ends a lasting fault. It is retried until it succeeds, so it must be idempotent and accept a target that has been removed. */
+  clear(fault: Fault<T>): Promise<void>;
+  /** False once something else has ended the fault, such as `resume` or a restart of its target. Default: true until it is cleared. */
+  isActive?(fault: Fault<T>): boolean | Promise<boolean>;
+}
