@@ -2,8 +2,9 @@ import { type Clock, SystemClock } from "@lenj/base";
 import type { ApiClient, TypedApiClient } from "../api-client.js";
 import type { ClientConfig } from "../config/client-config.js";
 import type { DiscoveryClient } from "../discovery/discovery.js";
-import { SupervisedApiClient, type SupervisedClientOptions } from "../supervised-client.js";
-import { type RenewedToken, TokenClient } from "../token-client.js";
+import { Failover, type FailoverOptions, type Transport } from "../failover.js";
+import { InterceptedClient } from "../interceptor.js";
+import { type RenewedToken, withRenewedToken } from "../token-client.js";
 import type { ActingUser } from "./grpc/grpc-api-client.js";
 import type { TokenSource } from "./token-source.js";
 
@@ -13,11 +14,11 @@ import type { TokenSource } from "./token-source.js";
  */
 export async function createApiClient(
   config: ClientConfig,
-  options: Partial<Pick<SupervisedClientOptions, "clock" | "logger" | "onRequest">> = {},
+  options: Partial<Pick<FailoverOptions, "clock" | "logger" | "onRequest">> = {},
 ): Promise<TypedApiClient> {
   const { clock = new SystemClock(), logger, onRequest } = options;
   const { grpcServer, server } = config;
-  const transports: SupervisedClientOptions["transports"][number][] = [];
+  const transports: Transport[] = [];
   // A credential plugin may change certificates, which only the REST client takes up.
   if (grpcServer !== undefined && config.exec === undefined) {
     const { GrpcApiClient } = await import("./grpc/grpc-api-client.js");
@@ -25,7 +26,7 @@ export async function createApiClient(
   }
   const { RestApiClient } = await import("./rest/rest-api-client.js");
   transports.push({ name: "REST", client: new RestApiClient(config, clock) });
-  return new SupervisedApiClient({ transports, server, clock, onRequest, ...(logger !== undefined && { logger }) });
+  return new InterceptedClient(new Failover({ transports, server, clock, onRequest, ...(logger !== undefined && { logger }) }));
 }
 
 /** Discovery documents come over REST, whatever carries the objects. Connects lazily; the caller closes it. */
@@ -55,7 +56,7 @@ export async function createActingClients(
  */
 export async function createTokenClients(
   config: ClientConfig,
-  options: Partial<Pick<SupervisedClientOptions, "clock" | "onRequest">> = {},
+  options: Partial<Pick<FailoverOptions, "clock" | "onRequest">> = {},
 ): Promise<{ clientOf(tokens: RenewedToken): ApiClient; close(): Promise<void> }> {
   const { clock = new SystemClock(), onRequest } = options;
   const anybody = anybodyAt(config);
@@ -70,9 +71,9 @@ export async function createTokenClients(
   const made: ApiClient[] = [];
   return {
     clientOf: (tokens) => {
-      const client = new TokenClient(tokens, (token) => {
+      const client = withRenewedToken(tokens, (token) => {
         const transports = shared.map(({ name, client }) => ({ name, client: client.showing(token) }));
-        return new SupervisedApiClient({ transports, server, clock, onRequest });
+        return new InterceptedClient(new Failover({ transports, server, clock, onRequest }));
       });
       made.push(client);
       return client;

@@ -1,7 +1,8 @@
 // Makes informers, one a resource and selection, and owns the loops that feed them.
 import { type Clock, type Logger, type Random, silentLogger, TaskGroup } from "@lenj/base";
-import type { ApiClient, GroupVersionResource, KubeObject, SelectOptions } from "../api-client.js";
+import type { ApiClient, GroupVersionResource, KubeObject, SelectOptions, TypedResource } from "../api-client.js";
 import { qualifiedResource } from "../resources.js";
+import type { StoredOf } from "../stored.js";
 import { type FactoryInformer, SharedInformer } from "./informer.js";
 import { Reflector } from "./reflector.js";
 
@@ -47,7 +48,12 @@ export class InformerFactory {
     return this.#tasks.failed;
   }
 
-  /** The shared informer of a resource; it runs from the next `start()` on. */
+  /** Like {@link informer}, with the object type taken from the resource: `forResource(resources.pods)` caches `Namespaced<Pod>`. */
+  forResource<R extends TypedResource<KubeObject>>(resource: R, options?: InformerOptions<StoredOf<R>>): FactoryInformer<StoredOf<R>> {
+    return this.informer(resource, options);
+  }
+
+  /** Returns the shared informer of a resource and selection, creating it if needed. A new informer runs after the next `start()`. */
   informer<T extends KubeObject>(resource: GroupVersionResource, options: InformerOptions<T> = {}): FactoryInformer<T> {
     const { transform, ...select } = options;
     const id = this.#idOf(resource, options);

@@ -1,51 +1,37 @@
-// Any ApiClient with faults between it and its user: calls that are refused or late, answers that are lost, watches that break.
+// Injects faults between any ApiClient and its user: rejected or delayed requests, lost responses and broken watches.
 //
 // Owns:  the record of calls, and the watches that run through it.
-// F1. A refused call never reaches the api-server; one whose answer is lost was done, and its user cannot tell the two apart.
-// F2. What is recorded is what the user asked for, in order, refused or not.
+// F1. A rejected request never reaches the api-server. A request whose response is lost was executed; the caller cannot tell the two apart.
+// F2. Every request is recorded in order, whether it is rejected or not.
 import { type Clock, delay } from "@lenj/base";
-import type {
-  ApiClient,
-  CallOptions,
-  CreateOptions,
-  DeleteOptions,
-  GroupVersionResource,
-  KubeObject,
-  ListOptions,
-  ListResult,
-  ObjectKey,
-  Patch,
-  SelectOptions,
-  WatchEvent,
-  WatchOptions,
-  WriteOptions,
-} from "../api-client.js";
+import type { ApiClient, KubeObject, WatchEvent } from "../api-client.js";
 import { unavailableError } from "../errors.js";
+import { type ApiRequest, InterceptedClient, type Verb } from "../interceptor.js";
 
 /** One call, as tests see it in `calls` and in `onCall`. */
 export interface ClientCall {
-  readonly verb: "get" | "list" | "watch" | "create" | "update" | "patch" | "delete" | "deletecollection";
+  readonly verb: Verb;
   readonly resource: string;
   readonly subresource?: string;
   readonly namespace?: string;
   readonly name?: string;
-  /** What is written; for a patch, its body. */
+  /** The object of a create or update, or the body of a patch. */
   readonly object?: KubeObject;
 }
 
-/** What becomes of a call that is not refused. */
+/** The fault to inject into a call that is not rejected. */
 export interface CallFault {
-  /** The api-server gets it so much later. */
+  /** Delays the request by this many milliseconds. Default: 0. */
   readonly delayMs?: number;
-  /** It is done, and fails all the same: nobody hears that it was. */
+  /** Executes the request, then fails it as Unavailable. Default: false. */
   readonly isAnswerLost?: boolean;
 }
 
 export interface FaultyClientOptions {
   readonly clock: Clock;
-  /** Decides each call's fate: what it throws is the call's answer. */
+  /** Called before each request is sent. Throw to reject the request with that error, or return a fault to inject. */
   readonly onCall?: (call: ClientCall) => CallFault | void;
-  /** Where calls are recorded; default: a record of its own. */
+  /** The array that calls are recorded in. Default: a new one. */
   readonly calls?: ClientCall[];
 }
 
@@ -55,7 +41,7 @@ interface RunningWatch {
   end: { readonly reason: unknown } | undefined;
 }
 
-export class FaultyClient implements ApiClient {
+export class FaultyClient extends InterceptedClient {
   readonly calls: ClientCall[];
   readonly clock: Clock;
   onCall: FaultyClientOptions["onCall"] | undefined;
@@ -64,13 +50,21 @@ export class FaultyClient implements ApiClient {
   readonly #others: FaultyClient[] = [];
 
   constructor(client: ApiClient, options: FaultyClientOptions) {
+    super({
+      unary: (request) => this.#inject(request, () => request.send(client)),
+      watch: (request) => this.#watch(request),
+      close: () => {
+        this.breakWatches(unavailableError("client is closed"));
+        return client.close();
+      },
+    });
     this.#client = client;
     this.clock = options.clock;
     this.calls = options.calls ?? [];
     this.onCall = options.onCall;
   }
 
-  /** Another user's client: with the same faults, and in the same record. */
+  /** Wraps another client with the same faults and the same record of calls. */
   alongside(client: ApiClient): FaultyClient {
     const other = new FaultyClient(client, { clock: this.clock, calls: this.calls, onCall: (call) => this.onCall?.(call) });
     this.#others.push(other);
@@ -87,25 +81,14 @@ export class FaultyClient implements ApiClient {
     for (const other of this.#others) other.breakWatches(reason);
   }
 
-  get<T extends KubeObject>(
-    gvr: GroupVersionResource,
-    key: ObjectKey,
-    options?: CallOptions & { readonly subresource?: string },
-  ): Promise<T> {
-    return this.#pass({ verb: "get", ...about(gvr, key, options) }, options, () => this.#client.get<T>(gvr, key, options));
-  }
-
-  list<T extends KubeObject>(gvr: GroupVersionResource, options?: ListOptions): Promise<ListResult<T>> {
-    return this.#pass({ verb: "list", ...about(gvr, options) }, options, () => this.#client.list<T>(gvr, options));
-  }
-
-  async *watch<T extends KubeObject>(gvr: GroupVersionResource, options: WatchOptions = {}): AsyncGenerator<WatchEvent<T>, void> {
-    await this.#pass({ verb: "watch", ...about(gvr, options) }, options, () => Promise.resolve());
+  async *#watch<T>(request: ApiRequest<AsyncIterable<WatchEvent<T>>>): AsyncGenerator<WatchEvent<T>, void> {
+    await this.#inject(request, () => Promise.resolve());
     const watch: RunningWatch = { cut: new AbortController(), end: undefined };
-    const signal = options.signal === undefined ? watch.cut.signal : AbortSignal.any([options.signal, watch.cut.signal]);
+    const callers = request.options?.signal;
+    const signal = callers === undefined ? watch.cut.signal : AbortSignal.any([callers, watch.cut.signal]);
     this.#watches.add(watch);
     try {
-      for await (const event of this.#client.watch<T>(gvr, { ...options, signal })) {
+      for await (const event of request.send(this.#client, { signal })) {
         if (watch.end !== undefined) break;
         yield event;
       }
@@ -117,60 +100,29 @@ export class FaultyClient implements ApiClient {
     if (watch.end?.reason !== undefined) throw watch.end.reason;
   }
 
-  create<T extends KubeObject, R extends KubeObject = T>(gvr: GroupVersionResource, object: T, options?: CreateOptions): Promise<R> {
-    const call = about(gvr, { ...object.metadata, ...options }, options, object);
-    return this.#pass({ verb: "create", ...call }, options, () => this.#client.create<T, R>(gvr, object, options));
-  }
-
-  update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options?: WriteOptions): Promise<T> {
-    const call = about(gvr, object.metadata, options, object);
-    return this.#pass({ verb: "update", ...call }, options, () => this.#client.update(gvr, object, options));
-  }
-
-  patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options?: WriteOptions): Promise<T> {
-    const call = about(gvr, key, options, patch.body as KubeObject);
-    return this.#pass({ verb: "patch", ...call }, options, () => this.#client.patch<T>(gvr, key, patch, options));
-  }
-
-  delete(gvr: GroupVersionResource, key: ObjectKey, options?: DeleteOptions): Promise<void> {
-    return this.#pass({ verb: "delete", ...about(gvr, key) }, options, () => this.#client.delete(gvr, key, options));
-  }
-
-  deleteCollection(gvr: GroupVersionResource, select: SelectOptions, options?: DeleteOptions): Promise<void> {
-    const call = { verb: "deletecollection", ...about(gvr, select) } as const;
-    return this.#pass(call, options, () => this.#client.deleteCollection(gvr, select, options));
-  }
-
-  async close(): Promise<void> {
-    this.breakWatches(unavailableError("client is closed"));
-    await this.#client.close();
-  }
-
-  async #pass<T>(call: ClientCall, options: CallOptions | undefined, act: () => Promise<T>): Promise<T> {
-    // A real answer never comes in the caller's own turn.
+  async #inject<T>(request: ApiRequest<unknown>, send: () => Promise<T>): Promise<T> {
+    const call = toClientCall(request);
+    const signal = request.options?.signal;
+    // A real response never arrives synchronously.
     await Promise.resolve();
-    options?.signal?.throwIfAborted();
+    signal?.throwIfAborted();
     this.calls.push(call);
     const { delayMs = 0, isAnswerLost = false } = this.onCall?.(call) ?? {};
-    if (delayMs > 0) await delay(this.clock, delayMs, options?.signal);
-    const answer = await act();
+    if (delayMs > 0) await delay(this.clock, delayMs, signal);
+    const response = await send();
     if (isAnswerLost) throw unavailableError("the connection broke before the answer came");
-    return answer;
+    return response;
   }
 }
 
-function about(
-  { resource }: GroupVersionResource,
-  { namespace, name }: { readonly namespace?: string | undefined; readonly name?: string | undefined } = {},
-  { subresource }: { readonly subresource?: string } = {},
-  object?: KubeObject,
-): Omit<ClientCall, "verb"> {
+function toClientCall({ verb, resource, subresource, namespace, name, body }: ApiRequest<unknown>): ClientCall {
   return {
-    resource,
+    verb,
+    resource: resource.resource,
     ...(subresource !== undefined && { subresource }),
     ...(namespace !== undefined && { namespace }),
     ...(name !== undefined && { name }),
-    // A copy: the caller may go on with its own.
-    ...(object !== undefined && { object: structuredClone(object) }),
+    // Copied, because the caller may modify its object later.
+    ...(body !== undefined && { object: structuredClone(body) as KubeObject }),
   };
 }

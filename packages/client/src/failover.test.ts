@@ -1,7 +1,8 @@
 import { ManualClock } from "@lenj/base/testing";
 import { ApiError } from "./errors.js";
+import { Failover } from "./failover.js";
+import { InterceptedClient } from "./interceptor.js";
 import { resources } from "./resources.js";
-import { SupervisedApiClient } from "./supervised-client.js";
 import { FakeApiClient } from "./testing/fake-api-client.js";
 import { FaultyClient } from "./testing/faulty-client.js";
 
@@ -18,7 +19,7 @@ it("asks over REST for what an extension server answers, and for nothing else", 
     { name: "gRPC", client: grpc },
     { name: "REST", client: rest },
   ];
-  const client = new SupervisedApiClient({ transports, server: "s", clock });
+  const client = new InterceptedClient(new Failover({ transports, server: "s", clock }));
   const object = { metadata: { name: "a", namespace: "default" } };
   await client.create(resources.secrets, object);
   await client.create(resources.configMaps, object);
