@@ -1,7 +1,7 @@
 // Programs for the launcher: an assembler of system call records.
 //
 // Owns:  the layout of a program file and the symbols in it.
-// Not:   what the calls do (container-program.ts, sandbox-program.ts, ...), the machine code that runs them (elf.ts).
+// Not:   what the calls do (container-program.ts, sandbox-program.ts, ...), the machine code that runs them (../asm).
 // P1. A file is header, records, data; it is mapped at programBase, so every pointer is known here.
 // P2. A record is 9 words: number, 6 arguments, error target, result destination. Words are 64 bit little endian.
 // P3. A Variable as argument is copied into the record just before it runs: programs modify themselves, one process at a time.
@@ -16,7 +16,7 @@ const recordBytes = recordWords * wordBytes;
 const headerWords = 4;
 const recordsStart = headerWords * wordBytes;
 
-/** What the interpreter offers besides system calls; the values are wired into its machine code. */
+/** What the interpreter offers besides system calls; ../asm/launcher-*.s has the same values. */
 const pseudo = {
   jump: 0x1000,
   jumpIfEqual: 0x1001,
