@@ -1,0 +1,40 @@
+// Reads the commands and flags of a built checkout from the binaries themselves.
+import { spawnSync } from "node:child_process";
+import { pathToFileURL } from "node:url";
+import type { Command } from "commander";
+import { mainOf } from "../package/programs.js";
+
+export interface Flag {
+  readonly name: string;
+  /** Empty for a boolean flag. */
+  readonly type: string;
+  readonly help: string;
+}
+
+export async function loadCLI(root: string): Promise<Command> {
+  const file = pathToFileURL(`${root}packages/cli/dist/commands/program.js`).href;
+  return ((await import(file)) as { createProgram(): Command }).createProgram();
+}
+
+/** Every command below and including `command`, with the words that name it. */
+export function commandsOf(command: Command, path = command.name()): [string, Command][] {
+  return [[path, command], ...command.commands.flatMap((child) => commandsOf(child, `${path} ${child.name()}`))];
+}
+
+/** Runs a component with arguments that make it exit at once, and returns its output. */
+export function runComponent(root: string, component: string, args: readonly string[]): string {
+  const { stdout, stderr } = spawnSync(process.execPath, [`${root}${mainOf(component)}`, ...args], { encoding: "utf8", timeout: 60_000 });
+  return stdout + stderr;
+}
+
+/** What `--help` prints: the summary, and the flags that are not hidden. */
+export function helpOf(root: string, component: string): { summary: string; flags: Flag[] } {
+  const help = runComponent(root, component, ["--help"]);
+  const flags = [...help.matchAll(/^ +(?:-\w, )?(--[\w-]+) ?(\S*)\n +(.*)$/gm)].map(([, name = "", type = "", text = ""]) => ({
+    name,
+    type,
+    help: text,
+  }));
+  if (flags.length === 0) throw new Error(`${component} --help lists no flags:\n${help}`);
+  return { summary: help.slice(0, help.indexOf("\n\n")), flags };
+}

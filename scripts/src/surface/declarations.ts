@@ -1,0 +1,102 @@
+// Reads what a package entry exports from its declaration files. TypeScript 7 has no stable compiler API, so Babel parses them.
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { parse } from "@babel/parser";
+import type { Node, Statement } from "@babel/types";
+
+export interface Member {
+  readonly name: string;
+  readonly isStatic: boolean;
+  readonly node: Node;
+}
+
+export interface Declaration {
+  /** Exists at run time: a function, class, constant or enum. */
+  readonly isValue: boolean;
+  readonly isType: boolean;
+  readonly typeParameterCount: number;
+  /** The public members of a class or interface, without inherited ones. */
+  readonly members: readonly Member[];
+  /** The declaring statement and the text of its file. Absent for a namespace, or a name from another project. */
+  readonly source?: { readonly node: Node; readonly text: string };
+}
+
+const opaque: Declaration = { isValue: false, isType: false, typeParameterCount: 0, members: [] };
+const cache = new Map<string, Map<string, Declaration>>();
+
+/** `file` is a .d.ts file. */
+export function exportsOf(file: string): ReadonlyMap<string, Declaration> {
+  const known = cache.get(file);
+  if (known !== undefined) return known;
+  const exported = new Map<string, Declaration>();
+  cache.set(file, exported);
+  const text = readFileSync(file, "utf8");
+  const { body } = parse(text, { sourceType: "module", plugins: [["typescript", { dts: true }]], errorRecovery: true }).program;
+  const from = (specifier: string): ReadonlyMap<string, Declaration> =>
+    /^(?:\.|@lenj\/)/.test(specifier) ? exportsOf(resolve(file, specifier)) : new Map();
+  const local = (name: string): Declaration | undefined => {
+    for (const statement of body) {
+      if (statement.type !== "ImportDeclaration") continue;
+      const found = statement.specifiers.find((specifier) => specifier.local.name === name);
+      if (found?.type === "ImportSpecifier") return from(statement.source.value).get(nameOf(found.imported));
+    }
+    return body.flatMap((statement) => declared(statement, text)).find(([each]) => each === name)?.[1];
+  };
+  const add = (name: string, found: Declaration, isTypeOnly: boolean): void => {
+    const { isValue, isType } = exported.get(name) ?? opaque;
+    exported.set(name, { ...found, isValue: isValue || (found.isValue && !isTypeOnly), isType: isType || found.isType });
+  };
+  for (const statement of body) {
+    if (statement.type === "ExportAllDeclaration")
+      for (const [name, found] of from(statement.source.value)) add(name, found, statement.exportKind === "type");
+    if (statement.type !== "ExportNamedDeclaration") continue;
+    for (const [name, found] of declared(statement, text)) add(name, found, false);
+    for (const specifier of statement.specifiers) {
+      const isNamed = specifier.type === "ExportSpecifier";
+      const own = isNamed ? specifier.local.name : "";
+      const found = statement.source ? from(statement.source.value).get(own) : local(own);
+      add(nameOf(specifier.exported), found ?? opaque, statement.exportKind === "type" || (isNamed && specifier.exportKind === "type"));
+    }
+  }
+  return exported;
+}
+
+function resolve(file: string, specifier: string): string {
+  const path = specifier.startsWith(".") ? join(dirname(file), specifier) : createRequire(file).resolve(specifier);
+  return path.replace(/\.js$/, ".d.ts");
+}
+
+function declared(statement: Statement, text: string): [string, Declaration][] {
+  const node = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;
+  const source = { node: statement, text };
+  switch (node?.type) {
+    case "VariableDeclaration":
+      return node.declarations.map(({ id }) => [nameOf(id), { ...opaque, isValue: true, source }]);
+    case "TSDeclareFunction":
+    case "TSEnumDeclaration":
+      return [[nameOf(node.id), { ...opaque, isValue: true, source }]];
+    case "ClassDeclaration":
+    case "TSInterfaceDeclaration":
+    case "TSTypeAliasDeclaration": {
+      const typeParameterCount = node.typeParameters?.type === "TSTypeParameterDeclaration" ? node.typeParameters.params.length : 0;
+      const members = node.type === "TSTypeAliasDeclaration" ? [] : membersOf(node.body.body);
+      return [[nameOf(node.id), { isValue: node.type === "ClassDeclaration", isType: true, typeParameterCount, members, source }]];
+    }
+    default:
+      return [];
+  }
+}
+
+function membersOf(nodes: readonly Node[]): Member[] {
+  return nodes.flatMap((node) => {
+    if (!("key" in node) || ("computed" in node && node.computed) || ("accessibility" in node && node.accessibility)) return [];
+    const name = nameOf(node.key);
+    return name === "" || name === "constructor" ? [] : [{ name, isStatic: "static" in node && node.static === true, node }];
+  });
+}
+
+function nameOf(node: Node | null | undefined): string {
+  if (node?.type === "Identifier") return node.name;
+  return node?.type === "StringLiteral" ? node.value : "";
+}
