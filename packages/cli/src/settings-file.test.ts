@@ -42,7 +42,9 @@ describe("a file of settings", () => {
     expect(() => read("nodes: [1, 2, 3]")).toThrow("lab.yaml:1: nodes must be a single value, not a list"));
 
   it("recognizes the files of other tools", () => {
-    expect(() => read("kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n")).toThrow(/configuration file of kind.*docs\/compared.md/);
+    expect(() => read("kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n")).toThrow(
+      /configuration file of kind.*docs\/concepts\/differences.md/,
+    );
     expect(() => read("kind: Pod\napiVersion: v1\n")).toThrow("Kubernetes manifest (Pod)");
   });
 

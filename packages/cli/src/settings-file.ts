@@ -49,7 +49,7 @@ function describeForeignFile({ apiVersion, kind }: Readonly<Record<string, unkno
   const tool = apiVersion.startsWith("kind.") ? "kind" : apiVersion.startsWith("k3d.") ? "k3d" : undefined;
   return tool === undefined
     ? `this is a Kubernetes manifest (${String(kind)}), not a file of options. Apply it with kubectl once the lab is up.`
-    : `this is a configuration file of ${tool}. Lenj's keys are the flag names of \`lenj up\`; docs/compared.md lists the equivalents.`;
+    : `this is a configuration file of ${tool}. Lenj's keys are the flag names of \`lenj up\`; docs/concepts/differences.md lists the equivalents.`;
 }
 
 function parseFile(file: string, text: string): YAMLDocument {

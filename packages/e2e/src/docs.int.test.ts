@@ -1,7 +1,7 @@
 // Every example of the manual's pages that need no lab does what the page says.
 import { PageFolder, readPage } from "./page.js";
 
-describe.each(["docs/testing.md"])("%s", (path) => {
+describe.each(["docs/how-to/testing.md"])("%s", (path) => {
   const page = readPage(path);
   let folder: PageFolder;
 

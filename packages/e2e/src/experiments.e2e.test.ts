@@ -43,7 +43,7 @@ describeLab("experiments", () => {
       expect(report.requests[0].requests).toBeGreaterThan(10);
       expect(readFileSync(`${reader.folder}/report.html`, "utf8")).toContain("<svg");
       // The page's own experiment; how long things take is the machine's affair.
-      const own = readPage("docs/experiments.md").files.get("mine.yaml") ?? "";
+      const own = readPage("docs/how-to/experiments.md").files.get("mine.yaml") ?? "";
       writeFileSync(`${reader.folder}/mine.yaml`, own.replace("writeGap: 8s", "writeGap: 30s").replace("20%", "90%"));
       expect(await reader.type("lenj experiment run FILE", { FILE: "mine.yaml --seed 7" })).toContain("PASSED: The store loses its leader");
     } finally {

@@ -42,9 +42,9 @@ describeLab("the gRPC examples", () => {
     "%s",
     async (language, place) => {
       // As typed in the manual.
-      const page = readFileSync(`${repository}docs/grpc.md`, "utf8");
+      const page = readFileSync(`${repository}docs/how-to/grpc.md`, "utf8");
       const commands = new RegExp(`^\`\`\`sh\\n# ${language}\\n(.*?)^\`\`\``, "ims").exec(page)?.[1];
-      if (commands === undefined) throw new Error(`docs/grpc.md does not say how to run ${language}`);
+      if (commands === undefined) throw new Error(`docs/how-to/grpc.md does not say how to run ${language}`);
       const outcome = await run(
         "bash",
         ["-ec", `eval "$(lenj env)"; cd "$0/${place}"; ${commands.replace(" web\n", ` web ${namespace}\n`)}`, folder],
@@ -65,7 +65,7 @@ describeLab("the gRPC examples", () => {
     async () => {
       await lab.must(["-n", namespace, "run", "hello", "--image=lenj.local/web:1"]);
       await lab.must(["-n", namespace, "wait", "--for=condition=Ready", "pod/hello", "--timeout=120s"]);
-      const program = readPage("docs/grpc.md").files.get("palette.py") ?? "";
+      const program = readPage("docs/how-to/grpc.md").files.get("palette.py") ?? "";
       writeFileSync(`${folder}/python/palette.py`, program.replaceAll('"default"', `"${namespace}"`));
       const outcome = await run("bash", ["-ec", 'eval "$(lenj env)"; cd "$0/python"; env/bin/python palette.py', folder], {
         env: { ...process.env, LENJ_STATE: lab.state, PATH: `${repository}node_modules/.bin:${process.env["PATH"]}` },

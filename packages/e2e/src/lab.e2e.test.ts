@@ -198,7 +198,7 @@ describeLab("a lab", () => {
   it("is as a file says, and runs pods on the machine's containerd", async () => {
     const reader = new Reader();
     const web = await freePort();
-    writeFileSync(`${reader.folder}/lab.yaml`, readPage("docs/commands.md").files.get("lab.yaml") ?? "");
+    writeFileSync(`${reader.folder}/lab.yaml`, readPage("docs/how-to/labs.md").files.get("lab.yaml") ?? "");
     try {
       const lab = await reader.bringUp(
         [

@@ -1,4 +1,4 @@
-// No command stands in the manual that no test types. (docs/testing.md, docs/grpc.md, examples/README.md and the course are run whole by
+// No command stands in the manual that no test types. (docs/how-to/testing.md, docs/how-to/grpc.md, examples/README.md and the course are run whole by
 // tests of their own.)
 import { readdirSync, readFileSync } from "node:fs";
 import { repository } from "./lab.js";
@@ -6,9 +6,8 @@ import { repository } from "./lab.js";
 const pages = [
   "README.md",
   "deploy/README.md",
-  ...["commands", "compared", "dashboard", "experiments", "images", "time-travel", "troubleshooting", "why"].map(
-    (name) => `docs/${name}.md`,
-  ),
+  "docs/concepts/differences.md",
+  ...["labs", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map((name) => `docs/how-to/${name}.md`),
 ];
 
 /** What a test cannot type as it stands there, and the test that does the same. */
@@ -54,7 +53,7 @@ function typedCommands(): string[] {
 }
 
 function typedInTests(): string[] {
-  return ["packages/e2e/src", "packages/lab/src/images"].flatMap((folder) =>
+  return ["packages/e2e/src", "packages/cli/src/commands"].flatMap((folder) =>
     readdirSync(`${repository}${folder}`)
       .filter((name) => name.endsWith(".test.ts"))
       .flatMap((name) => {

@@ -44,7 +44,7 @@ function readDocument({ name, text }: ExperimentFile): unknown {
   const format = formats.find((one) => !one.startsWith("a Kubernetes")) ?? formats[0];
   if (format !== undefined)
     throw new ExperimentError(
-      `${name} is ${format}, not a Lenj experiment. docs/experiments.md describes the format, and \`lenj examples\` writes samples.`,
+      `${name} is ${format}, not a Lenj experiment. docs/how-to/experiments.md describes the format, and \`lenj examples\` writes samples.`,
     );
   const [first, second] = documents;
   if (second !== undefined) throw new ExperimentError(`${name}:${second.line}: a second document begins here; a file holds one experiment`);

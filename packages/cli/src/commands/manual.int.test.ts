@@ -54,5 +54,5 @@ describe("the manual", () => {
     expect(wrong).toEqual([]);
   });
 
-  it("is found to have commands", () => expect(commandsOf(readFileSync(`${root}docs/commands.md`, "utf8")).length).toBeGreaterThan(30));
+  it("is found to have commands", () => expect(commandsOf(readFileSync(`${root}docs/how-to/labs.md`, "utf8")).length).toBeGreaterThan(30));
 });
