@@ -3,6 +3,7 @@
 // P1. Under virtual time, between two moments everything that can happen without time passing has happened.
 import { type Clock, delay } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
+import { settled } from "./simulation/drivers/settled.js";
 
 export interface Pace {
   readonly clock: Clock;
@@ -13,12 +14,6 @@ export interface Pace {
   /** What a call gives, which may wait for time to pass: one that is tried again, say. */
   finish<T>(work: Promise<T>): Promise<T>;
 }
-
-// Test frameworks replace the global one.
-const later = setImmediate;
-
-/** Resolves when no promise has anything left to do without time passing. */
-const settled = (): Promise<void> => new Promise((resolve) => later(resolve));
 
 export class VirtualPace implements Pace {
   readonly clock: ManualClock;

@@ -1,5 +1,5 @@
 // Real processes under kill -9, SIGSTOP, broken links, full and frozen disks; `npm run chaos:store` runs it for longer.
-import { runChaos } from "./run-chaos.js";
+import { runChaos } from "./drivers/run-chaos.js";
 
 jest.setTimeout(300_000);
 

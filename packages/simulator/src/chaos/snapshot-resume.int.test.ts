@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { eventually, freePort, type MemberAddress, StoreCluster } from "@lenj/store/testing";
-import { Relay } from "./relay.js";
+import { Relay } from "./drivers/relay.js";
 
 jest.setTimeout(240_000);
 

@@ -18,10 +18,10 @@ export interface ClusterSimulationOptions {
   /** What all of them have, whatever else is drawn for each. */
   readonly traits: Partial<App>;
   readonly hasQuotas: boolean;
-  /** Somebody gives work to the controllers that apps give none (`workload/errands.ts`). */
-  readonly hasErrands: boolean;
+  /** Somebody gives work to the controllers that apps give none (`workload/scenarios.ts`). */
+  readonly hasScenarios: boolean;
   /** Which, by name. Absent: all. */
-  readonly errands?: readonly string[];
+  readonly scenarios?: readonly string[];
   /** Clients that send identical writes at the same time (`workload/competitors.ts`). With any, api-servers retry writes as real ones do. */
   readonly competitors?: number;
   /** Events are half of all writes, and nobody acts on them: most runs do without. */
@@ -114,7 +114,7 @@ export function deriveClusterOptions(seed: number): ClusterSimulationOptions {
     healMs: 1_200_000,
     faultEveryMs: oneOf(2_000, 5_000, 12_000),
     faults: faults.length > 0 ? faults : ["killServer"],
-    hasErrands: random.below(3) === 0,
+    hasScenarios: random.below(3) === 0,
     competitors: oneOf(0, 0, 3),
   };
 }

@@ -1,7 +1,7 @@
 import { deriveClusterOptions } from "./cluster-options.js";
 import { runClusterSimulation } from "./cluster-simulation.js";
-import type { ClusterPlant } from "./plants/cluster-plant.js";
-import { plantedClusterBugs } from "./plants/planted-bugs.js";
+import type { ClusterBug } from "./seeded-bugs/cluster-bug.js";
+import { clusterBugs } from "./seeded-bugs/cluster-bugs.js";
 
 /** A part of a run: `npm run sim -- --cluster --seeds 10` has them whole. */
 const quick = (seed: number) => ({ ...deriveClusterOptions(seed), nodes: 2, apiServers: 1, chaosMs: 30_000 });
@@ -18,18 +18,26 @@ describe("runClusterSimulation()", () => {
     120_000,
   );
 
-  it("brings errands to their end, and leaves nothing of those that are called off", async () => {
-    const { violation, story, judged } = await runClusterSimulation({ ...quick(3), hasErrands: true, chaosMs: 60_000 });
+  it("brings scenarios to their end, and leaves nothing of those that are called off", async () => {
+    const { violation, story, judged } = await runClusterSimulation({ ...quick(3), hasScenarios: true, chaosMs: 60_000 });
     expect({ violation, story }).toEqual({ violation: undefined, story: [] });
-    expect(judged["Errands"]).toBeGreaterThan(10);
+    expect(judged["Scenarios"]).toBeGreaterThan(10);
   }, 120_000);
 
-  it("repeats errands write by write whose controllers load modules or would use cryptography", async () => {
-    const errands = ["certificate request", "legacy token", "root certificate", "policy", "tainted device", "attributes class", "snapshot"];
-    const options = { ...quick(9), tenants: 0, hasErrands: true, errands, chaosMs: 60_000 };
+  it("repeats scenarios write by write whose controllers load modules or would use cryptography", async () => {
+    const scenarios = [
+      "certificate request",
+      "legacy token",
+      "root certificate",
+      "policy",
+      "tainted device",
+      "attributes class",
+      "snapshot",
+    ];
+    const options = { ...quick(9), tenants: 0, hasScenarios: true, scenarios, chaosMs: 60_000 };
     const [first, second] = [await runClusterSimulation(options), await runClusterSimulation(options)];
     expect({ violation: first.violation, story: first.story }).toEqual({ violation: undefined, story: [] });
-    expect(first.judged["Errands"]).toBeGreaterThan(10);
+    expect(first.judged["Scenarios"]).toBeGreaterThan(10);
     expect(second.traceHash).toBe(first.traceHash);
   }, 120_000);
 
@@ -37,13 +45,13 @@ describe("runClusterSimulation()", () => {
     ["lost-certificate", "(certificate request) was not signed"],
     ["blind-taint", "(tainted device) has not lost its pod"],
   ])(
-    "notices %s by an errand that does not come to its end",
+    "notices %s by a scenario that does not come to its end",
     async (name, lack) => {
-      const plant = plantedClusterBugs.find((bug) => bug.name === name);
+      const bug = clusterBugs.find((one) => one.name === name);
       let violation: string | undefined;
-      // In half of the seeds the errand is called off in the end.
+      // In half of the seeds the scenario is called off in the end.
       for (let seed = 1; seed <= 10 && violation === undefined; seed += 1)
-        ({ violation } = await runClusterSimulation(deriveClusterOptions(seed), { ...(plant !== undefined && { plant }) }));
+        ({ violation } = await runClusterSimulation(deriveClusterOptions(seed), { ...(bug !== undefined && { bug }) }));
       expect(violation).toContain(lack);
     },
     120_000,
@@ -57,8 +65,8 @@ describe("runClusterSimulation()", () => {
   ])(
     "notices %s by its rule %s, and tells what led to it",
     async (name, rule, seed) => {
-      const plant = plantedClusterBugs.find((bug) => bug.name === name);
-      const run = (at: number) => runClusterSimulation(deriveClusterOptions(at), { ...(plant !== undefined && { plant }) });
+      const bug = clusterBugs.find((one) => one.name === name);
+      const run = (at: number) => runClusterSimulation(deriveClusterOptions(at), { ...(bug !== undefined && { bug }) });
       let outcome = await run(seed);
       // With some seeds another rule meets what came of the bug first; which those are changes with every write that a component spares.
       for (let next = seed + 1; next < seed + 6 && !outcome.violation?.startsWith(rule); next += 1) outcome = await run(next);
@@ -71,12 +79,12 @@ describe("runClusterSimulation()", () => {
   it.each(["equal-bytes", "blind-retry"])(
     "finds the seeded bug %s in the histories of competing writers, and nothing with the real retry",
     async (name) => {
-      const plant = plantedClusterBugs.find((bug) => bug.name === name) as ClusterPlant;
-      const options = (seed: number) => ({ ...quick(seed), hasErrands: false, ...plant.corner });
+      const bug = clusterBugs.find((one) => one.name === name) as ClusterBug;
+      const options = (seed: number) => ({ ...quick(seed), hasScenarios: false, ...bug.options });
       let seed = 0;
       let violation: string | undefined;
       while (seed < 8 && violation?.startsWith("Linearizability") !== true)
-        ({ violation } = await runClusterSimulation(options(++seed), { plant }));
+        ({ violation } = await runClusterSimulation(options(++seed), { bug }));
       expect(violation).toMatch(/^Linearizability: no order of these requests/);
       const real = await runClusterSimulation(options(seed));
       expect(real.violation).toBeUndefined();

@@ -1,9 +1,9 @@
 import { bootstrapLog, type ConfChange, type ConfState, type MemberID } from "@lenj/raft";
-import type { SimulationOptions } from "../options.js";
-import type { EventLoop } from "../world/event-loop.js";
+import { Network } from "../kernel/consensus/network.js";
+import type { EventLoop } from "../kernel/event-loop.js";
 import { Disk } from "./disk.js";
-import { Member, type MemberObserver, type PlantedBugs } from "./member.js";
-import { Network } from "./network.js";
+import { Member, type MemberObserver, type RaftBugs } from "./member.js";
+import type { SimulationOptions } from "./raft-options.js";
 
 const noContext = new Uint8Array(0);
 
@@ -16,7 +16,7 @@ export class Cluster {
     readonly loop: EventLoop,
     readonly options: SimulationOptions,
     observer: MemberObserver,
-    bugs: PlantedBugs,
+    bugs: RaftBugs,
   ) {
     this.network = new Network(loop, options, (message) => this.member(message.to)?.receive(message) ?? false);
     const services = { loop, options, observer, bugs, network: this.network };

@@ -1,5 +1,5 @@
 import { type Entry, type HardState, MemoryLog, type MemoryLogState, type Ready, type Snapshot, type Term } from "@lenj/raft";
-import type { EventLoop } from "../world/event-loop.js";
+import type { EventLoop } from "../kernel/event-loop.js";
 import type { Checkpoint } from "./state-machine.js";
 
 /** One atomic write. */
@@ -33,7 +33,7 @@ export class Disk {
 
   constructor(
     readonly loop: EventLoop,
-    options: { fsyncMs: () => number /** Changes what is stored; plants bugs. */; mangleHardState?: (hardState: HardState) => HardState },
+    options: { fsyncMs: () => number /** Changes what is stored; seeds bugs. */; mangleHardState?: (hardState: HardState) => HardState },
   ) {
     this.fsyncMs = options.fsyncMs;
     this.mangleHardState = options.mangleHardState ?? ((hardState) => hardState);

@@ -8,10 +8,10 @@
 import { SeededRandom } from "@lenj/base";
 import { decodeConfChange, type Entry, type MemberID, type MemoryLog, type Message, RaftNode, type Ready } from "@lenj/raft";
 import { raftRules, type SafetyRules } from "@lenj/raft/testing";
-import type { SimulationOptions } from "../options.js";
-import type { EventLoop } from "../world/event-loop.js";
+import type { Network } from "../kernel/consensus/network.js";
+import type { EventLoop } from "../kernel/event-loop.js";
 import type { Disk } from "./disk.js";
-import type { Network } from "./network.js";
+import type { SimulationOptions } from "./raft-options.js";
 import { type Command, type CommandResult, decodeCommand, encodeCommand, KeyValueMachine } from "./state-machine.js";
 
 /** Sees what members do; throws a Violation when a guarantee is broken. */
@@ -23,8 +23,8 @@ export interface MemberObserver {
   onSnapshotRestored(member: Member, index: number, state: string): void;
 }
 
-/** Bugs that a test may plant. */
-export interface PlantedBugs {
+/** Bugs that a test can seed. */
+export interface RaftBugs {
   readonly rules?: Partial<SafetyRules>;
   /** Restarting members have forgotten whom they voted for. */
   readonly forgetVote?: boolean;
@@ -41,7 +41,7 @@ export interface MemberServices {
   readonly network: Network;
   readonly options: SimulationOptions;
   readonly observer: MemberObserver;
-  readonly bugs: PlantedBugs;
+  readonly bugs: RaftBugs;
 }
 
 interface Running {

@@ -1,8 +1,8 @@
-import { spreadNewsOfDeath } from "../faults/news-of-deaths.js";
-import { EventLoop } from "../world/event-loop.js";
+import { reportPeerDown } from "../kernel/consensus/peer-down.js";
+import { EventLoop } from "../kernel/event-loop.js";
 import { Coverage } from "./checkers/coverage.js";
 import { StoreObserver } from "./checkers/store-observer.js";
-import { noPlant } from "./plants/plant.js";
+import { noHooks } from "./seeded-bugs/bug-hooks.js";
 import { StoreCluster } from "./store-cluster.js";
 import { deriveStoreOptions } from "./store-options.js";
 import { callUnary, type Result } from "./workload/connection.js";
@@ -13,14 +13,14 @@ const calm = { lossPerMille: 0, stragglerPerMille: 0, clockSkew: 0, delayMs: [0,
 it("writes that followers send to a leader which has just died take effect at the next one, within a second", async () => {
   const loop = new EventLoop(7);
   const options = { ...deriveStoreOptions(7), ...calm, members: 3, noticesDeaths: true };
-  const cluster = new StoreCluster(loop, options, new StoreObserver(), noPlant, new Coverage());
+  const cluster = new StoreCluster(loop, options, new StoreObserver(), noHooks, new Coverage());
   cluster.start();
   let leader = cluster.leader();
   while (leader === undefined) {
     await loop.runSettledUntil(loop.nowMs + 500, () => false);
     leader = cluster.leader();
   }
-  spreadNewsOfDeath(cluster.network, leader.id, cluster.members, true);
+  reportPeerDown(cluster.network, leader.id, cluster.members, true);
   leader.crash();
   const answers: { readonly result: Result; readonly tookMs: number }[] = [];
   const writes = 200;

@@ -3,16 +3,41 @@
 // Not:   the process that it runs in (StoreMember).
 // S1. Data is opened by the store's own code, also after a whole state arrived; nothing is carried over in memory.
 // S2. Observers hear of what leaves the replica at the moment it leaves; they report violations and never throw into the store.
-import { SeededRandom } from "@lenj/base";
-import type { Ready } from "@lenj/raft";
-import { LeaseKeeper, MembershipChanges, type OpenedData, openData, Replica } from "@lenj/store/testing";
-import type { SimulatedProcess, SkewedClock } from "../world/process.js";
-import type { StoreMember } from "./store-member.js";
-import { electionTicks, heartbeatMs } from "./store-options.js";
-import { SimulatedTransport } from "./world/simulated-transport.js";
+import { type Logger, SeededRandom } from "@lenj/base";
+import type { ConfChange, Ready } from "@lenj/raft";
+import { LeaseKeeper, MembershipChanges, type OpenedData, openData, type PeerAddress, type PeerCounts, Replica } from "@lenj/store/testing";
+import type { Network } from "../kernel/consensus/network.js";
+import type { ObservedMember } from "../kernel/consensus/raft-invariants.js";
+import type { SimulatedProcess, SkewedClock } from "../kernel/process.js";
+import type { StoreObserver } from "./checkers/store-observer.js";
+import type { Peer } from "./environment/peer.js";
+import type { SimulatedDisk } from "./environment/simulated-disk.js";
+import { SimulatedTransport } from "./environment/simulated-transport.js";
+import type { BugHooks } from "./seeded-bugs/bug-hooks.js";
+import { electionTicks, heartbeatMs, type StoreOptions } from "./store-options.js";
 
 export const clusterID = 0xc105n;
 export const maxRequestBytes = 1_572_864;
+
+export interface MemberServices {
+  readonly network: Network;
+  readonly options: StoreOptions;
+  readonly observer: StoreObserver;
+  readonly hooks: BugHooks;
+  readonly logger: Logger;
+  readonly peerAt: (url: string) => Peer | undefined;
+  readonly peer: (id: bigint) => Peer | undefined;
+  /** The members that an operator would name to one that joins. */
+  readonly known: () => readonly PeerAddress[];
+}
+
+/** The member that opens the store. */
+interface Owner extends ObservedMember {
+  readonly services: MemberServices;
+  readonly disk: SimulatedDisk;
+  readonly firstMembers: readonly ConfChange[];
+  readonly counts: PeerCounts;
+}
 
 export interface OpenedStore extends OpenedData {
   readonly replica: Replica;
@@ -22,10 +47,10 @@ export interface OpenedStore extends OpenedData {
 }
 
 /** Throws DataDamaged. */
-export async function openStore(member: StoreMember, process: SimulatedProcess, clock: SkewedClock): Promise<OpenedStore> {
-  const { options, observer, network, plant, peer, logger, known } = member.services;
+export async function openStore(member: Owner, process: SimulatedProcess, clock: SkewedClock): Promise<OpenedStore> {
+  const { options, observer, network, hooks, peer, logger, known } = member.services;
   const random = new SeededRandom(network.loop.random.uint32());
-  const data = await openData(plant.folder(member.disk.folder(process), member), clock, member.firstMembers);
+  const data = await openData(hooks.folder(member.disk.folder(process), member.disk), clock, member.firstMembers);
   const transport = new SimulatedTransport({
     id: member.id,
     process,
@@ -77,7 +102,7 @@ export async function closeStore({ replica, transport, leases, log, backend }: O
 }
 
 /** To be done before it starts. */
-export function observeReplica(replica: Replica, member: StoreMember): void {
+export function observeReplica(replica: Replica, member: Owner): void {
   const { observer } = member.services;
   const { node } = replica;
   const ready = node.ready.bind(node);

@@ -1,14 +1,14 @@
 import { ConfChangeContext } from "@lenj/proto/raft";
 import type { ConfChange, ConfState, MemberID } from "@lenj/raft";
 import type { PeerAddress } from "@lenj/store/testing";
-import { Network } from "../raft/network.js";
-import type { EventLoop } from "../world/event-loop.js";
+import { Network } from "../kernel/consensus/network.js";
+import type { EventLoop } from "../kernel/event-loop.js";
 import type { Coverage } from "./checkers/coverage.js";
 import type { StoreObserver } from "./checkers/store-observer.js";
-import type { Plant } from "./plants/plant.js";
+import { SimulatedDisk } from "./environment/simulated-disk.js";
+import type { BugHooks } from "./seeded-bugs/bug-hooks.js";
 import { StoreMember } from "./store-member.js";
 import type { StoreOptions } from "./store-options.js";
-import { SimulatedDisk } from "./world/simulated-disk.js";
 
 const firstURL = (id: MemberID): string => `http://member-${id}:2380`;
 
@@ -21,7 +21,7 @@ export class StoreCluster {
     readonly loop: EventLoop,
     readonly options: StoreOptions,
     readonly observer: StoreObserver,
-    readonly plant: Plant,
+    readonly hooks: BugHooks,
     readonly coverage: Coverage,
   ) {
     this.network = new Network(loop, options, (message) => this.member(message.to)?.receive(message) ?? false);
@@ -87,14 +87,14 @@ export class StoreCluster {
   }
 
   #add(id: MemberID, url: string, first: readonly ConfChange[]): StoreMember {
-    const { loop, options, observer, plant, network, coverage } = this;
+    const { loop, options, observer, hooks, network, coverage } = this;
     const rate = 1 + options.clockSkew * (2 * loop.random.next() - 1);
     const disk = new SimulatedDisk(loop, `member-${id}`, this.defaultFsync);
     const services = {
       network,
       options,
       observer,
-      plant,
+      hooks,
       logger: coverage.logger((line) => loop.trace(`member ${id} ${line}`)),
       peer: (other: MemberID) => this.member(other),
       peerAt: (other: string) => this.members.find((member) => member.url === other),

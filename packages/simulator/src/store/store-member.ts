@@ -2,7 +2,7 @@
 //
 // Owns:  the process while it runs, the way calls reach its services.
 // Not:   what is open in it (opened-store); the disk's content, which outlives a crash (SimulatedDisk); links (Network).
-import { type Logger, SeededRandom } from "@lenj/base";
+import { SeededRandom } from "@lenj/base";
 import type { RpcCall } from "@lenj/grpc";
 import type { FetchStateRequest, SnapshotChunk, SnapshotReply } from "@lenj/proto/raft";
 import type { ConfChange, MemberID, MemoryLog, Message, RaftNode } from "@lenj/raft";
@@ -16,43 +16,35 @@ import {
   type HashReport,
   InService,
   type LevelBackend,
-  type PeerAddress,
   PeerCounts,
   Recovery,
   type Replica,
   type ServiceContext,
   StateReceiver,
 } from "@lenj/store/testing";
-import type { Network } from "../raft/network.js";
-import { SimulatedProcess, SkewedClock } from "../world/process.js";
-import { Violation } from "../world/violation.js";
+import { SimulatedProcess, SkewedClock } from "../kernel/process.js";
+import { Violation } from "../kernel/violation.js";
 import { digestState } from "./checkers/state-digest.js";
-import type { StoreObserver } from "./checkers/store-observer.js";
-import { closeStore, clusterID, maxRequestBytes, type OpenedStore, observeReplica, openStore } from "./opened-store.js";
-import type { Plant } from "./plants/plant.js";
-import type { StoreOptions } from "./store-options.js";
-import type { SimulatedDisk } from "./world/simulated-disk.js";
-import { SimulatedStateSource } from "./world/simulated-state-source.js";
+import type { Peer } from "./environment/peer.js";
+import type { SimulatedDisk } from "./environment/simulated-disk.js";
+import { SimulatedStateSource } from "./environment/simulated-state-source.js";
+import {
+  closeStore,
+  clusterID,
+  type MemberServices,
+  maxRequestBytes,
+  type OpenedStore,
+  observeReplica,
+  openStore,
+} from "./opened-store.js";
 
 const restartAfterFailureMs = 500;
 const txnOpsMax = 128;
 
-export interface MemberServices {
-  readonly network: Network;
-  readonly options: StoreOptions;
-  readonly observer: StoreObserver;
-  readonly plant: Plant;
-  readonly logger: Logger;
-  readonly peerAt: (url: string) => StoreMember | undefined;
-  readonly peer: (id: bigint) => StoreMember | undefined;
-  /** The members that an operator would name to one that joins. */
-  readonly known: () => readonly PeerAddress[];
-}
-
 /** Answers one method: request and call, or a stream. */
 export type Handler = (first: unknown, second?: unknown) => unknown;
 
-export class StoreMember {
+export class StoreMember implements Peer {
   #process: SimulatedProcess | undefined;
   #clock: SkewedClock | undefined;
   #service: InService<OpenedStore> | undefined;
@@ -250,16 +242,16 @@ export class StoreMember {
   }
 
   #createReceiver(process: SimulatedProcess, clock: SkewedClock): StateReceiver {
-    const { plant } = this.services;
+    const { hooks } = this.services;
     return new StateReceiver({
       clusterID,
       clock,
       counts: this.counts,
       logger: this.services.logger,
-      partials: plant.partials(this.disk.partials(process), this),
+      partials: hooks.partials(this.disk.partials(process), this.disk),
       // What it waits for ends with the process.
       signal: new AbortController().signal,
-      appliedIndex: () => (plant.takesLateSnapshots ? -1 : this.applied),
+      appliedIndex: () => (hooks.takesLateSnapshots ? -1 : this.applied),
       isOutOfService: () => this.#service?.isOut !== false,
       replaceState: () => this.#replaceState(),
     });
@@ -271,7 +263,7 @@ export class StoreMember {
   }
 
   async #boot(process: SimulatedProcess): Promise<void> {
-    const { options, network, logger, plant, peerAt } = this.services;
+    const { options, network, logger, hooks, peerAt } = this.services;
     const clock = this.#clock as SkewedClock;
     const recovery = new Recovery<OpenedStore>({
       clusterID,
@@ -280,8 +272,8 @@ export class StoreMember {
       dataDir: this.disk.label,
       clock,
       logger,
-      mark: plant.mark(this.disk.mark),
-      partials: plant.partials(this.disk.partials(process), this),
+      mark: hooks.mark(this.disk.mark),
+      partials: hooks.partials(this.disk.partials(process), this.disk),
       initialMembers: this.services.known(),
       hasIncoming: () => this.disk.hasIncoming,
       open: () => openStore(this, process, clock),
@@ -309,12 +301,12 @@ export class StoreMember {
     new CorruptionChecker(checked, options.corruptCheckMs, clock, logger).start();
   }
 
-  #attach({ replica, transport, leases }: OpenedStore): void {
-    const { observer, plant } = this.services;
+  #attach({ replica, backend, transport, leases }: OpenedStore): void {
+    const { observer, hooks } = this.services;
     transport.events = { onUnreachable: (id) => replica.reportUnreachable(id), onSnapshotSent: (id, ok) => replica.reportSnapshot(id, ok) };
     this.#handlers ??= this.#serveWith(this.#clock as SkewedClock, new SeededRandom(this.disk.loop.random.uint32()));
     observeReplica(replica, this);
-    plant.onOpened(this, replica);
+    hooks.onOpened(replica, backend);
     observer.onRestart(this);
     replica.start();
     leases.start();
@@ -355,7 +347,7 @@ export class StoreMember {
   }
 
   #stop(process: SimulatedProcess): void {
-    process.kill();
+    process.terminate();
     this.#process = undefined;
     this.#service = undefined;
     this.#handlers = undefined;

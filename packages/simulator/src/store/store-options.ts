@@ -1,6 +1,6 @@
 import { SeededRandom } from "@lenj/base";
-import type { CommonFault } from "../faults/common-faults.js";
-import type { RunOptions } from "../options.js";
+import type { CommonFault } from "../kernel/consensus/common-faults.js";
+import type { RunOptions } from "../kernel/consensus/run-options.js";
 
 /** A run of whole stores, fully described. Everything but the seed is drawn from the seed ("swarm"). */
 export interface StoreOptions extends RunOptions {

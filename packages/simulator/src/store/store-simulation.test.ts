@@ -1,5 +1,5 @@
-import { damageCorner } from "./plants/damage.js";
-import { transferCorner } from "./plants/transfer.js";
+import { damageOptions } from "./seeded-bugs/damage.js";
+import { transferOptions } from "./seeded-bugs/transfer.js";
 import { deriveStoreOptions, type StoreOptions } from "./store-options.js";
 import { runStoreSimulation } from "./store-simulation.js";
 
@@ -41,7 +41,7 @@ describe("runStoreSimulation()", () => {
   it("keeps every guarantee where states travel often and go on where they broke off", async () => {
     let resumed = 0;
     for (let seed = 1; seed <= 12; seed += 1) {
-      const { violation, statesResumed } = await runStoreSimulation({ ...withoutNews(deriveStoreOptions(seed)), ...transferCorner });
+      const { violation, statesResumed } = await runStoreSimulation({ ...withoutNews(deriveStoreOptions(seed)), ...transferOptions });
       expect({ seed, violation }).toEqual({ seed, violation: undefined });
       resumed += statesResumed;
     }
@@ -52,7 +52,7 @@ describe("runStoreSimulation()", () => {
     let refilled = 0;
     let named = 0;
     for (const seed of damageSeeds) {
-      const { violation, statesRefilled, coverage } = await runStoreSimulation({ ...deriveStoreOptions(seed), ...damageCorner });
+      const { violation, statesRefilled, coverage } = await runStoreSimulation({ ...deriveStoreOptions(seed), ...damageOptions });
       expect({ seed, violation }).toEqual({ seed, violation: undefined });
       refilled += statesRefilled;
       named += coverage.namedByHash ?? 0;

@@ -1,13 +1,13 @@
 import type { PeerCounts } from "@lenj/store/testing";
-import { checkLinearizability } from "../checkers/linearizability.js";
-import { EventLoop } from "../world/event-loop.js";
-import { Violation } from "../world/violation.js";
+import { EventLoop } from "../kernel/event-loop.js";
+import { checkLinearizability } from "../kernel/linearizability.js";
+import { Violation } from "../kernel/violation.js";
 import { Coverage } from "./checkers/coverage.js";
 import { checkHistory } from "./checkers/history-check.js";
 import { LeaseRules } from "./checkers/lease-rules.js";
 import { StoreObserver } from "./checkers/store-observer.js";
 import { StoreNemesis } from "./faults/store-nemesis.js";
-import { noPlant, type Plant } from "./plants/plant.js";
+import { type BugHooks, noHooks } from "./seeded-bugs/bug-hooks.js";
 import { StoreCluster } from "./store-cluster.js";
 import type { StoreOptions } from "./store-options.js";
 import { Ballast } from "./workload/ballast.js";
@@ -45,14 +45,14 @@ export interface StoreResult {
 const checkEveryMs = 500;
 
 /**
- * Runs one seed of whole stores: first faults and load, then a repaired world in which everything has to come together. Throws nothing that
+ * Runs one seed of whole stores: first faults and load, then a time without faults in which everything has to come together. Throws nothing that
  * a store did; what went wrong is in `violation`. The same options give the same result, event by event (`traceHash`).
  */
 export async function runStoreSimulation(
   options: StoreOptions,
-  settings: { readonly plant?: Plant; readonly onTrace?: (line: string) => void } = {},
+  settings: { readonly hooks?: BugHooks; readonly onTrace?: (line: string) => void } = {},
 ): Promise<StoreResult> {
-  const run = new StoreRun(options, settings.plant ?? noPlant);
+  const run = new StoreRun(options, settings.hooks ?? noHooks);
   run.loop.onTrace = settings.onTrace;
   return await run.finish();
 }
@@ -77,10 +77,10 @@ class StoreRun {
 
   constructor(
     readonly options: StoreOptions,
-    plant: Plant,
+    hooks: BugHooks,
   ) {
     this.loop = new EventLoop(options.seed);
-    this.cluster = new StoreCluster(this.loop, options, this.observer, plant, this.coverage);
+    this.cluster = new StoreCluster(this.loop, options, this.observer, hooks, this.coverage);
     let lastID = 0;
     const told = { revision: 1, compactRevision: 0 };
     this.session = { loop: this.loop, cluster: this.cluster, observer: this.observer, told, nextID: () => ++lastID };

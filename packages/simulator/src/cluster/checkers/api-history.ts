@@ -1,7 +1,7 @@
 // Linearizability at the Kubernetes API, judged only by what clients sent and received.
 //
 // The model is one object with a counter. Every write raises the counter by one, so a state stands for exactly one resource version.
-import { searchLinearization, type Verdict } from "../../checkers/linearizability.js";
+import { searchLinearization, type Verdict } from "../../kernel/linearizability.js";
 
 export interface ObjectState {
   /** The ID of the create that this object came from. */

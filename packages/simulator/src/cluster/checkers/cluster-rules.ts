@@ -2,10 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KubeObject } from "@lenj/client";
 import type { appsv1, corev1, policyv1 } from "@lenj/proto/k8s";
-import { startWallMs } from "../../world/process.js";
+import { startWallMs } from "../../kernel/process.js";
+import { idOf, type Ledger, promptMs } from "../environment/ledger.js";
 import { appKinds } from "../workload/manifests.js";
 import { operatorName } from "../workload/operator.js";
-import { idOf, type Ledger, promptMs } from "../world/ledger.js";
 import { isActive, isGoing, isOver, isReady, replicasOf } from "./facts.js";
 import { controllers, holds, type Rule, viewAgeMs } from "./rule.js";
 
@@ -124,7 +124,7 @@ export const clusterRules: Readonly<Record<string, Rule>> = {
   },
 };
 
-/** Those of DaemonSets and errands ask for no processor, all others for one. */
+/** Those of DaemonSets and scenarios ask for no processor, all others for one. */
 const takesRoom = ({ spec }: corev1.Pod): boolean => spec?.containers[0]?.resources?.requests?.["cpu"] !== undefined;
 
 /** One that should have ended long ago, on a lost node say, is not held against its namespace. */

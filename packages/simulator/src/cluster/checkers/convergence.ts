@@ -1,13 +1,13 @@
 // Whether everything is as its owners want it, told from what the store holds.
 import type { KubeObject } from "@lenj/client";
 import type { appsv1, batchv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
-import { startWallMs } from "../../world/process.js";
+import { startWallMs } from "../../kernel/process.js";
 import type { ClusterSimulationOptions } from "../cluster-options.js";
+import type { Environment } from "../environment/environment.js";
+import { idOf, type Ledger, storyOf } from "../environment/ledger.js";
 import { type App, autoscaledTo, imageOf } from "../workload/manifests.js";
 import { type Operator, operatorName } from "../workload/operator.js";
 import type { Tenant } from "../workload/tenant.js";
-import { idOf, type Ledger, storyOf } from "../world/ledger.js";
-import type { World } from "../world/world.js";
 import { isActive, isGoing, isOver, isReady, ownerOf, replicasOf } from "./facts.js";
 
 export interface Lack {
@@ -23,16 +23,16 @@ export class Convergence {
   readonly options: ClusterSimulationOptions;
 
   constructor(
-    readonly world: World,
+    readonly env: Environment,
     readonly tenants: readonly Tenant[],
     readonly operator: Operator,
   ) {
-    this.ledger = world.ledger;
-    this.options = world.options;
+    this.ledger = env.ledger;
+    this.options = env.options;
   }
 
   nowMs(): number {
-    return this.world.loop.nowMs;
+    return this.env.loop.nowMs;
   }
 
   /** The first thing that is not as it has to be. */

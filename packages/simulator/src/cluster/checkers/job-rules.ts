@@ -1,6 +1,6 @@
 // What Jobs count, and what CronJobs start.
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
-import type { Ledger } from "../world/ledger.js";
+import type { Ledger } from "../environment/ledger.js";
 import { isActive, ownerOf } from "./facts.js";
 import { controllers, holds, type Rule, viewAgeMs } from "./rule.js";
 

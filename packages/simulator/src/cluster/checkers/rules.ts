@@ -1,8 +1,7 @@
 // Holds every write and every answer against the rules.
-import { Violation } from "../../world/violation.js";
-import type { Write } from "../world/client-link.js";
-import { idOf, type Ledger, storyOf } from "../world/ledger.js";
-import type { World } from "../world/world.js";
+import { Violation } from "../../kernel/violation.js";
+import type { Environment, Write } from "../environment/environment.js";
+import { idOf, type Ledger, storyOf } from "../environment/ledger.js";
 import { clusterRules } from "./cluster-rules.js";
 import { jobRules } from "./job-rules.js";
 import { holds, type Rule } from "./rule.js";
@@ -11,8 +10,8 @@ import { workloadRules } from "./workload-rules.js";
 const rules: Readonly<Record<string, Rule>> = { ...workloadRules, ...jobRules, ...clusterRules };
 
 /** Returns how often each rule had something to judge, kept up to date. */
-export function watchRules(world: World): Readonly<Record<string, number>> {
-  const { ledger } = world;
+export function watchRules(env: Environment): Readonly<Record<string, number>> {
+  const { ledger } = env;
   const judged: Record<string, number> = Object.fromEntries([...Object.keys(rules), "Acknowledged"].map((name) => [name, 0]));
   const count = (name: string): void => void (judged[name] = (judged[name] ?? 0) + 1);
   ledger.subscribe((change) => {
@@ -21,13 +20,13 @@ export function watchRules(world: World): Readonly<Record<string, number>> {
       if (verdict === undefined) continue;
       count(name);
       const about = [storyOf(change.after ?? change.before ?? {})];
-      if (verdict !== holds) world.report(new Violation(name, `${change.id}: ${verdict}`, about));
+      if (verdict !== holds) env.report(new Violation(name, `${change.id}: ${verdict}`, about));
     }
   });
-  world.onAcknowledged = (write) => {
+  env.onAcknowledged = (write) => {
     count("Acknowledged");
     const wrong = checkAnswer(write, ledger);
-    if (wrong !== undefined) world.report(wrong);
+    if (wrong !== undefined) env.report(wrong);
   };
   return judged;
 }

@@ -4,9 +4,9 @@
 // V2. In the end its copy is equal to a list.
 import { InformerFactory, type KubeObject, resources } from "@lenj/client";
 import type { ControllerPorts } from "@lenj/cluster/control-plane";
-import { Violation } from "../../world/violation.js";
-import { idOf, storyOf } from "../world/ledger.js";
-import type { World } from "../world/world.js";
+import { Violation } from "../../kernel/violation.js";
+import type { Environment } from "../environment/environment.js";
+import { idOf, storyOf } from "../environment/ledger.js";
 import type { Lack } from "./convergence.js";
 
 const watched = {
@@ -24,7 +24,7 @@ export class View {
 
   constructor(
     ports: ControllerPorts,
-    readonly world: World,
+    readonly env: Environment,
   ) {
     this.#informers = new InformerFactory(ports);
     for (const [kind, resource] of Object.entries(watched)) {
@@ -42,7 +42,7 @@ export class View {
   lacks(): Lack | undefined {
     for (const [kind, resource] of Object.entries(watched)) {
       const seen = namesOf(kind, this.#informers.informer(resource).lister.list());
-      const real = namesOf(kind, this.world.ledger.list(kind));
+      const real = namesOf(kind, this.env.ledger.list(kind));
       const different = [...seen, ...real].find((name) => !seen.has(name) || !real.has(name));
       if (different !== undefined)
         return { text: `a watcher ${seen.has(different) ? "sees" : "does not see"} ${different}`, about: [kind] };
@@ -59,10 +59,10 @@ export class View {
     const wrong =
       revision < known
         ? `goes back from ${known} to ${revision}`
-        : this.world.ledger.versions(id).some((version) => version.revision === revision && version.after !== undefined)
+        : this.env.ledger.versions(id).some((version) => version.revision === revision && version.after !== undefined)
           ? undefined
           : `is shown at ${revision}, where it did not change`;
-    if (wrong !== undefined) this.world.report(new Violation("Watch", `${id} ${wrong}`, [storyOf(object)]));
+    if (wrong !== undefined) this.env.report(new Violation("Watch", `${id} ${wrong}`, [storyOf(object)]));
   }
 }
 

@@ -1,6 +1,6 @@
 // How many pods a Deployment and a StatefulSet have, and which.
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
-import { type Change, idOf, type Ledger } from "../world/ledger.js";
+import { type Change, idOf, type Ledger } from "../environment/ledger.js";
 import { amountOf, isActive, isGoing, isReady, ownerOf, replicasOf } from "./facts.js";
 import { controllers, holds, type Rule, viewAgeMs } from "./rule.js";
 

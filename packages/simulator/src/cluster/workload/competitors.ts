@@ -3,9 +3,9 @@
 // The counter is the length of a NetworkPolicy's list of rules: no controller writes that kind, and a patch that appends shows if it ran twice.
 import { delay } from "@lenj/base";
 import { isAlreadyExists, isConflict, isNotFound, type KubeObject } from "@lenj/client";
-import { Violation } from "../../world/violation.js";
+import { Violation } from "../../kernel/violation.js";
 import { type APIOperation, checkAPIHistory, describeOperation, type ObjectState } from "../checkers/api-history.js";
-import type { World } from "../world/world.js";
+import type { Environment } from "../environment/environment.js";
 import { User } from "./user.js";
 
 const policies = { group: "networking.k8s.io", version: "v1", resource: "networkpolicies" };
@@ -34,8 +34,8 @@ export class Competitors {
   judged = 0;
   isDone = false;
 
-  constructor(readonly world: World) {
-    this.#users = Array.from({ length: world.options.competitors ?? 0 }, (_, number) => new User(world, `competitor-${number + 1}`));
+  constructor(readonly env: Environment) {
+    this.#users = Array.from({ length: env.options.competitors ?? 0 }, (_, number) => new User(env, `competitor-${number + 1}`));
   }
 
   async run(): Promise<void> {
@@ -53,7 +53,7 @@ export class Competitors {
   }
 
   async #compete(name: string): Promise<void> {
-    const { loop } = this.world;
+    const { loop } = this.env;
     const key = { namespace, name };
     const get = (): Promise<Policy | undefined> =>
       this.#record(loop.pick(this.#users), "get", ({ client }) => client.get<Policy>(policies, key));
@@ -81,7 +81,7 @@ export class Competitors {
   }
 
   async #together(verb: APIOperation["verb"], send: Send, basedOn?: ObjectState): Promise<void> {
-    const { loop } = this.world;
+    const { loop } = this.env;
     await delay(loop.pick(this.#users).clock, loop.between(1, thinkMsMax));
     await Promise.all(this.#users.map((user) => this.#record(user, verb, send, basedOn)));
   }
@@ -106,7 +106,7 @@ export class Competitors {
     if (verdict === "linearizable") this.judged += history.filter(({ verb, outcome }) => verb !== "get" && outcome !== undefined).length;
     if (verdict !== "violation") return;
     const message = `no order of these requests for ${name} explains their responses:\n  ${history.map(describeOperation).join("\n  ")}`;
-    this.world.report(new Violation("Linearizability", message, [`${namespace}/${name}`]));
+    this.env.report(new Violation("Linearizability", message, [`${namespace}/${name}`]));
   }
 }
 

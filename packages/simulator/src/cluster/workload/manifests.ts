@@ -1,7 +1,9 @@
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import { resources } from "@lenj/client";
 import type { appsv1, autoscalingv2, batchv1, corev1, policyv1, storagev1 } from "@lenj/proto/k8s";
-import { busyMilliCPU } from "../world/pod-metrics.js";
+
+/** The CPU that one unit of work uses. */
+export const busyMilliCPU = 100;
 
 export const appKinds = ["Deployment", "StatefulSet", "Job", "DaemonSet", "CronJob"] as const;
 export type AppKind = (typeof appKinds)[number];

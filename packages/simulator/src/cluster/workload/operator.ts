@@ -5,7 +5,7 @@ import { delay } from "@lenj/base";
 import { isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isGoing, ownerOf } from "../checkers/facts.js";
-import type { World } from "../world/world.js";
+import type { Environment } from "../environment/environment.js";
 import { storageClass } from "./manifests.js";
 import { User } from "./user.js";
 
@@ -21,8 +21,8 @@ export class Operator {
   #isStopped = false;
   #busy = 0;
 
-  constructor(readonly world: World) {
-    this.#user = new User(world, operatorName);
+  constructor(readonly env: Environment) {
+    this.#user = new User(env, operatorName);
   }
 
   /** Everything is as it was, and acknowledged. */
@@ -44,8 +44,8 @@ export class Operator {
   drain(node: string): void {
     this.#do(async () => {
       await this.#mark(node, { unschedulable: true });
-      const endMs = this.world.loop.nowMs + drainsMs;
-      while (!this.#isStopped && this.world.loop.nowMs < endMs) {
+      const endMs = this.env.loop.nowMs + drainsMs;
+      while (!this.#isStopped && this.env.loop.nowMs < endMs) {
         const left = await this.#podsOn(node);
         if (left.length === 0) break;
         await Promise.all(left.map((pod) => this.#evict(pod)));
@@ -72,7 +72,7 @@ export class Operator {
         await this.#user.client.delete(resources.nodes, { name }, uid === undefined ? {} : { preconditions: { uid } });
       } catch (error) {
         // Not worth a second attempt: by then it may be back.
-        this.world.chronicle.note(operatorName, `does not forget ${name}`, { error });
+        this.env.chronicle.note(operatorName, `does not forget ${name}`, { error });
       }
     });
   }

@@ -3,7 +3,7 @@
 // T1. `wanted` is what the tenant wants as soon as it begins to ask for it; it asks until the api-server says that it is so.
 import { delay, type LogFields } from "@lenj/base";
 import { resources } from "@lenj/client";
-import type { World } from "../world/world.js";
+import type { Environment } from "../environment/environment.js";
 import { type App, type AppKind, appKinds, companionResources, companionsOf, manifestOf, quotaOf, resourceOf } from "./manifests.js";
 import { User } from "./user.js";
 
@@ -22,13 +22,13 @@ export class Tenant {
   #isSettled = false;
 
   constructor(
-    readonly world: World,
+    readonly env: Environment,
     readonly number: number,
     /** For one app with its surge. */
     readonly podsMax: number,
   ) {
     this.namespace = `tenant-${number}`;
-    this.#user = new User(world, this.namespace);
+    this.#user = new User(env, this.namespace);
   }
 
   /** Everything that it wants is acknowledged. */
@@ -37,7 +37,7 @@ export class Tenant {
   }
 
   async run(): Promise<void> {
-    const { loop, options } = this.world;
+    const { loop, options } = this.env;
     await this.#user.put(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata: { name: this.namespace } });
     if (options.hasQuotas) await this.#user.put(resources.resourceQuotas, quotaOf(this.namespace, this.#podsAllowed()));
     const names = Array.from({ length: options.appsPerTenant }, (_, number) => `${loop.pick(options.kinds).toLowerCase()}-${number}`);
@@ -55,23 +55,23 @@ export class Tenant {
   }
 
   async #change(name: string): Promise<void> {
-    const { loop } = this.world;
+    const { loop } = this.env;
     const app = this.wanted.get(name);
     const next = app === undefined ? this.#newApp(name) : this.#changed(app);
     this.wanted.set(name, next);
-    this.world.chronicle.note(this.namespace, `wants ${this.namespace}/${name}${next === undefined ? " gone" : ""}`, told(next));
+    this.env.chronicle.note(this.namespace, `wants ${this.namespace}/${name}${next === undefined ? " gone" : ""}`, told(next));
     loop.trace(`${this.namespace} ${name}`);
     await this.#ask(name);
   }
 
   /** All apps with their surge, and a pod a node for each DaemonSet; those that are going count, too. */
   #podsAllowed(): number {
-    const { appsPerTenant, nodes } = this.world.options;
+    const { appsPerTenant, nodes } = this.env.options;
     return appsPerTenant * Math.max(this.podsMax, nodes) + 1;
   }
 
   #newApp(name: string): App {
-    const { loop } = this.world;
+    const { loop } = this.env;
     const kind = kindOf(name);
     const surge = loop.random.below(3);
     return {
@@ -90,12 +90,12 @@ export class Tenant {
       retries: loop.pick([1, 1_000]),
       keptSeconds: loop.pick([undefined, 10]),
       concurrencyPolicy: loop.pick(["Allow", "Forbid", "Replace"]),
-      ...this.world.options.traits,
+      ...this.env.options.traits,
     };
   }
 
   #changed(app: App): App | undefined {
-    const { loop } = this.world;
+    const { loop } = this.env;
     const change = loop.random.below(10);
     // Of a Job hardly anything can be changed.
     if (change === 0 || app.kind === "Job") return undefined;
@@ -112,7 +112,7 @@ export class Tenant {
       for (const resource of [resourceOf[kindOf(name)], ...companionResources]) await this.#user.remove(resource, { namespace, name });
       return;
     }
-    this.world.work.set(`${namespace}/${name}`, app.replicas);
+    this.env.work.set(`${namespace}/${name}`, app.replicas);
     await this.#user.put(resourceOf[app.kind], manifestOf(app));
     for (const [resource, object] of companionsOf(app)) await this.#user.put(resource, object);
   }

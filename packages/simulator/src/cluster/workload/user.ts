@@ -1,9 +1,9 @@
 // Somebody at a keyboard who asks until the api-server says that it is so.
 import { delay } from "@lenj/base";
 import { type GroupVersionResource, isAlreadyExists, isInvalid, isNotFound, type KubeObject, type ObjectKey } from "@lenj/client";
-import { SimulatedProcess, SkewedClock } from "../../world/process.js";
-import { ClientLink, noLinkTrouble } from "../world/client-link.js";
-import type { World } from "../world/world.js";
+import { SimulatedProcess, SkewedClock } from "../../kernel/process.js";
+import { ClientLink, noLinkFaults } from "../environment/client-link.js";
+import type { Environment } from "../environment/environment.js";
 
 const retryMs = 1_000;
 const placeOf = ({ resource }: GroupVersionResource, { namespace, name }: ObjectKey): string => `${resource} ${namespace}/${name}`;
@@ -15,12 +15,12 @@ export class User {
   readonly #made = new Set<string>();
 
   constructor(
-    readonly world: World,
+    readonly env: Environment,
     readonly name: string,
   ) {
-    const process = new SimulatedProcess(world.loop);
+    const process = new SimulatedProcess(env.loop);
     this.clock = new SkewedClock(process, 1, 0);
-    this.client = new ClientLink(world, process, name, noLinkTrouble());
+    this.client = new ClientLink(env, process, name, noLinkFaults());
   }
 
   /** Makes the object, or changes the one that is there. */
@@ -68,7 +68,7 @@ export class User {
         await act();
         return;
       } catch (error) {
-        this.world.chronicle.note(this.name, "tries again", { error });
+        this.env.chronicle.note(this.name, "tries again", { error });
         await delay(this.clock, retryMs);
       }
     }

@@ -6,7 +6,7 @@
 //     Together with H1 and H2 that is strict serializability, with the revisions as the order.
 import type { Entry } from "@lenj/raft";
 import { decodeCommandBody } from "@lenj/store/core";
-import { Violation } from "../../world/violation.js";
+import { Violation } from "../../kernel/violation.js";
 import { applyErrors, type ClientOperation, definiteErrors } from "./client-operation.js";
 import { type Outcome, ReferenceStore } from "./reference-store.js";
 

@@ -2,9 +2,8 @@
 //
 // L1. A lease is not revoked for age before its time has passed since the last answered renewal was asked for, on the fastest clock there is.
 // L2. A renewal that says "no such lease" is right about that: it is revoked, or its time has passed.
-import type { EventLoop } from "../../world/event-loop.js";
-import { Violation } from "../../world/violation.js";
-import type { StoreMember } from "../store-member.js";
+import type { EventLoop } from "../../kernel/event-loop.js";
+import { Violation } from "../../kernel/violation.js";
 
 interface Held {
   readonly ttlMs: number;
@@ -41,7 +40,7 @@ export class LeaseRules {
   }
 
   /** A member is about to revoke it for its age. */
-  onExpiry(member: StoreMember, id: bigint): void {
+  onExpiry(member: { readonly id: bigint }, id: bigint): void {
     const held = this.#held.get(id);
     if (held === undefined || held.isRevoked) return;
     if (!this.#mayBeOver(held))

@@ -4,14 +4,13 @@
 import { InvariantError } from "@lenj/base";
 import { isRaftError, type Message, type Ready } from "@lenj/raft";
 import { type Command, decodeCommandHeader, isStoreError } from "@lenj/store/core";
-import { RaftInvariants } from "../../checkers/raft-invariants.js";
-import { Violation } from "../../world/violation.js";
-import type { StoreMember } from "../store-member.js";
+import { type ObservedMember, RaftInvariants } from "../../kernel/consensus/raft-invariants.js";
+import { Violation } from "../../kernel/violation.js";
 import type { ClientOperation } from "./client-operation.js";
 import type { LeaseRules } from "./lease-rules.js";
 
 export class StoreObserver {
-  readonly invariants = new RaftInvariants<StoreMember>();
+  readonly invariants = new RaftInvariants<ObservedMember>();
   readonly #byRequest = new WeakMap<object, ClientOperation>();
   readonly #byEntry = new Map<string, ClientOperation>();
   readonly #grants = new Map<bigint, object>();
@@ -43,7 +42,7 @@ export class StoreObserver {
     this.#grants.set(id, request);
   }
 
-  whileProposing<T>(member: StoreMember, command: Command, propose: () => T): T {
+  whileProposing<T>(member: ObservedMember, command: Command, propose: () => T): T {
     const { put, deleteRange, txn, compaction, leaseRevoke, leaseGrant } = command;
     const request = put ?? deleteRange ?? txn ?? compaction ?? leaseRevoke ?? this.#grants.get(leaseGrant?.ID ?? 0n);
     this.#proposing = request === undefined ? undefined : this.#byRequest.get(request);
@@ -60,22 +59,22 @@ export class StoreObserver {
     if (this.#proposing !== undefined) this.#byEntry.set(entryName(data), this.#proposing);
   }
 
-  onRestart(member: StoreMember): void {
+  onRestart(member: ObservedMember): void {
     this.check(() => this.invariants.onRestart(member));
   }
 
-  onReady(member: StoreMember, ready: Ready): void {
+  onReady(member: ObservedMember, ready: Ready): void {
     this.check(() => {
       this.invariants.onReady(member, ready);
       for (const entry of ready.committedEntries) this.invariants.onApplied(member, entry);
     });
   }
 
-  onMessageSent(member: StoreMember, message: Message): void {
+  onMessageSent(member: ObservedMember, message: Message): void {
     this.check(() => this.invariants.onMessageSent(member, message));
   }
 
-  checkAll(members: readonly StoreMember[]): void {
+  checkAll(members: readonly ObservedMember[]): void {
     this.check(() => this.invariants.checkAll(members));
   }
 

@@ -5,7 +5,7 @@
 //     each event is what happened, with the value before it when asked for.
 // W3. A watch is ended for compaction only when the revision it needs was compacted.
 import { etcdserverpb, type mvccpb } from "@lenj/proto/etcd";
-import { Violation } from "../../world/violation.js";
+import { Violation } from "../../kernel/violation.js";
 import { type Change, describePair, type Pair, type ReferenceStore, text } from "./reference-store.js";
 
 const { WatchCreateRequest_FilterType: FilterType } = etcdserverpb;

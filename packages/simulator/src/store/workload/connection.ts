@@ -1,7 +1,7 @@
 import type { RpcCall, RpcDuplexStream } from "@lenj/grpc";
 import { isMvccError } from "@lenj/mvcc";
 import { isStoreError } from "@lenj/store/core";
-import type { EventLoop } from "../../world/event-loop.js";
+import type { EventLoop } from "../../kernel/event-loop.js";
 import type { StoreMember } from "../store-member.js";
 
 export type Result = { readonly value: unknown } | { readonly error: string };

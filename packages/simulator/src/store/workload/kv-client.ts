@@ -1,7 +1,7 @@
 // A client of the key-value service: one call at a time, at a random member, and a record of what it was told.
 import { etcdserverpb } from "@lenj/proto/etcd";
-import type { Operation } from "../../checkers/linearizability.js";
-import { Violation } from "../../world/violation.js";
+import type { Operation } from "../../kernel/linearizability.js";
+import { Violation } from "../../kernel/violation.js";
 import type { Answer, ClientOperation, Request } from "../checkers/client-operation.js";
 import { describePair, text } from "../checkers/reference-store.js";
 import { pairOf } from "../checkers/watch-record.js";

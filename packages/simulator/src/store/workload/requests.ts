@@ -1,6 +1,6 @@
 // What clients ask for. Keys "r…" are registers: used one at a time, by get, put and compare-and-set only; "m…" are used in every way.
 import { etcdserverpb } from "@lenj/proto/etcd";
-import type { Operation } from "../../checkers/linearizability.js";
+import type { Operation } from "../../kernel/linearizability.js";
 import type { Request } from "../checkers/client-operation.js";
 import type { Session } from "./session.js";
 

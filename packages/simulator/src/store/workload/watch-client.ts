@@ -1,6 +1,6 @@
 // A client that watches: several watches on one stream, opened at old, current and future revisions, stalled at times, resumed elsewhere.
 import { etcdserverpb } from "@lenj/proto/etcd";
-import { Violation } from "../../world/violation.js";
+import { Violation } from "../../kernel/violation.js";
 import { WatchRecord } from "../checkers/watch-record.js";
 import { type ClientStream, openStream } from "./connection.js";
 import type { Session } from "./session.js";
