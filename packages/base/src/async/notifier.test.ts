@@ -1,0 +1,20 @@
+import { Doorbell, Notifier } from "../index.js";
+import { ManualClock } from "../testing/manual-clock.js";
+
+const { signal } = new AbortController();
+
+it("ends a wait when notified, also if the notification came first", async () => {
+  const notifier = new Notifier();
+  const waiting = notifier.wait(new ManualClock(), undefined, signal);
+  notifier.notify();
+  await expect(waiting).resolves.toBeUndefined();
+  notifier.notify();
+  await expect(notifier.wait(new ManualClock(), undefined, signal)).resolves.toBeUndefined();
+});
+
+it("still works under its former names", async () => {
+  const doorbell = new Doorbell();
+  const sleeping = doorbell.sleep(new ManualClock(), undefined, signal);
+  doorbell.ring();
+  await expect(sleeping).resolves.toBeUndefined();
+});

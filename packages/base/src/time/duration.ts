@@ -1,0 +1,35 @@
+// Durations in the syntax of Go's time.ParseDuration.
+
+const durationUnitsNs: Readonly<Record<string, bigint>> = {
+  ns: 1n,
+  us: 1_000n,
+  µs: 1_000n,
+  μs: 1_000n,
+  ms: 1_000_000n,
+  s: 1_000_000_000n,
+  m: 60_000_000_000n,
+  h: 3_600_000_000_000n,
+};
+
+/** Parses "1m30s" or "1.5h". Throws Error with Go's messages. */
+export function parseDurationNs(text: string): bigint {
+  const invalid = (why = "invalid duration"): Error => new Error(`time: ${why} ${JSON.stringify(text)}`);
+  const negative = text.startsWith("-");
+  let rest = /^[+-]/.test(text) ? text.slice(1) : text;
+  if (rest === "0") return 0n;
+  if (rest === "") throw invalid();
+  let total = 0n;
+  while (rest !== "") {
+    const match = /^(\d*)(?:\.(\d*))?([^\d.]*)/.exec(rest);
+    const [all = "", whole = "", fraction = "", unit = ""] = match ?? [];
+    if (whole === "" && fraction === "") throw invalid();
+    if (unit === "") throw invalid("missing unit in duration");
+    const size = Object.hasOwn(durationUnitsNs, unit) ? durationUnitsNs[unit] : undefined;
+    if (size === undefined) throw invalid(`unknown unit ${JSON.stringify(unit)} in duration`);
+    total += BigInt(whole || "0") * size;
+    if (fraction !== "") total += (BigInt(fraction) * size) / 10n ** BigInt(fraction.length);
+    rest = rest.slice(all.length);
+  }
+  if (total >= 1n << 63n) throw invalid();
+  return negative ? -total : total;
+}
