@@ -38,7 +38,7 @@ describe("parseFlags()", () => {
     expect(parsed.problems).toEqual([
       "unknown flag: --nope",
       'invalid argument "x" for "--secure-port" flag: strconv.ParseInt: parsing "x": invalid syntax',
-      'invalid argument "5" for "--sync-period" flag: time: invalid duration "5"',
+      'invalid argument "5" for "--sync-period" flag: time: missing unit in duration "5"',
       'unknown command "stray": this program takes only flags',
       "flag needs an argument: --kubeconfig",
     ]);

@@ -1,6 +1,7 @@
 // Command-line flags in the manner of Kubernetes' components: long names, Go durations, lists by comma or repetition.
 //
-// All problems of a command line are collected and reported together, so that one run shows everything to mend.
+// All problems of a command line are collected and reported together, so that one run shows everything to fix.
+import { parseDurationNs } from "@lenj/base";
 
 export interface FlagSpec<T> {
   readonly description: string;
@@ -104,26 +105,9 @@ function parsePair(pair: string): [string, string] {
   return [pair.slice(0, at), pair.slice(at + 1)];
 }
 
-const durationUnitMs: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-};
-
-/** Milliseconds of a Go duration text such as "1h", "1m30s", "250ms", "0". Throws Error in Go's words. */
+/** Parses a Go duration such as "1h", "1m30s" or "250ms" into milliseconds. Throws with Go's messages. */
 export function parseDuration(text: string): number {
-  if (text === "0") return 0;
-  const match = /^([+-]?)((?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/.exec(text);
-  if (match === null) throw new Error(`time: invalid duration ${JSON.stringify(text)}`);
-  let totalMs = 0;
-  for (const part of text.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/g)) {
-    totalMs += Number(part[1]) * (durationUnitMs[part[2] ?? ""] ?? 0);
-  }
-  return match[1] === "-" ? -totalMs : totalMs;
+  return Number(parseDurationNs(text)) / 1e6;
 }
 
 export interface ParsedFlags<F extends FlagSpecs> {

@@ -1,5 +1,5 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
-import { CallError, type UnaryClient } from "@lenj/grpc";
+import { CallError, type UnaryCaller } from "@lenj/grpc";
 import { EtcdError, etcdErrorFromStatus } from "./errors.js";
 
 /** What is needed of a generated method definition. */
@@ -11,7 +11,7 @@ export interface UnaryMethod<Request, Response> {
 
 /** One attempt at one member. Rejects with EtcdError, or with the signal's reason. */
 export async function callOnce<Request, Response>(
-  client: UnaryClient,
+  client: UnaryCaller,
   method: UnaryMethod<Request, Response>,
   request: Request,
   options: { readonly signal?: AbortSignal | undefined; readonly timeoutMs: number },

@@ -7,7 +7,7 @@
 
 import { type ChannelCredentials, Client, type ClientOptions, credentials } from "@grpc/grpc-js";
 import { type Clock, type TLSPeer, tlsPeerOf } from "@lenj/base";
-import { UnaryClient } from "@lenj/grpc";
+import { createUnaryClient, type UnaryCaller } from "@lenj/grpc";
 import { Endpoint, type EndpointParts } from "./endpoint.js";
 import { EtcdError } from "./errors.js";
 import type { EtcdClientOptions, EtcdTLS } from "./etcd-client.js";
@@ -118,12 +118,12 @@ export class ConnectionPool {
     return place.current;
   }
 
-  #callsTo(target: string): UnaryClient {
+  #callsTo(target: string): UnaryCaller {
     const text = (material: string | Buffer | undefined): string | undefined => material?.toString();
     const { ca, cert, key, serverName } = this.#tls ?? {};
     const given = { ca: text(ca), cert: text(cert), key: text(key), serverName };
     const pem = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
-    return new UnaryClient({
+    return createUnaryClient({
       target,
       connectTimeoutMs,
       clock: this.#parts.clock,

@@ -9,7 +9,7 @@
 // E3. One that is given up may only be busy: each time without an answer in between it gets twice the time, lest all members be given up in turn.
 import type { Client } from "@grpc/grpc-js";
 import type { Clock, Timer } from "@lenj/base";
-import type { UnaryClient } from "@lenj/grpc";
+import type { UnaryCaller } from "@lenj/grpc";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { callOnce } from "./call-once.js";
 import { isEtcdError } from "./errors.js";
@@ -44,7 +44,7 @@ export class Endpoint {
     readonly url: string,
     /** For streams. */
     readonly client: Client,
-    readonly calls: UnaryClient,
+    readonly calls: UnaryCaller,
     private readonly parts: EndpointParts,
   ) {}
 

@@ -61,7 +61,6 @@ export interface StoreConfig {
   readonly diskStallMs: number;
   readonly snapshotCount: number;
   readonly maxRequestBytes: number;
-  readonly grpcDriver: "lean" | "grpc-js";
   /** Of clients' connections. */
   readonly keepAlive: KeepAliveOptions;
   readonly concurrentStreamsMax: number;
@@ -112,7 +111,6 @@ export function createConfig(options: StoreOptions): StoreConfig {
     diskStallMs: options.diskStallTimeout === 0 ? options.electionTimeout : options.diskStallTimeout,
     snapshotCount: options.snapshotCount,
     maxRequestBytes: options.maxRequestBytes,
-    grpcDriver: options.grpcDriver as "lean" | "grpc-js",
     keepAlive: keepAliveOf(options),
     concurrentStreamsMax: options.maxConcurrentStreams,
     servesGateway: options.enableGrpcGateway,

@@ -79,7 +79,6 @@ export const storeFlags = {
   "grpc-keepalive-timeout": timeFlag("It is ended when it stays silent for so long after that; 0: connections are not pinged", 20_000),
   "watch-progress-notify-interval": timeFlag("A quiet watch that asked for it hears this often how far it has come", 600_000),
   "experimental-watch-progress-notify-interval": timeFlag("The same, as older versions call it", 0),
-  "grpc-driver": stringFlag('What carries gRPC: "lean" (HTTP/2 of its own) or "grpc-js"', "lean"),
   logger: stringFlag('"zap" or, as older versions call it, "capnslog": lines are JSON in either case', "zap"),
   "log-level": stringFlag("debug, info, warn, error, panic or fatal", "info"),
   "log-outputs": listFlag('Where lines go: "default" and "stderr", "stdout", or files', ["default"]),
@@ -124,8 +123,6 @@ export function validateStoreOptions(options: StoreOptions, given: ReadonlySet<s
   if (options.logger !== "zap" && options.logger !== "capnslog") problems.push(`unknown logger option ${JSON.stringify(options.logger)}`);
   if (!Object.hasOwn(logLevels, options.logLevel)) problems.push(`unrecognized level: ${JSON.stringify(options.logLevel)}`);
   if (options.maxLearners <= 0) problems.push("--max-learners must be >0");
-  if (options.grpcDriver !== "lean" && options.grpcDriver !== "grpc-js")
-    problems.push(`--grpc-driver must be "lean" or "grpc-js", got ${JSON.stringify(options.grpcDriver)}`);
   if (options.heartbeatInterval <= 0) problems.push("--heartbeat-interval must be >0");
   if (options.electionTimeout < 5 * options.heartbeatInterval)
     problems.push(

@@ -1,5 +1,6 @@
 // Life of a process: flags, logger, health and metrics, signals, orderly stop.
 import { type Clock, FastClock, type Logger, parseClockSpeed, type Random, SystemClock, SystemRandom } from "@lenj/base";
+import { grpcDriverVariable, isGrpcDriverName } from "@lenj/grpc/driver-choice";
 import type { Registry } from "prom-client";
 import { boolFlag, type FlagSpecs, type FlagValues, formatUsage, type ParsedFlags, parseFlags, stringFlag } from "../flags.js";
 import { HealthChecks } from "./health.js";
@@ -44,9 +45,12 @@ export interface ComponentDefinition<F extends FlagSpecs> {
 }
 
 const commonFlags = {
-  v: stringFlag("Log verbosity: 0 is info, 4 and more is debug", "0"),
-  "log-format": stringFlag("Form of log lines: json or text", "json"),
-  "clock-speed": stringFlag("A time of day that goes faster: x60@MS is sixty times as fast since that many milliseconds after 1970", ""),
+  v: stringFlag("Log verbosity: 0 is info, 4 or higher is debug", "0"),
+  "log-format": stringFlag("Log format: json or text", "json"),
+  "clock-speed": stringFlag("Speed up the wall clock: x60@MS runs it 60 times as fast, starting at Unix time MS (milliseconds)", ""),
+  "grpc-driver": stringFlag(
+    `gRPC transport of all servers and clients in this process: "grpc-js" or "lean" (Lenj's own HTTP/2). Defaults to $${grpcDriverVariable}; if that is unset, each connection uses its own default`,
+  ),
   version: boolFlag("Print the version and exit"),
 } as const;
 
@@ -96,6 +100,7 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
     process.exitCode = 2;
     return undefined;
   }
+  if (common.grpcDriver !== "") process.env[grpcDriverVariable] = common.grpcDriver;
   const logging = definition.logging?.(options) ?? {};
   const logger = createLogger({
     ...logging,
@@ -128,6 +133,9 @@ function commonProblems(common: FlagValues<typeof commonFlags>): string[] {
   }
   if (common.clockSpeed !== "" && parseClockSpeed(common.clockSpeed) === undefined)
     problems.push(`invalid argument ${JSON.stringify(common.clockSpeed)} for "--clock-speed" flag: must be like x60@1700000000000`);
+  const driver = common.grpcDriver || process.env[grpcDriverVariable];
+  const source = common.grpcDriver === "" ? grpcDriverVariable : "--grpc-driver";
+  if (driver && !isGrpcDriverName(driver)) problems.push(`${source} must be "lean" or "grpc-js", got ${JSON.stringify(driver)}`);
   return problems;
 }
 
@@ -149,7 +157,7 @@ async function runUntilStopped<F extends FlagSpecs>(
     void othersEnded.then(() => {
       if (stop.signal.aborted) return;
       logger.warn("Stopping: another component of this process has ended");
-      stop.abort(new Error("Another component has ended"));
+      stop.abort(new Error("Another component has exited"));
       resolve("signal");
     });
   });

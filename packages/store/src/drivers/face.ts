@@ -4,15 +4,7 @@
 import type { RequestListener } from "node:http";
 import type { Clock, Logger } from "@lenj/base";
 import { readTLSFiles, watchTLSFiles } from "@lenj/component-base";
-import {
-  createGrpcJsDriver,
-  createLeanDriver,
-  Listener,
-  type ListenerTLS,
-  type ListenerTLSLimits,
-  type RpcDriver,
-  type RpcDriverOptions,
-} from "@lenj/grpc";
+import { createServerDriver, Listener, type ListenerTLS, type ListenerTLSLimits, type RpcDriver, type RpcDriverOptions } from "@lenj/grpc";
 import type { TLSFiles } from "../config.js";
 import { refusalOf } from "./tls/admission.js";
 import { cipherList } from "./tls/cipher-suites.js";
@@ -24,7 +16,6 @@ export const renewalLookMs = 1_000;
 export interface FaceOptions
   extends Pick<RpcDriverOptions, "receiveBytesMax" | "toStatus" | "onCall" | "onDone" | "keepAlive" | "concurrentStreamsMax"> {
   readonly urls: readonly string[];
-  readonly driver: "lean" | "grpc-js";
   readonly tls: TLSFiles;
   readonly onHttp1?: RequestListener;
   readonly clock: Clock;
@@ -37,7 +28,7 @@ export class Face {
   #stopLooking = (): void => {};
 
   constructor(readonly options: FaceOptions) {
-    this.driver = options.driver === "lean" ? createLeanDriver(options) : createGrpcJsDriver(options);
+    this.driver = createServerDriver(options);
   }
 
   /** Rejects with the address that could not be listened at; what was opened stays for close(). */

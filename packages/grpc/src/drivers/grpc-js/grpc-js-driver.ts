@@ -52,6 +52,7 @@ class GrpcJsDriver implements RpcDriver {
       // How often clients may ping is not looked at.
       "grpc.keepalive_time_ms": Math.min(options.keepAlive?.pingAfterMs ?? pingAfterMs, neverMs),
       "grpc.keepalive_timeout_ms": options.keepAlive?.pingTimeoutMs ?? pingTimeoutMs,
+      "grpc.max_connection_idle_ms": Math.min(options.keepAlive?.idleMsMax ?? neverMs, neverMs),
     });
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
   }

@@ -4,7 +4,7 @@
 // P2. A broken stream is made anew after a pause that grows; what was on it, and what does not fit, is lost: raft repeats.
 import type { ChannelCredentials, ChannelOptions, Client } from "@grpc/grpc-js";
 import { type Clock, type Logger, type Timer, tlsPeerOf } from "@lenj/base";
-import { ClientStream, type ClientTLS, type RpcStatus } from "@lenj/grpc";
+import { type ClientCallStream, type ClientTLS, openClientStream, type RpcStatus } from "@lenj/grpc";
 import { type Hello, type PeerClient, PeerClient as PeerClientConstructor, PeerService } from "@lenj/proto/raft";
 import type { Message } from "@lenj/raft";
 import { encodeBatch, encodeHello } from "./frame-codec.js";
@@ -64,7 +64,7 @@ export function peerChannelOptions(target: string): ChannelOptions {
 
 export class PeerLink {
   readonly client: PeerClient;
-  #stream: ClientStream | undefined;
+  #stream: ClientCallStream | undefined;
   #connectedMs: number | undefined;
   /** A connection was lost, and why is not known. */
   #isInDoubt = false;
@@ -131,7 +131,7 @@ export class PeerLink {
       this.#connectLater();
       return;
     }
-    const stream = new ClientStream({
+    const stream = openClientStream({
       clock: this.options.timeoutClock,
       connectTimeoutMs: this.#connectTimeoutMs,
       target,

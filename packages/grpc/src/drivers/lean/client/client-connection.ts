@@ -6,7 +6,8 @@
 // K2. What is written before the server has answered waits in memory.
 // K3. A server that says nothing, to a PING neither, is given up. Without streams nobody asks.
 import type { Socket } from "node:net";
-import type { Clock, Timer } from "@lenj/base";
+import type { Timer } from "@lenj/base";
+import type { ConnectionOptions } from "../../../client-port.js";
 import type { RpcStatus } from "../../../port.js";
 import { ControlFrames } from "../control-frames.js";
 import { FrameReader, type FrameSink } from "../frame-reader.js";
@@ -19,20 +20,12 @@ import { ReceiveRoom, type ReceiveSide } from "../receive-room.js";
 import { Sender, type SendSide } from "../sender.js";
 import { applySettings } from "../settings.js";
 import { StatusError, statusCode } from "../status.js";
-import { type ClientTLS, connectTo } from "./connect.js";
+import { connectTo } from "./connect.js";
 import type { ResponseHead } from "./response-head.js";
 
-export interface ClientConnectionOptions {
-  /** "host:port". */
-  readonly target: string;
-  readonly tls?: ClientTLS | undefined;
+export interface ClientConnectionOptions extends ConnectionOptions {
   /** Default: the largest that HTTP/2 allows. */
   readonly streamIDMax?: number;
-  /** Until the server's SETTINGS have come. */
-  readonly connectTimeoutMs: number;
-  /** How long the server may be silent before it is asked for a sign of life, and then how long until it is given up. */
-  readonly keepAlive: { readonly timeMs: number; readonly timeoutMs: number };
-  readonly clock: Clock;
 }
 
 export interface ClientSide extends SendSide, ReceiveSide {

@@ -1,31 +1,37 @@
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { SystemClock } from "@lenj/base";
+import type { ClientCallStream, ClientStreamOptions } from "../../../client-port.js";
 import type { RpcDuplexStream, RpcStatus } from "../../../port.js";
 import { type DriverFactory, pathOf, startTextServer, TextError, type TextServer, until } from "../../../testing/text-service.js";
+import type { GrpcDriverName } from "../../driver-choice.js";
+import { openClientStream } from "../../factories.js";
 import { createGrpcJsDriver } from "../../grpc-js/grpc-js-driver.js";
 import { createLeanDriver } from "../lean-driver.js";
-import { ClientStream, type ClientStreamOptions } from "./client-stream.js";
+import { ClientStream } from "./client-stream.js";
 
 class Talk {
   readonly heard: string[] = [];
   status: RpcStatus | undefined;
-  readonly stream: ClientStream;
+  readonly stream: ClientCallStream;
 
-  constructor(port: number, options: Partial<ClientStreamOptions> = {}) {
-    this.stream = new ClientStream({
-      target: `127.0.0.1:${port}`,
-      path: pathOf("Talk"),
-      receiveBytesMax: 4 * 1_024 * 1_024,
-      connectTimeoutMs: 10_000,
-      keepAlive: { timeMs: 10_000, timeoutMs: 10_000 },
-      clock: new SystemClock(),
-      onMessage: (message) => void this.heard.push(message.toString()),
-      onClose: (status) => {
-        expect(this.status).toBeUndefined();
-        this.status = status;
+  constructor(port: number, options: Partial<ClientStreamOptions> = {}, driver: GrpcDriverName = "lean") {
+    this.stream = openClientStream(
+      {
+        target: `127.0.0.1:${port}`,
+        path: pathOf("Talk"),
+        receiveBytesMax: 4 * 1_024 * 1_024,
+        connectTimeoutMs: 10_000,
+        keepAlive: { timeMs: 10_000, timeoutMs: 10_000 },
+        clock: new SystemClock(),
+        onMessage: (message) => void this.heard.push(message.toString()),
+        onClose: (status) => {
+          expect(this.status).toBeUndefined();
+          this.status = status;
+        },
+        ...options,
       },
-      ...options,
-    });
+      driver,
+    );
   }
 
   say(text: string): void {
@@ -38,13 +44,16 @@ const drivers: readonly (readonly [string, DriverFactory])[] = [
   ["grpc-js", createGrpcJsDriver],
 ];
 
-describe.each(drivers)("ClientStream at the %s server", (_name, factory) => {
+const clients = ["lean", "grpc-js"] as const;
+const pairs = clients.flatMap((client) => drivers.map(([server, factory]) => ({ client, server, factory })));
+
+describe.each(pairs)("the $client client stream at the $server server", ({ client, factory }) => {
   let server: TextServer;
   let talk: Talk | undefined;
 
   const start = async (handler: (stream: RpcDuplexStream<string, string>) => void): Promise<Talk> => {
     server = await startTextServer(factory, { talk: handler });
-    talk = new Talk(server.port);
+    talk = new Talk(server.port, {}, client);
     return talk;
   };
 
@@ -65,16 +74,17 @@ describe.each(drivers)("ClientStream at the %s server", (_name, factory) => {
     await until(() => stream.unsentBytes === 0);
   });
 
-  it("still takes frames by onFrame()", async () => {
-    const { heard, stream } = await start((call) => {
-      call.onMessage = (text) => call.write(text);
+  if (client === "lean")
+    it("still takes frames by onFrame()", async () => {
+      const { heard, stream } = await start((call) => {
+        call.onMessage = (text) => call.write(text);
+      });
+      stream.write(Buffer.from("a"));
+      await until(() => heard.length === 1);
+      const data = Buffer.from([0, 0, 0, 0, 1, 98]);
+      expect(stream instanceof ClientStream && stream.onFrame(0, 0, 1, data, 0, data.length)).toBe(true);
+      expect(heard).toEqual(["a", "b"]);
     });
-    stream.write(Buffer.from("a"));
-    await until(() => heard.length === 1);
-    const data = Buffer.from([0, 0, 0, 0, 1, 98]);
-    expect(stream.onFrame(0, 0, 1, data, 0, data.length)).toBe(true);
-    expect(heard).toEqual(["a", "b"]);
-  });
 
   it("goes on past every window, both ways", async () => {
     let bytes = 0;
@@ -102,7 +112,7 @@ describe.each(drivers)("ClientStream at the %s server", (_name, factory) => {
 
   it("hears of a method that does not exist", async () => {
     server = await startTextServer(factory, {});
-    talk = new Talk(server.port, { path: "/lenj.test.Text/Nothing" });
+    talk = new Talk(server.port, { path: "/lenj.test.Text/Nothing" }, client);
     await until(() => talk?.status !== undefined);
     expect(talk.status?.code).toBe(12);
   });
@@ -159,6 +169,20 @@ describe("ClientStream without a server", () => {
     const talk = new Talk(port);
     await until(() => talk.status !== undefined);
     expect(talk.status).toEqual({ code: 14, details: `connect ECONNREFUSED 127.0.0.1:${port}` });
+  });
+
+  it.each(clients)("reports a refused connection on %s", async (client) => {
+    const port = await listen(() => {});
+    await new Promise((resolve) => server.close(resolve));
+    const talk = new Talk(port, {}, client);
+    await until(() => talk.status !== undefined);
+    expect([talk.status?.code, talk.stream.isRefused]).toEqual([14, true]);
+  });
+
+  it("times out a connection on grpc-js too", async () => {
+    const talk = new Talk(await listen(() => {}), { connectTimeoutMs: 50 }, "grpc-js");
+    await until(() => talk.status !== undefined);
+    expect([talk.status?.code, talk.stream.isRefused]).toEqual([14, false]);
   });
 
   it("gives up one that accepts and says nothing", async () => {

@@ -2,6 +2,8 @@
 //
 // C1. `onClose` runs exactly once, whoever ended the stream; nothing comes after it.
 // C2. What is written before the server has answered waits in memory; the owner looks at `unsentBytes`.
+
+import type { ClientCallStream, ClientStreamOptions } from "../../../client-port.js";
 import type { RpcStatus } from "../../../port.js";
 import { streamWindowBytes } from "../limits.js";
 import { MessageReader } from "../message-reader.js";
@@ -11,19 +13,7 @@ import { kept } from "./connect.js";
 import { requestBlock } from "./request-block.js";
 import { ResponseHead } from "./response-head.js";
 
-export interface ClientStreamOptions extends ClientConnectionOptions {
-  /** "/package.Service/Method". */
-  readonly path: string;
-  /** The one message of a client that has no more to say. Absent: it writes as long as it likes. */
-  readonly request?: Buffer;
-  /** Largest message taken, in bytes. */
-  readonly receiveBytesMax: number;
-  /** A view of what was read from the socket. */
-  readonly onMessage: (message: Buffer) => void;
-  readonly onClose: (status: RpcStatus) => void;
-}
-
-export class ClientStream extends SendSide implements ClientSide {
+export class ClientStream extends SendSide implements ClientSide, ClientCallStream {
   receiveWindow = streamWindowBytes;
   readonly isGzip = false;
   readonly head = new ResponseHead();
@@ -32,7 +22,7 @@ export class ClientStream extends SendSide implements ClientSide {
   #isClosed = false;
 
   /** Connects. Whatever goes wrong is said by `onClose`. */
-  constructor(readonly options: ClientStreamOptions) {
+  constructor(readonly options: ClientStreamOptions & ClientConnectionOptions) {
     const connection = new ClientConnection(options);
     super(connection.takeID(), connection.sender.initialStreamWindow);
     this.#connection = connection;

@@ -1,18 +1,6 @@
 import { connect as connectPlain, type Socket } from "node:net";
-import { connect as connectTLS, type PeerCertificate } from "node:tls";
-
-/** PEM texts. */
-export interface ClientTLS {
-  /** Authorities of the server's certificate; left out, the machine's. */
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
-  /** What to ask for by SNI, where the host is an address. */
-  readonly serverName?: string | undefined;
-  /** Takes whatever certificate the server shows. */
-  readonly isUnverified?: boolean | undefined;
-  readonly checkServerIdentity?: ((host: string, certificate: PeerCertificate) => Error | undefined) | undefined;
-}
+import { connect as connectTLS } from "node:tls";
+import type { ClientTLS } from "../../../client-port.js";
 
 /** Of all connections: what is read leaves it before anything else is read. */
 const readBuffer = Buffer.allocUnsafeSlow(64 * 1_024);

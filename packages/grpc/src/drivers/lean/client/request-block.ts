@@ -1,7 +1,5 @@
+import type { CallHeaders } from "../../../client-port.js";
 import { encodeFields } from "../hpack/encoder.js";
-
-/** Names in lower case. */
-export type CallHeaders = readonly (readonly [name: string, value: string])[];
 
 const ownHeaders: CallHeaders = [["user-agent", "lenj"]];
 

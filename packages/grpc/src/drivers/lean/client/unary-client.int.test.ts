@@ -1,4 +1,5 @@
 import { SystemClock } from "@lenj/base";
+import type { ConnectionOptions, UnaryCaller } from "../../../client-port.js";
 import type { RpcDriverOptions } from "../../../port.js";
 import {
   type DriverFactory,
@@ -8,6 +9,7 @@ import {
   type TextHandlers,
   type TextServer,
 } from "../../../testing/text-service.js";
+import { createUnaryClient } from "../../factories.js";
 import { createGrpcJsDriver } from "../../grpc-js/grpc-js-driver.js";
 import { createLeanDriver } from "../lean-driver.js";
 import { UnaryClient } from "./unary-client.js";
@@ -18,9 +20,12 @@ const drivers: readonly (readonly [string, DriverFactory])[] = [
 ];
 const never = new Promise<never>(() => {});
 
-describe.each(drivers)("UnaryClient at the %s server", (_name, factory) => {
+const pairs = (["lean", "grpc-js"] as const).flatMap((client) => drivers.map(([server, factory]) => ({ client, server, factory })));
+
+describe.each(pairs)("the $client unary client at the $server server", ({ client: driver, factory }) => {
+  const clientOf = (port: number): UnaryCaller => createUnaryClient(optionsOf(port), driver);
   let server: TextServer;
-  let client: UnaryClient;
+  let client: UnaryCaller;
 
   const start = async (ask: NonNullable<TextHandlers["ask"]>, options: Partial<RpcDriverOptions> = {}): Promise<void> => {
     server = await startTextServer((given) => factory({ ...given, ...options }), { ask });
@@ -112,11 +117,14 @@ it("opens a new connection when it runs out of stream identifiers", async () => 
 });
 
 function clientOf(port: number, options: { streamIDMax?: number } = {}): UnaryClient {
-  return new UnaryClient({
-    ...options,
+  return new UnaryClient({ ...options, ...optionsOf(port) });
+}
+
+function optionsOf(port: number): ConnectionOptions {
+  return {
     target: `127.0.0.1:${port}`,
     connectTimeoutMs: 10_000,
     clock: new SystemClock(),
     keepAlive: { timeMs: 10_000, timeoutMs: 10_000 },
-  });
+  };
 }

@@ -4,6 +4,8 @@
 // U2. A call waits while the server takes no more streams; its time goes on.
 // U3. A call that a server turns away without having looked at it is made once more, on a new connection if it leaves.
 // U4. Who retires it loses no call: those that the server has go on to their end, and new ones fail as unseen.
+
+import { CallError, type CallHeaders, type UnaryCaller, type UnaryCallOptions } from "../../../client-port.js";
 import type { RpcStatus } from "../../../port.js";
 import { Deadlines } from "../deadlines.js";
 import { encodeFields } from "../hpack/encoder.js";
@@ -13,38 +15,16 @@ import { SendSide } from "../sender.js";
 import { statusCode } from "../status.js";
 import { ClientConnection, type ClientConnectionOptions, type ClientSide } from "./client-connection.js";
 import { kept } from "./connect.js";
-import { type CallHeaders, requestBlock } from "./request-block.js";
+import { requestBlock } from "./request-block.js";
 import { ResponseHead } from "./response-head.js";
 
 export type UnaryClientOptions = ClientConnectionOptions;
-
-export class CallError extends Error implements RpcStatus {
-  override readonly name = "CallError";
-
-  constructor(
-    readonly code: number,
-    readonly details: string,
-    /** No server has looked at the call: it may be made again, whatever it does. */
-    readonly isUnseen: boolean,
-    /** Of the answer, what has names that end in `-bin`. */
-    readonly metadata: ReadonlyMap<string, Buffer> = new Map(),
-  ) {
-    super(details);
-  }
-}
-
-export interface UnaryCallOptions {
-  readonly timeoutMs: number;
-  /** Whoever aborts it hears so from the signal: the call fails with CANCELLED. */
-  readonly signal?: AbortSignal | undefined;
-  readonly headers?: CallHeaders;
-}
 
 /** Header blocks remembered: one for each method and deadline that are in use. */
 const blocksMax = 256;
 const noAnswer: RpcStatus = { code: statusCode.internal, details: "the call ended without an answer" };
 
-export class UnaryClient {
+export class UnaryClient implements UnaryCaller {
   #connection: ClientConnection | undefined;
   readonly #blocks = new Map<string, Buffer>();
   readonly #calls = new Set<UnaryCall>();
