@@ -13,7 +13,7 @@ const ownLog =
 /** Projects often have directories of these names, so Lenj owns only certain entries in them. */
 const sharedDirectories: Readonly<Record<string, (name: string, path: string) => boolean>> = {
   logs: (name) => ownLog.test(name),
-  bin: (name) => /^(kubectl(\.tmp)?|carrier)$/.test(name),
+  bin: (name) => /^(kubectl(\.tmp)?|carrier|\.lenj-download-\w{6})$/.test(name),
   snapshots: (name, path) => isSnapshot(path) || isUnfinishedSnapshot(name, path),
 };
 
