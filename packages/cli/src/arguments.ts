@@ -1,5 +1,4 @@
-// What the `lenj` command's arguments mean.
-
+// Parsers for the arguments and options of `lenj`. Each throws InvalidArgumentError with what it expects.
 import { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "@lenj/lab/text/units";
 import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/published-port";
 import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
@@ -13,7 +12,7 @@ const nodeMemoryBytesMin = 64 * 2 ** 20;
 
 export function parseNodeCount(text: string): number {
   const count = parseCount(text);
-  if (count > nodesMax) throw new InvalidArgumentError(`Must be at most ${nodesMax}. For more nodes, use --pretend-nodes.`);
+  if (count > nodesMax) throw new InvalidArgumentError(`Must be at most ${nodesMax}. For more nodes, use --fake-nodes.`);
   return count;
 }
 
@@ -35,23 +34,19 @@ export function parseNodeMemory(text: string): number {
   return bytes;
 }
 
-export function parsePretendNodes(text: string): number {
-  if (!/^\d{1,4}$/.test(text) || Number(text) > 1_000) throw new InvalidArgumentError("Must be a whole number from 0 to 1000.");
-  return Number(text);
-}
+export const integerIn =
+  (min: number, max: number) =>
+  (text: string): number => {
+    if (!/^\d+$/.test(text) || Number(text) < min || Number(text) > max)
+      throw new InvalidArgumentError(`Must be a whole number from ${min} to ${max}.`);
+    return Number(text);
+  };
+
+/** For a repeatable option. */
+export const collect = (text: string, previous: readonly string[] = []): string[] => [...previous, text];
 
 export function parseCount(text: string): number {
   if (!/^\d+$/.test(text) || Number(text) < 1) throw new InvalidArgumentError("Must be a whole number of at least 1.");
-  return Number(text);
-}
-
-export function parseAPIServers(text: string): number {
-  if (!/^[1-5]$/.test(text)) throw new InvalidArgumentError("Must be a whole number from 1 to 5.");
-  return Number(text);
-}
-
-export function parseDNSReplicas(text: string): number {
-  if (!/^[1-3]$/.test(text)) throw new InvalidArgumentError("Must be a whole number from 1 to 3.");
   return Number(text);
 }
 
@@ -60,7 +55,7 @@ export function parseReplicas(text: string): number {
   return Number(text);
 }
 
-/** Of `x60`. */
+/** A clock rate such as `x60`. */
 export function parseRate(text: string): number {
   const rate = Number(/^x(\d{1,3})$/.exec(text)?.[1]);
   if (!(rate >= 2 && rate <= 600)) throw new InvalidArgumentError("Must be from x2 to x600.");
@@ -124,14 +119,14 @@ export function parsePercent(text: string): number {
   return Number(match[1]);
 }
 
-/** In bits a second. */
+/** In bits per second. */
 export function parseBits(text: string): number {
   const bits = readBitsPerSecond(text);
   if (bits === undefined) throw new InvalidArgumentError("Must be a rate, such as 500kbit or 1.5mbit.");
   return bits;
 }
 
-/** "8080:30080" or "8080:shop/web:80", gathered from each time that the flag is given. */
+/** "8080:30080" or "8080:shop/web:80", collected from a repeated flag. */
 export function parsePublished(text: string, previous: readonly PublishedPort[] = []): PublishedPort[] {
   const published = publishedPortOf(text);
   if (published === undefined)
@@ -139,7 +134,7 @@ export function parsePublished(text: string, previous: readonly PublishedPort[] 
   return [...previous, published];
 }
 
-/** "small,max=5,cpu=2", gathered; "none" ends them. */
+/** "small,max=5,cpu=2", collected from a repeated flag; "none" clears the list. */
 export function parseGroups(text: string, previous: readonly string[] = []): string[] {
   if (text === "none") return [];
   try {

@@ -1,4 +1,4 @@
-// What Tab offers after `lenj ...`. Pure.
+// Shell completion for `lenj`. Pure.
 
 export interface CommandShape {
   readonly name: string;
@@ -8,10 +8,10 @@ export interface CommandShape {
   readonly arguments: readonly string[];
 }
 
-/** What an argument of this name can be. */
+/** The possible values of the argument with this name. */
 export type Candidates = (argument: string) => readonly string[];
 
-/** `words`: all after `lenj`, the last as far as it is typed. Nothing to offer: the shell offers files. */
+/** `words` are those after `lenj`; the last one is partial. If the result is empty, the shell completes file names. */
 export function complete(root: CommandShape, words: readonly string[], candidates: Candidates): string[] {
   const typed = words.at(-1) ?? "";
   let command = root;

@@ -1,4 +1,4 @@
-// A lab's entries in a kubeconfig that is the user's own: put in, and taken out again. What else is there stays, comments too. Pure.
+// Adds a lab's entries to the user's kubeconfig and removes them again. All other entries and comments are preserved. Pure.
 import { createRequire } from "node:module";
 import type { Document, YAMLMap, YAMLSeq } from "yaml";
 
@@ -17,11 +17,11 @@ interface Kubeconfig {
 const lists = ["clusters", "users", "contexts"] as const;
 const topLevelKeys: readonly string[] = [...lists, "apiVersion", "current-context", "preferences", "extensions"];
 
-/** The text with the lab's cluster, user and context, all called `name`; the context is the current one with `isCurrent`. Throws Error for what is no kubeconfig. */
+/** Adds the lab's cluster, user and context, all called `name`. Throws Error if the text is not a kubeconfig. */
 export function mergeKubeconfig(text: string, lab: string, name: string, isCurrent: boolean): string {
   const { clusters, users } = parse(lab).toJS() as Kubeconfig;
   const document = readDocument(text);
-  // Such as the namespace that `kubectl config set-context` added.
+  // Keep settings such as the namespace that `kubectl config set-context` added.
   const context = (document.toJS() as Partial<Kubeconfig>).contexts?.find((entry) => entry.name === name)?.context;
   const entries = {
     clusters: { name, cluster: clusters[0]?.cluster },
@@ -37,7 +37,7 @@ export function mergeKubeconfig(text: string, lab: string, name: string, isCurre
   return document.toString({ lineWidth: 0 });
 }
 
-/** The text without them; `before` becomes the current context where the lab's was. */
+/** Removes the entries. If the lab's context was the current one, `before` takes its place. */
 export function unmergeKubeconfig(text: string, name: string, before: string): string {
   const document = readDocument(text);
   for (const list of lists) removeNamed(document, list, name);
@@ -64,7 +64,7 @@ function readDocument(text: string): Document.Parsed {
     typeof value === "object" &&
     value !== null &&
     (value["kind"] === undefined ? Object.keys(value).every((key) => topLevelKeys.includes(key)) : value["kind"] === "Config");
-  if (!isKubeconfig || Array.isArray(value)) throw new Error("it is no kubeconfig");
+  if (!isKubeconfig || Array.isArray(value)) throw new Error("it is not a kubeconfig");
   return document;
 }
 

@@ -2,7 +2,7 @@
 // The `lenj` command.
 import { createProgram } from "./commands/program.js";
 
-// Whoever read the output has seen enough: `lenj events | head`.
+// Exit quietly when the reader closes the pipe, as in `lenj events | head`.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code !== "EPIPE") throw error;
   process.exit();

@@ -50,7 +50,7 @@ describe("a file of settings", () => {
 
   it("stops after twenty problems", () => {
     const text = Array.from({ length: 2_000 }, (_, n) => `key${n}: 1`).join("\n");
-    expect(() => read(text)).toThrow(/^(.*\n){19}lab.yaml:20: key19 is no option$/);
+    expect(() => read(text)).toThrow(/^(.*\n){19}lab.yaml:20: key19 is not a known option$/);
   });
 
   it("may be empty", () => expect(read("")).toEqual({}));
@@ -59,9 +59,9 @@ describe("a file of settings", () => {
     expect(() => read("nodes: 0\n\nnods: 3\npurge: maybe\nnode-memory: {}\n")).toThrow(
       [
         "lab.yaml:1: nodes must be a whole number of at least 1.",
-        "lab.yaml:3: nods is no option: must be one of nodes, node-memory, publish, purge",
+        "lab.yaml:3: nods is not a known option: must be one of nodes, node-memory, publish, purge",
         "lab.yaml:4: purge must be true or false",
-        "lab.yaml:5: node-memory must be a text or a number",
+        "lab.yaml:5: node-memory must be a string or a number",
       ].join("\n"),
     ));
 });

@@ -1,21 +1,23 @@
-// The options of a command from a file: each by the name of its flag. Pure.
+// Reads a command's options from a YAML file whose keys are flag names. Pure.
 import { parseYAML, type YAMLDocument } from "@lenj/apimachinery/yaml";
 
 export interface Setting {
   /** The flag without its dashes: "node-memory". */
   readonly name: string;
-  /** Whether it stands alone on a command line. */
+  /** A deprecated key that is accepted too. */
+  readonly formerName?: string | undefined;
+  /** Whether the flag takes no value. */
   readonly isSwitch: boolean;
   /** How a YAML list is read: as a repeated flag, or as one value with commas. Absent: a list is refused. */
   readonly list?: "repeated" | "joined" | undefined;
-  /** As for the command line; `previous` is what an earlier value of a list gave. Throws Error for what it does not take. */
+  /** The flag's parser; `previous` is the result for the preceding items of a list. Throws Error for an invalid value. */
   readonly parse: (text: string, previous: unknown) => unknown;
 }
 
 /** Reading stops after this many. */
 const problemsMax = 20;
 
-/** Values by name. Throws Error that names file, line and key of everything that is wrong. */
+/** Returns the values by current name. Throws Error with the file, line and key of every problem. */
 export function readSettings(file: string, text: string, settings: readonly Setting[]): ReadonlyMap<string, unknown> {
   const { value, duplicates } = parseFile(file, text);
   const problems = duplicates.map((problem) => `${file}: ${problem}`);
@@ -29,12 +31,14 @@ export function readSettings(file: string, text: string, settings: readonly Sett
   let hasUnknownKey = false;
   for (const [name, given] of entries) {
     if (problems.length >= problemsMax) break;
-    const setting = settings.find((one) => one.name === name);
+    const setting = settings.find((one) => one.name === name || one.formerName === name);
     try {
-      if (setting === undefined) throw new Error(hasUnknownKey ? "is no option" : `is no option: must be one of ${names.join(", ")}`);
+      if (setting === undefined) throw new Error(`is not a known option${hasUnknownKey ? "" : `: must be one of ${names.join(", ")}`}`);
+      if (name !== setting.name && entries.some(([other]) => other === setting.name))
+        throw new Error(`is the former name of ${setting.name}, which is also set. Remove one of them.`);
       // A key whose entries are all commented out has no value.
       const parsed = given === null ? undefined : readValue(setting, given);
-      if (parsed !== undefined) values.set(name, parsed);
+      if (parsed !== undefined) values.set(setting.name, parsed);
     } catch (error) {
       hasUnknownKey ||= setting === undefined;
       problems.push(`${file}:${lineOf(text, name)}: ${name} ${lowerFirst((error as Error).message)}`);
@@ -67,12 +71,12 @@ function readValue({ isSwitch, list, parse }: Setting, given: unknown): unknown 
   }
   if (Array.isArray(given) && list === undefined) throw new Error("must be a single value, not a list");
   const items: readonly unknown[] = Array.isArray(given) ? given : [given];
-  if (!items.every((item) => ["string", "number", "bigint"].includes(typeof item))) throw new Error("must be a text or a number");
+  if (!items.every((item) => ["string", "number", "bigint"].includes(typeof item))) throw new Error("must be a string or a number");
   const texts = list === "joined" ? [items.join()] : items.map(String);
   return texts.reduce<unknown>((previous, item) => parse(item, previous), undefined);
 }
 
-/** The keys stand at the top, so the first line that begins with one is its own. */
+/** All keys are top-level, so the first line that begins with the key is the right one. */
 function lineOf(text: string, key: string): number {
   const found = text.split("\n").findIndex((line) => /^[\s{,"']*([^:"']*)/.exec(line)?.[1]?.trimEnd() === key);
   return found < 0 ? 1 : found + 1;

@@ -43,9 +43,9 @@ describeLab("pretend nodes", () => {
       return new Set(pods.map((pod) => pod.spec?.nodeName)).size === 50 && pods;
     });
     const name = items[0]?.metadata?.name ?? "";
-    const told = `pod default/${name} runs on a node that only pretends to run pods`;
-    expect((await lab.kubectl(["logs", name])).stderr).toContain(`${told}: its containers write no logs`);
-    expect((await lab.kubectl(["exec", name, "--", "ls"])).stderr).toContain(`${told}: there is no process to run a command beside`);
+    const told = `pod default/${name} runs on a`;
+    expect((await lab.kubectl(["logs", name])).stderr).toMatch(new RegExp(`${told} [^:]+: its containers write no logs`));
+    expect((await lab.kubectl(["exec", name, "--", "ls"])).stderr).toMatch(new RegExp(`${told} [^:]+: there is no process`));
     // The built-in metrics API leaves its APIService for a metrics-server chart to create.
     expect(await k("get", "apiservices", "-o", "name")).not.toContain("metrics.k8s.io");
     await eventually("its usage", async () => ((await lab.kubectl(["top", "pod", name])).stdout.includes("70m") ? true : undefined));

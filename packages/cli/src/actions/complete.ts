@@ -1,5 +1,4 @@
-// What the shell's completion asks for: names of commands, and of what is in the lab.
-
+// Serves the shell completion scripts with the names of commands, flags, processes, hosts and snapshots.
 import { listSnapshots } from "@lenj/lab/snapshots/drivers/snapshots";
 import { readLab } from "@lenj/lab/state/drivers/lab-state";
 import { planTopology } from "@lenj/lab/topology/topology";
@@ -14,7 +13,7 @@ export function completeWords(program: Command, words: readonly string[], contex
 }
 
 function candidates(argument: string, context: ProgramContext): readonly string[] {
-  const fixed: Readonly<Record<string, readonly string[]>> = { state: ["on", "off"], shell: ["bash", "zsh", "fish"], what: ["nodes"] };
+  const fixed: Readonly<Record<string, readonly string[]>> = { state: ["on", "off"], shell: ["bash", "zsh", "fish"], resource: ["nodes"] };
   const known = fixed[argument];
   if (known !== undefined) return known;
   if (!["process", "node", "host", "a", "b", "snapshot"].includes(argument)) return [];
@@ -25,16 +24,18 @@ function candidates(argument: string, context: ProgramContext): readonly string[
     if (argument === "process") return processes.map(({ name }) => name);
     return hosts.filter(({ kind }) => argument !== "node" || kind === "node").map(({ name }) => name);
   } catch {
-    return []; // No lab here: nothing to name.
+    return []; // There is no lab.
   }
 }
 
 const shapeOf = (command: Command): CommandShape => ({
   name: command.name(),
-  options: command.options.map((option) => ({
-    flags: [option.short, option.long].filter((flag) => flag !== undefined),
-    takesValue: option.required || option.optional,
-  })),
-  commands: command.commands.filter((inner) => inner.name() !== "complete").map(shapeOf),
+  options: command.options
+    .filter(({ hidden }) => !hidden)
+    .map((option) => ({
+      flags: [option.short, option.long].filter((flag) => flag !== undefined),
+      takesValue: option.required || option.optional,
+    })),
+  commands: command.createHelp().visibleCommands(command).map(shapeOf),
   arguments: command.registeredArguments.map((argument) => argument.name()),
 });

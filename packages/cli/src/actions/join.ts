@@ -1,4 +1,4 @@
-// `lenj join`: a node of this machine for a lab that runs on another one.
+// `lenj join`: adds this host as a node to a lab on another host.
 import { hostname } from "node:os";
 import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
@@ -13,54 +13,49 @@ import { rememberLab } from "@lenj/lab/state/drivers/known-labs";
 import { findLab, type Lab, labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
 import { checkNewStateDirectory, createStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import type { LabConfig, Member } from "@lenj/lab/topology/config";
-import { followStart } from "../drivers/follow-start.js";
-import { checkHost } from "./up.js";
+import { checkHost } from "../drivers/check-host.js";
+import { followStart, type Progress, startProgress } from "../drivers/follow-start.js";
 
 export interface JoinOptions {
   readonly state: string;
-  /** ADDRESS:PORT of the lab. Undefined: this machine joined before, and its node is started again. */
-  readonly server?: string;
+  /** ADDRESS:PORT of the lab. Undefined restarts the node of a host that has already joined. */
+  readonly server: string | undefined;
   readonly token?: string;
   readonly hashes: readonly string[];
   readonly nodeName?: string;
 }
 
-type Say = (text: string) => void;
-
 export async function join(options: JoinOptions): Promise<void> {
-  const startedMs = performance.now();
-  const say: Say = (text) => {
-    process.stdout.write(`[${((performance.now() - startedMs) / 1000).toFixed(1).padStart(5)} s] ${text}\n`);
-  };
-  if (!isRoot()) throw new Error("Only root can link this machine with the lab's network");
+  const say = startProgress();
+  if (!isRoot()) throw new Error("Cannot join: connecting this host to the lab's network needs root.");
   const existing = findLab(options.state);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing !== undefined && existing.config.member === undefined)
-    throw new Error(`${existing.paths.state} has a lab of this machine's own: choose another folder with --state`);
+    throw new Error(`${existing.paths.state} already holds a lab. Choose another directory with --state.`);
   if (existing !== undefined && (await new ControlClient(existing).isUp()))
-    throw new Error(`This machine's node ${existing.config.member?.name} runs already: \`lenj down\` first to start it again`);
+    throw new Error(`Node ${existing.config.member?.name} is already running on this host. To restart it, run \`lenj down\` first.`);
   if (options.server === undefined && existing === undefined)
-    throw new Error("Say which lab to join: `lenj token create` there prints the whole command");
+    throw new Error("Specify the lab to join. `lenj token create` on its host prints the full command.");
   const lab = existing === undefined || options.server !== undefined ? await enrol(options, say) : await enrolAgain(existing);
   await start(lab, say);
 }
 
-/** Nothing is written here before the lab has taken the node. */
-async function enrol({ state, server = "", hashes, ...options }: JoinOptions, say: Say): Promise<Lab> {
+/** Writes nothing to this host until the lab has accepted the node. */
+async function enrol({ state, server = "", hashes, ...options }: JoinOptions, say: Progress): Promise<Lab> {
   const [, address = "", port = ""] = /^([\d.]+):(\d{1,5})$/.exec(server) ?? [];
   if (address === "") throw new Error(`Cannot join ${JSON.stringify(server)}: must be ADDRESS:PORT, as \`lenj token create\` prints it`);
   const token = parseToken(options.token ?? "");
   if (token === undefined) throw new Error("--token must be of the form abcdef.0123456789abcdef, as `lenj token create` prints it");
   const name = (options.nodeName ?? hostname()).toLowerCase();
   if (!/^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/.test(name))
-    throw new Error(`Cannot name a node ${JSON.stringify(name)}: choose a --node-name of small letters, digits and dashes`);
+    throw new Error(`Invalid node name ${JSON.stringify(name)}. Choose a --node-name of lowercase letters, digits and dashes.`);
   const config = await discoverLab(server, token, hashes);
   say(`found the lab at ${server}`);
   await checkHost(say);
   const enrolment = await becomeNode(config, name, new SystemClock());
-  say(`known there as ${name}`);
+  say(`registered as ${name}`);
   const undo = findLab(state) === undefined ? createStateDirectory(labPaths(state).state) : undefined;
-  return settle(enrolment, { name, lab: { address, port: Number(port) }, ca: config.caData }, state).catch((error: unknown) => {
+  return saveNode(enrolment, { name, lab: { address, port: Number(port) }, ca: config.caData }, state).catch((error: unknown) => {
     undo?.();
     throw error;
   });
@@ -73,11 +68,11 @@ async function enrolAgain({ config: { member }, paths }: Lab): Promise<Lab> {
   const enrolment = await remainNode(config, name, new SystemClock()).catch((error: Error) => {
     throw new Error(`Cannot join ${lab.address}:${lab.port} again: ${error.message}`, { cause: error });
   });
-  return settle(enrolment, { name, lab, ca: known.caData ?? "" }, paths.state);
+  return saveNode(enrolment, { name, lab, ca: known.caData ?? "" }, paths.state);
 }
 
-/** Writes down what the lab gives to its node. */
-async function settle(
+/** Saves the link and the credentials that the lab issues to the node. */
+async function saveNode(
   { client, identity }: Enrolment,
   node: Pick<Member, "name" | "lab"> & { readonly ca: string },
   state: string,
@@ -87,10 +82,10 @@ async function settle(
   try {
     const link = await requestLink(client, name, await addressTowards(lab), clock);
     const paths = labPaths(state);
-    const made = { config: memberConfig(labIdentity(state), { name, link, lab }), paths };
-    writeLab(made);
+    const joined = { config: memberConfig(labIdentity(state), { name, link, lab }), paths };
+    writeLab(joined);
     await writeIdentity({ client, clock }, { name, link, identity, ca }, paths);
-    return made;
+    return joined;
   } finally {
     await client.close();
   }
@@ -107,18 +102,18 @@ const memberConfig = (id: string, member: Member): LabConfig => ({
   ...(member.link.clock === undefined ? {} : { clock: member.link.clock }),
 });
 
-async function start(lab: Lab, say: Say): Promise<void> {
+async function start(lab: Lab, say: Progress): Promise<void> {
   const { link, lab: other, name } = lab.config.member as Member;
   await leaveWorld(lab);
   rememberLab(lab.config.id, lab.paths.state);
   await enterWorld(lab, []);
   await createLink(lab, link, { local: await addressTowards(other), remote: other.address });
   await new ControlClient(lab).post("/machine", { name: "lab", address: link.apiserver, link: linkDevice(link.id) });
-  say(`linked with ${other.address}`);
+  say(`connected to ${other.address}`);
   await followStart(lab, say);
   process.stdout.write(`
-${name} takes pods now. Here:
-  npx lenj status        its processes
-  npx lenj down          stop it; \`lenj join\` starts it again
+Node ${name} is ready for pods. On this host:
+  npx lenj status        show the node's processes
+  npx lenj down          stop the node; \`lenj join\` starts it again
 `);
 }

@@ -21,7 +21,7 @@ import { nameOfState } from "@lenj/lab/state/drivers/known-labs";
 import { type Lab, readLab, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { currentContext, hasForeignEntry, mergeKubeconfig, unmergeKubeconfig } from "../kubeconfig-merge.js";
 
-/** What was done, to undo it: in the lab's state folder. */
+/** The record of a merge, kept in the lab's state directory so that the merge can be undone. */
 interface Merged {
   readonly file: string;
   readonly context: string;
@@ -46,22 +46,22 @@ export function mergeIntoKubeconfig(options: { readonly state: string; readonly 
     return mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), context, options.switch);
   });
   writeFileSync(recordOf(lab), JSON.stringify({ file, context, before } satisfies Merged));
-  process.stdout.write(`${context} is in ${file}${options.switch ? ", and the current context" : ""}\n`);
+  process.stdout.write(`Added context ${context} to ${file}${options.switch ? " and switched to it" : ""}\n`);
 }
 
-/** Does nothing when it is not there. */
+/** Does nothing if the lab was not merged. */
 export function removeFromKubeconfig({ state }: { readonly state: string }): void {
   const lab = readLab(state);
   const merged = readRecord(lab);
   if (merged === undefined) return;
   if (existsSync(merged.file)) {
     change(merged.file, (text) => unmergeKubeconfig(text, merged.context, merged.before));
-    process.stdout.write(`${merged.context} is out of ${merged.file} again\n`);
+    process.stdout.write(`Removed context ${merged.context} from ${merged.file}\n`);
   }
   rmSync(recordOf(lab), { force: true });
 }
 
-/** The lab may have another port since its last start. */
+/** Updates the merged entries, because the lab's port can change between starts. */
 export function refreshKubeconfig(lab: Lab): void {
   const merged = readRecord(lab);
   if (merged === undefined || !existsSync(merged.file)) return;
@@ -72,7 +72,7 @@ function readRecord(lab: Lab): Merged | undefined {
   return existsSync(recordOf(lab)) ? (JSON.parse(readFileSync(recordOf(lab), "utf8")) as Merged) : undefined;
 }
 
-/** Whole or not at all, and never beside kubectl, which locks by the same file. */
+/** Replaces the file atomically, holding the lock file that kubectl uses too. */
 function change(path: string, edit: (text: string) => string): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const file = existsSync(path) ? realpathSync(path) : path;
@@ -81,7 +81,7 @@ function change(path: string, edit: (text: string) => string): void {
     closeSync(openSync(lock, "wx"));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-    throw new Error(`Another program is changing ${file}; if none is, remove ${lock}`, { cause: error });
+    throw new Error(`Cannot change ${file}: another process has locked it. If none is running, remove ${lock}.`, { cause: error });
   }
   const draft = `${file}.lenj-${randomUUID()}`;
   try {
@@ -95,7 +95,7 @@ function change(path: string, edit: (text: string) => string): void {
     }
     writeFileSync(draft, changed, { mode: 0o600, flag: "wx", flush: true });
     chmodSync(draft, before === undefined ? 0o600 : before.mode & 0o777);
-    // Under sudo the file stays its owner's.
+    // Keep the owner when run with sudo.
     if (before !== undefined && process.getuid?.() === 0) chownSync(draft, before.uid, before.gid);
     renameSync(draft, file);
   } finally {

@@ -1,38 +1,10 @@
-// `lenj kubectl` and `lenj env`: other programs pointed at this lab.
-import { spawn } from "node:child_process";
+// `lenj kubectl`: runs kubectl with the lab's kubeconfig.
 import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
 import { kubeconfigVariableOf, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { quoteForShell } from "@lenj/lab/text/shell";
+import { runInForeground } from "../drivers/foreground.js";
 
-/** Runs kubectl with the lab's kubeconfig; resolves with its exit code. */
+/** Resolves with kubectl's exit code. */
 export async function kubectl(args: readonly string[], options: { state: string }): Promise<number> {
   const { paths } = readOwnLab(options.state);
-  const program = await resolveKubectl(paths.state);
-  const child = spawn(program, args, { stdio: "inherit", env: { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) } });
-  return new Promise((resolve, reject) => {
-    child.once("error", reject);
-    child.once("exit", (code, signal) => resolve(signal === null ? (code ?? 1) : 128));
-  });
-}
-
-/** Lines for `eval "$(lenj env)"`. */
-export function formatEnvironment(options: { state: string }): string {
-  const { config, paths } = readOwnLab(options.state);
-  const variables = {
-    KUBECONFIG: kubeconfigVariableOf(paths),
-    ETCDCTL_API: "3",
-    // Without https://: etcdctl 3.4 would send the scheme in HTTP/2's :authority, which is not valid there; the certificates say TLS.
-    ETCDCTL_ENDPOINTS: config.ports.stores.map((port) => `127.0.0.1:${port}`).join(","),
-    ETCDCTL_CACERT: `${paths.pki}/etcd/ca.crt`,
-    ETCDCTL_CERT: `${paths.pki}/etcd/client.crt`,
-    ETCDCTL_KEY: `${paths.pki}/etcd/client.key`,
-    // For clients of lenj.api.v1 that read no kubeconfig, like grpcurl.
-    LENJ_GRPC: `127.0.0.1:${config.ports.grpc}`,
-    LENJ_CACERT: `${paths.pki}/ca.crt`,
-    LENJ_CERT: `${paths.pki}/admin.crt`,
-    LENJ_KEY: `${paths.pki}/admin.key`,
-  };
-  return Object.entries(variables)
-    .map(([name, value]) => `export ${name}=${quoteForShell(value)}\n`)
-    .join("");
+  return runInForeground([await resolveKubectl(paths.state), ...args], { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) });
 }

@@ -19,6 +19,6 @@ export function list(): void {
     ];
   });
   process.stdout.write(
-    rows.length === 0 ? "No labs: start one with `lenj up`\n" : formatTable(["NAME", "STATE", "SIZE", "API-SERVER", "FOLDER"], rows),
+    rows.length === 0 ? "No labs: start one with `lenj up`\n" : formatTable(["NAME", "STATE", "SIZE", "API-SERVER", "DIRECTORY"], rows),
   );
 }

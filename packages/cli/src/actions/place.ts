@@ -17,6 +17,7 @@ export function place(files: readonly string[]): void {
   const view = withPodsToCome(snapshot);
   const causes = placeAll(view, new SeededRandom(1));
   const pods = view.list(resources.pods).length;
-  const nothing = pods === 0 ? "The files hold no pod and no workload that needs one" : `No pod is without a node (${pods} checked)`;
+  const nothing =
+    pods === 0 ? "The files contain no pods and no workloads that need pods" : `All pods are already scheduled (${pods} checked)`;
   process.stdout.write(causes.length === 0 ? `${nothing}\n` : causes.map((cause) => formatCause(cause, () => undefined)).join(""));
 }

@@ -1,4 +1,4 @@
-// `lenj token create`: lets another machine's node into a running lab, and says what to type there.
+// `lenj token create`: creates a bootstrap token and prints the `lenj join` command for another host.
 import { randomInt } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
@@ -22,7 +22,7 @@ const pollMs = 100;
 
 export interface TokenOptions {
   readonly state: string;
-  /** ADDRESS or ADDRESS:PORT of this machine. */
+  /** ADDRESS or ADDRESS:PORT of this host. */
   readonly address?: string;
   readonly ttlMs: number;
 }
@@ -30,13 +30,13 @@ export interface TokenOptions {
 export async function createToken({ state, address, ttlMs }: TokenOptions): Promise<void> {
   const lab = readOwnLab(state);
   refuseContainers(lab, "docker compose up -d --scale node=1");
-  if (!isRoot()) throw new Error("Only root can link the lab's network with another machine: run `lenj up` and this as root");
-  // Says so where the lab is down.
+  if (!isRoot()) throw new Error("Connecting the lab's network to another host needs root. Run `lenj up` and this command as root.");
+  // Throws if the lab is down.
   await new ControlClient(lab).look();
   const clock = new SystemClock();
   const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock });
   try {
-    const { address: host, port } = await openDoor(lab, address);
+    const { address: host, port } = await exposeAPIServer(lab, address);
     const ca = readFileSync(`${lab.paths.pki}/ca.crt`, "utf8");
     for (const entry of joinRules()) await ensureObject(client, entry);
     await publish(client, clusterInfo({ server: `https://${host}:${port}`, ca, version: kubeletVersion }));
@@ -45,7 +45,7 @@ export async function createToken({ state, address, ttlMs }: TokenOptions): Prom
     const deadlineMs = clock.monotonicMs() + signedMsMax;
     while (!isSigned(await client.get<corev1.ConfigMap>(resources.configMaps, clusterInfoKey), token)) {
       if (clock.monotonicMs() > deadlineMs)
-        throw new Error("The controller-manager does not sign the token: `lenj status` says what is not well");
+        throw new Error("Timed out waiting for the controller-manager to sign the token. See `lenj status`.");
       await delay(clock, pollMs);
     }
     process.stdout.write(`lenj join ${host}:${port} --token ${formatToken(token)} --discovery-token-ca-cert-hash ${hashOfAuthority(ca)}\n`);
@@ -54,27 +54,23 @@ export async function createToken({ state, address, ttlMs }: TokenOptions): Prom
   }
 }
 
-/** Lets other machines reach the api-server from now on, also after the lab was down. */
-async function openDoor(lab: Lab, asked: string | undefined): Promise<NonNullable<LabConfig["joinAddress"]>> {
+/** Exposes the api-server to other hosts, now and on later starts. */
+async function exposeAPIServer(lab: Lab, requested: string | undefined): Promise<NonNullable<LabConfig["joinAddress"]>> {
   const known = lab.config.joinAddress;
-  const wanted = asked === undefined ? known : parseAddress(asked, lab.config.ports.apiserver);
-  const chosen = wanted ?? { address: ownAddress(), port: lab.config.ports.apiserver };
+  const desired = requested === undefined ? known : parseAddress(requested, lab.config.ports.apiserver);
+  const chosen = desired ?? { address: ownAddress(), port: lab.config.ports.apiserver };
   if (known?.address === chosen.address && known.port === chosen.port) return known;
   if (known !== undefined)
-    throw new Error(
-      `Other machines join this lab at ${known.address}:${known.port}, which cannot change: leave out --address, or make another lab`,
-    );
+    throw new Error(`Cannot change the join address, which is ${known.address}:${known.port}. Omit --address, or create another lab.`);
   writeLab({ ...lab, config: { ...lab.config, joinAddress: chosen } });
   try {
     await startJoinHelper(lab);
   } catch (error) {
     writeLab(lab);
-    throw new Error(
-      `Other machines cannot be let in at ${chosen.address}:${chosen.port}: ${(error as Error).message}; choose another --address`,
-      {
-        cause: error,
-      },
-    );
+    const reason = (error as Error).message;
+    throw new Error(`Cannot listen for other hosts on ${chosen.address}:${chosen.port}: ${reason}. Choose another --address.`, {
+      cause: error,
+    });
   }
   return chosen;
 }
@@ -82,7 +78,7 @@ async function openDoor(lab: Lab, asked: string | undefined): Promise<NonNullabl
 function parseAddress(text: string, port: number): { address: string; port: number } {
   const [, address = "", given] = /^([\d.]+)(?::(\d{1,5}))?$/.exec(text) ?? [];
   if (!isIPv4(address) || Number(given ?? port) > 65_535)
-    throw new Error(`--address must be an IPv4 address of this machine with an optional port, got ${JSON.stringify(text)}`);
+    throw new Error(`--address must be an IPv4 address of this host with an optional port, got ${JSON.stringify(text)}`);
   return { address, port: Number(given ?? port) };
 }
 
@@ -90,17 +86,17 @@ function ownAddress(): string {
   const found = Object.values(networkInterfaces())
     .flatMap((entries) => entries ?? [])
     .find(({ family, internal }) => family === "IPv4" && !internal);
-  if (found === undefined) throw new Error("This machine has no address that others could reach: choose one with --address");
+  if (found === undefined) throw new Error("This host has no external IPv4 address. Specify one with --address.");
   return found.address;
 }
 
-async function publish(client: ApiClient, wanted: corev1.ConfigMap): Promise<void> {
+async function publish(client: ApiClient, desired: corev1.ConfigMap): Promise<void> {
   try {
     await client.get(resources.configMaps, clusterInfoKey);
-    await client.patch(resources.configMaps, clusterInfoKey, { type: "merge", body: { data: wanted.data } });
+    await client.patch(resources.configMaps, clusterInfoKey, { type: "merge", body: { data: desired.data } });
   } catch (error) {
     if (!isNotFound(error)) throw error;
-    await client.create(resources.configMaps, wanted);
+    await client.create(resources.configMaps, desired);
   }
 }
 

@@ -65,7 +65,7 @@ async function listContent(client: ApiClient, config: ClientConfig, namespace: s
   return lists.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
 }
 
-/** Pretend nodes, and those of other machines, have none here. */
+/** Fake nodes and nodes on remote hosts have no log file here. */
 function readLog(file: string): string {
   return existsSync(file) ? readFileSync(file, "utf8") : "";
 }

@@ -1,29 +1,66 @@
-// All commands of `lenj`.
+// The command tree of `lenj`. Each command is defined in the file of its name, and loads its implementation from ../actions when it runs.
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
+import { addCompletion } from "./completion.js";
 import { ProgramContext } from "./context.js";
+import { addDashboard } from "./dashboard.js";
+import { addDown } from "./down.js";
+import { addEnv } from "./env.js";
+import { addEnvtest } from "./envtest.js";
+import { addEvents } from "./events.js";
+import { addExamples } from "./examples.js";
+import { addExperiment } from "./experiment.js";
 import { addFaults } from "./faults.js";
-import { addLook } from "./inspect.js";
-import { addLifecycle } from "./lifecycle.js";
-import { addTools } from "./tools.js";
+import { addFork } from "./fork.js";
+import { addImage } from "./image.js";
+import { addJoin } from "./join.js";
+import { addKubeconfig } from "./kubeconfig.js";
+import { addKubectl } from "./kubectl.js";
+import { addList } from "./list.js";
+import { addLogs } from "./logs.js";
+import { addPlace } from "./place.js";
+import { addRewind } from "./rewind.js";
+import { addScale } from "./scale.js";
+import { addSnapshot } from "./snapshot.js";
+import { addStatus } from "./status.js";
+import { addStore } from "./store.js";
+import { addToken } from "./token.js";
+import { addUp } from "./up.js";
+import { addWhy } from "./why.js";
+
+const groups: Readonly<Record<string, readonly ((program: Command, context: ProgramContext) => void)[]>> = {
+  "Lab lifecycle:": [addUp, addDown, addList, addScale, addToken, addJoin],
+  "Inspection:": [addStatus, addDashboard, addEvents, addLogs, addWhy, addPlace],
+  "Fault injection:": [addFaults, addExperiment],
+  "Snapshots:": [addSnapshot, addRewind, addFork],
+  "Cluster access:": [addKubectl, addKubeconfig, addEnv, addImage, addStore],
+  "Other:": [addExamples, addEnvtest, addCompletion],
+};
 
 export function createProgram(): Command {
   const program = new Command("lenj")
     .version(packageVersion(), "-V, --version", "print the version")
-    .description("Kubernetes clusters on this machine: separate processes, real containers, failures on request")
-    .option("--state <folder>", "state folder of the lab (default: $LENJ_STATE, else .lenj)")
-    .option("--name <name>", "a lab by its name, whatever folder you are in")
+    .description(
+      "Run Kubernetes clusters (labs) on this host, with real containers and fault injection.\n\n" +
+        "Durations and quantities are written as in Kubernetes: 1m30s, 1.5Gi, 500m.",
+    )
+    .option("--state <directory>", "state directory of the lab (default: $LENJ_STATE, or .lenj)")
+    .option("--name <name>", "select a lab by name instead of by state directory")
     .enablePositionalOptions();
   const context = new ProgramContext(program);
-  for (const add of [addLifecycle, addLook, addFaults, addTools]) add(program, context);
+  for (const [heading, commands] of Object.entries(groups)) {
+    program.commandsGroup(heading);
+    for (const add of commands) add(program, context);
+  }
+  program.helpCommand("help [command]", "show the help of a command");
   hintAfterErrors(program);
   return program;
 }
 
-/** What is wrong stays in sight: a whole page of help would push it away. */
+/** A full page of help after an error would scroll the error out of sight. */
 function hintAfterErrors(command: Command): void {
   const usage = command.createHelp().commandUsage(command);
-  command.showHelpAfterError(`Usage: ${usage}\n\`${usage.replace(/ [[<].*/, "")} --help\` says more`);
+  command.showHelpAfterError(`Usage: ${usage}\nSee \`${usage.replace(/ [[<].*/, "")} --help\`.`);
   command.commands.forEach(hintAfterErrors);
 }
 

@@ -6,7 +6,13 @@ import { lastingProblems } from "@lenj/lab/status/drivers/lasting-problems";
 import { problemsOf } from "@lenj/lab/status/problems";
 import { isServing, startBlocker } from "@lenj/lab/status/start-problems";
 
-type Say = (text: string) => void;
+export type Progress = (text: string) => void;
+
+/** Returns a function that prints a step with the seconds since this call. */
+export function startProgress(): Progress {
+  const startedMs = performance.now();
+  return (text) => void process.stdout.write(`[${((performance.now() - startedMs) / 1000).toFixed(1).padStart(5)} s] ${text}\n`);
+}
 
 /** A node may be NotReady again for a moment after its kubelet has first reported. */
 const settlingMsMax = 15_000;
@@ -15,10 +21,10 @@ const checkMs = 3_000;
 const checksPerReport = 5;
 
 /** Throws Error if the lab cannot serve. The supervisor keeps trying, so the lab may still recover. */
-export async function followStart(lab: Lab, say: Say, isRunning = false): Promise<void> {
+export async function followStart(lab: Lab, say: Progress, isRunning = false): Promise<void> {
   const control = new ControlClient(lab);
   const fail = (reason: string): Error => new Error(`${reason}\nLogs: ${lab.paths.logs}`);
-  // The steps of a start long ago say nothing about now.
+  // A lab that became ready earlier has only outdated steps to report.
   if (!isRunning || (await control.look()).phase !== "ready") {
     const error = await followSteps(control, say);
     if (error !== undefined) throw fail(`The lab did not start: ${error}`);
@@ -31,7 +37,7 @@ export async function followStart(lab: Lab, say: Say, isRunning = false): Promis
 }
 
 /** Resolves with the reason if the start failed. */
-async function followSteps(control: ControlClient, say: Say): Promise<string | undefined> {
+async function followSteps(control: ControlClient, say: Progress): Promise<string | undefined> {
   const done = new AbortController();
   let steps = 0;
   const follow = async (): Promise<string | undefined> => {

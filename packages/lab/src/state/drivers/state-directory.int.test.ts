@@ -97,7 +97,7 @@ it("edits only a kubeconfig, and only its own entries", () => {
   const files = { "pod.yaml": "apiVersion: v1\nkind: Pod\n", taken: `kind: Config\nusers: [{name: ${context}, user: {token: mine}}]\n` };
   write({ ...files, "config.lenj": "mine" });
   const merge = (file: string) => lenj(directory, "kubeconfig", "merge", "--file", `${directory}/${file}`);
-  expect(merge("pod.yaml").stderr).toContain("it is no kubeconfig");
+  expect(merge("pod.yaml").stderr).toContain("it is not a kubeconfig");
   expect(merge("taken").stderr).toContain(`named ${context} that Lenj did not add`);
   expect(merge("config").status).toBe(0);
   write({ config: readFileSync(`${directory}/config`, "utf8").replace(`user: ${context}`, `user: ${context}\n      namespace: shop`) });

@@ -1,10 +1,10 @@
-// What `lenj env` says, as a shell takes it.
+// The output of `lenj env`, evaluated by a shell.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { formatEnvironment } from "./kubectl.js";
+import { formatEnvironment } from "./env.js";
 
-it("names the api-server, the stores and the gRPC server, also in a folder whose name needs quotes", () => {
+it("names the api-server, the stores and the gRPC server, also in a directory whose name needs quotes", () => {
   const state = mkdtempSync(`${tmpdir()}/lenj-it's-`);
   try {
     const ports = { apiserver: 6443, grpc: 6444, stores: [2379, 2380] };

@@ -1,0 +1,14 @@
+import type { Command } from "commander";
+import type { ProgramContext } from "./context.js";
+
+export function addDown(program: Command, context: ProgramContext): void {
+  program
+    .command("down")
+    .summary("stop the lab")
+    .description("Stop all processes of the lab. Its state is kept for the next `lenj up`, unless you use --purge.")
+    .option("--purge", "also delete the lab's state; files that Lenj did not create are kept", false)
+    .action(async (options: { purge: boolean }) => {
+      const { down } = await import("../actions/down.js");
+      await down({ state: context.state(), ...options });
+    });
+}

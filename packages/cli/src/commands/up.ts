@@ -1,0 +1,102 @@
+import { importBundled } from "@lenj/base/programs";
+import type { Command } from "commander";
+import {
+  integerIn,
+  parseBytes,
+  parseCPUs,
+  parseGroups,
+  parseIPFamilies,
+  parseNodeCount,
+  parseNodeMemory,
+  parsePort,
+  parsePublished,
+  parseRate,
+  parseReplicas,
+  parseRuntime,
+  parseSeconds,
+  parseTimeMs,
+} from "../arguments.js";
+import { addDeprecatedOptions } from "../deprecated.js";
+import type { UpFlags } from "../up-options.js";
+import type { ProgramContext } from "./context.js";
+
+export function addUp(program: Command, context: ProgramContext): void {
+  const up = program
+    .command("up")
+    .summary("start the lab and wait until it is ready")
+    .description(
+      "Start the lab, creating it if necessary, and wait until it is ready. Options are remembered for later starts. " +
+        "As root, missing system packages are installed with apt-get.\n\n" +
+        "Exits with 1 if the API does not work, a required process keeps exiting, or the disk is full. The lab keeps trying until `lenj down`.",
+    )
+    .option("--config <file>", "YAML file whose keys are these flag names, such as `node-memory: 2Gi`; flags override the file")
+    .optionsGroup("Size:")
+    .option("--nodes <number>", "number of real nodes, up to 250 (default: 3)", parseNodeCount)
+    .option(
+      "--fake-nodes <number>",
+      "number of fake nodes, up to 1000; their pods become Ready but run nothing (default: 0)",
+      integerIn(0, 1_000),
+    )
+    .option(
+      "--node-group <group>",
+      "autoscaled node group, such as small,max=5,cpu=2,memory=4Gi; further settings: min=1, idle=10s, label:disk=ssd, " +
+        "taint:gpu=yes:NoSchedule, kind=real (needs root; otherwise the nodes are fake). Repeatable; `none` removes all groups",
+      parseGroups,
+    )
+    .option(
+      "--store-replicas <number>",
+      "number of store replicas: 1, 3 or 5; fixed at creation (default: 3, or 1 with --compact)",
+      parseReplicas,
+    )
+    .option("--apiservers <number>", "number of api-servers, up to 5; several run behind a load balancer (default: 1)", integerIn(1, 5))
+    .option("--dns-replicas <number>", "number of cluster DNS servers, up to 3 (default: 1)", integerIn(1, 3))
+    .option(
+      "--compact",
+      "use about half the memory by combining components into fewer processes; killing or pausing one affects its whole process",
+    )
+    .option("--no-compact", "run each component in its own process (default)")
+    .optionsGroup("Nodes:")
+    .option("--container-runtime <name>", "container runtime: embedded or containerd (default: embedded)", parseRuntime)
+    .option("--node-cpus <quantity>", "CPU limit of each node, such as 2 or 500m (default: the host's CPUs)", parseCPUs)
+    .option("--node-memory <quantity>", "memory limit of each node, such as 2Gi (default: the host's memory)", parseNodeMemory)
+    .option(
+      "--node-disk <quantity>",
+      "size of each kubelet's file system, which holds emptyDir volumes, such as 1Gi; needs root, fixed at creation (default: the host's disk)",
+      parseBytes,
+    )
+    .option(
+      "--eviction-after <duration>",
+      "how long pods stay bound to a NotReady or unreachable node, such as 10s (default: 5m)",
+      parseSeconds,
+    )
+    .option("--pull-through", "pull the images that nodes request from their registries, through the host (default)")
+    .option("--no-pull-through", "use only images added with `lenj image pull` or `lenj image load` (default if $LENJ_PULL_THROUGH is off)")
+    .optionsGroup("Network:")
+    .option("--port <port>", "port of the api-server on 127.0.0.1 (default: 6443, or a free port if that is in use)", parsePort)
+    .option(
+      "--publish <mapping>",
+      "publish a Service on 127.0.0.1 as PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:shop/web:80. Repeatable",
+      parsePublished,
+    )
+    .option(
+      "--ip-families <families>",
+      "IP families of nodes, pods and Services: ipv4 or ipv4,ipv6; fixed at creation (default: ipv4)",
+      parseIPFamilies,
+    )
+    .option("--egress", "allow outbound connections from pods and nodes, with NAT through the host and the host's DNS servers; needs root")
+    .option("--no-egress", "disable outbound network access (default)")
+    .optionsGroup("Clock:")
+    .option(
+      "--clock <rate>",
+      "speed up the cluster's wall clock, from x2 to x600, for CronJobs and the like; containers keep the host's time; fixed at creation",
+      parseRate,
+    )
+    .option("--clock-start <time>", "initial time of a new lab's clock, such as 2025-03-09T04:00:00Z (default: now)", parseTimeMs)
+    .action(async (flags: UpFlags, command: Command) => {
+      const fromFile = flags.config === undefined ? {} : (await import("../actions/up-config.js")).readUpConfig(flags.config, command);
+      const fromEnvironment = process.env["LENJ_PULL_THROUGH"] === "off" ? { pullThrough: false } : {};
+      const { up } = await importBundled("cli/dist/actions/up.js", () => import("../actions/up.js"));
+      await up({ ...fromEnvironment, ...fromFile, ...flags, state: context.state() });
+    });
+  addDeprecatedOptions(up);
+}

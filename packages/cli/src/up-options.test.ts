@@ -1,0 +1,108 @@
+import type { LabConfig } from "@lenj/lab/topology/config";
+import { checkUnchanged, planConfig, type UpFlags, type UpHost } from "./up-options.js";
+
+const host: UpHost = { isRoot: true, hasMkfs: true, hasCgroups: true, cpus: 4, memoryBytes: 8 * 2 ** 30, nowMs: 1_000_000 };
+const labOf = (flags: UpFlags): LabConfig => ({
+  id: "0123456789",
+  ports: { apiserver: 6443, grpc: 6444, stores: [] },
+  ...planConfig(flags, undefined, host),
+});
+const everything: UpFlags = {
+  nodes: 2,
+  fakeNodes: 50,
+  nodeGroup: ["small,max=5"],
+  storeReplicas: 5,
+  apiservers: 2,
+  dnsReplicas: 3,
+  compact: true,
+  nodeCpus: 0.5,
+  nodeMemory: 2 ** 30,
+  nodeDisk: 2 ** 31,
+  evictionAfter: 0,
+  pullThrough: false,
+  publish: [{ port: 8080, target: { nodePort: 30_080 } }],
+  ipFamilies: ["ipv4", "ipv6"],
+  egress: true,
+  clock: 60,
+};
+
+describe("the configuration of a lab", () => {
+  it("has no keys for defaults", () => {
+    expect(planConfig({}, undefined, host)).toStrictEqual({ nodes: 3, storeReplicas: 3, containerRuntime: "embedded" });
+    expect(planConfig({ compact: true }, undefined, host).storeReplicas).toBe(1);
+  });
+
+  it("stores every flag under the key that earlier releases used", () =>
+    expect(planConfig(everything, undefined, host)).toStrictEqual({
+      nodes: 2,
+      pretendNodes: 50,
+      nodeGroups: ["small,max=5"],
+      storeReplicas: 5,
+      apiservers: 2,
+      dnsReplicas: 3,
+      isCompact: true,
+      containerRuntime: "embedded",
+      nodeCPUs: 0.5,
+      nodeMemoryBytes: 2 ** 30,
+      nodeDiskBytes: 2 ** 31,
+      evictionAfterSeconds: 0,
+      pullThrough: false,
+      published: everything.publish,
+      hasIPv6: true,
+      hasOutside: true,
+      clock: { rate: 60, sinceMs: host.nowMs },
+    }));
+
+  it.each([{}, everything])("is kept by a later start with no flags or the same ones", (flags) => {
+    const last = { ...labOf(everything), joinAddress: { address: "192.0.2.1", port: 6443 } };
+    const { id, ports } = last;
+    expect({ id, ports, ...planConfig(flags, last, { ...host, nowMs: 2_000_000 }) }).toStrictEqual(last);
+  });
+
+  it("returns to the defaults when a later start asks for them", () => {
+    const flags = { fakeNodes: 0, nodeGroup: [], apiservers: 1, dnsReplicas: 1, compact: false, egress: false, pullThrough: true };
+    const keys = Object.keys(planConfig(flags, labOf(everything), host));
+    const reset = ["pretendNodes", "nodeGroups", "apiservers", "dnsReplicas", "isCompact", "hasOutside", "pullThrough"];
+    expect(keys.filter((key) => reset.includes(key))).toEqual([]);
+  });
+
+  it("drops the real nodes that no longer fit their group", () => {
+    const groupNodes = [1, 2].map((n) => ({ name: `work-${n}`, group: "work", address: `10.200.4.${n}` }));
+    const last = { ...labOf({ nodeGroup: ["work,kind=real,max=2"] }), groupNodes };
+    expect(planConfig({ nodeGroup: ["work,kind=real,max=1"] }, last, host).groupNodes).toEqual(groupNodes.slice(0, 1));
+  });
+
+  it.each<[UpFlags, string]>([
+    [{ storeReplicas: 1 }, "--store-replicas: this lab was created with 3 store replicas"],
+    [{ ipFamilies: ["ipv4", "ipv6"] }, "--ip-families: this lab was created with --ip-families ipv4."],
+    [{ clock: 60 }, "--clock"],
+    [{ clockStart: 5 }, "--clock"],
+    [{ nodeDisk: 2 ** 30 }, "--node-disk"],
+  ])("cannot change %j after creation", (flags, message) =>
+    expect(() => planConfig(flags, labOf({}), host)).toThrow(`Cannot change ${message}`),
+  );
+
+  it.each<[UpFlags, Partial<UpHost>, string]>([
+    [{ egress: true }, { isRoot: false }, "--egress needs root"],
+    [{ nodeDisk: 2 ** 30 }, { isRoot: false }, "--node-disk needs root"],
+    [{ nodeDisk: 2 ** 30 }, { hasMkfs: false }, "mkfs.ext4"],
+    [{ nodeDisk: 1_024 }, {}, "must be at least 16Mi"],
+    [{ clock: 2, containerRuntime: "containerd" }, {}, "--clock needs the embedded runtime"],
+    [{ nodeGroup: ["work,kind=real,max=1"] }, { hasCgroups: false }, "node group work"],
+  ])("refuses %j on a host with %j", (flags, lacking, message) =>
+    expect(() => planConfig(flags, undefined, { ...host, ...lacking })).toThrow(message),
+  );
+});
+
+describe("`lenj up` on a running lab", () => {
+  it("accepts the flags that the lab was started with", () => expect(() => checkUnchanged(everything, labOf(everything))).not.toThrow());
+
+  it.each(Object.entries(everything))("refuses a different %s", (flag, value) =>
+    expect(() => checkUnchanged({ [flag]: value }, labOf({}))).toThrow("cannot change while it runs"),
+  );
+
+  it("suggests `lenj scale` only if that is enough", () => {
+    expect(() => checkUnchanged({ nodes: 5 }, labOf({}))).toThrow(/up with 3 nodes,.* Run `lenj scale nodes 5`, or `lenj down`/);
+    expect(() => checkUnchanged({ nodes: 5, port: 1 }, labOf({}))).toThrow(/up with 3 nodes and port 6443,.* Run `lenj down`/);
+  });
+});

@@ -1,0 +1,134 @@
+// Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
+import { plural } from "@lenj/lab/text/plural";
+import type { ContainerRuntime, LabConfig } from "@lenj/lab/topology/config";
+import { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "@lenj/lab/topology/group-nodes";
+import { type ClockOptions, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
+import { formatPublishedPort, type PublishedPort } from "@lenj/lab/topology/published-port";
+import type { IPFamily } from "./arguments.js";
+
+/** The parsed flags. An absent one keeps its value from the previous start. */
+export interface UpFlags extends ClockOptions {
+  readonly config?: string;
+  readonly nodes?: number;
+  readonly fakeNodes?: number;
+  readonly nodeGroup?: readonly string[];
+  readonly storeReplicas?: number;
+  readonly apiservers?: number;
+  readonly dnsReplicas?: number;
+  readonly compact?: boolean;
+  readonly containerRuntime?: ContainerRuntime;
+  readonly nodeCpus?: number;
+  /** In bytes. */
+  readonly nodeMemory?: number;
+  /** In bytes. */
+  readonly nodeDisk?: number;
+  /** In seconds. */
+  readonly evictionAfter?: number;
+  readonly pullThrough?: boolean;
+  readonly port?: number;
+  readonly publish?: readonly PublishedPort[];
+  readonly ipFamilies?: readonly IPFamily[];
+  readonly egress?: boolean;
+}
+
+export interface UpHost extends HostCapacity {
+  readonly isRoot: boolean;
+  readonly hasMkfs: boolean;
+  readonly nowMs: number;
+}
+
+export type PlannedConfig = Omit<LabConfig, "id" | "ports" | "containers" | "member">;
+
+const nodeDiskBytesMin = 16 * 2 ** 20;
+
+const familiesOf = ({ hasIPv6 }: LabConfig): string => (hasIPv6 === true ? "ipv4,ipv6" : "ipv4");
+
+/** The flags whose values differ from the configuration, each with the lab's value where that is short. */
+function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string> {
+  const { apiservers = 1, dnsReplicas = 1, pretendNodes = 0, nodeGroups = [], published = [] } = config;
+  const compared: [flag: string, requested: unknown, actual: unknown, description?: string][] = [
+    ["nodes", flags.nodes, config.nodes, plural(config.nodes, "node")],
+    ["store-replicas", flags.storeReplicas, config.storeReplicas, plural(config.storeReplicas, "store replica")],
+    ["apiservers", flags.apiservers, apiservers, plural(apiservers, "api-server")],
+    ["dns-replicas", flags.dnsReplicas, dnsReplicas, plural(dnsReplicas, "DNS replica")],
+    ["port", flags.port, config.ports.apiserver, `port ${config.ports.apiserver}`],
+    ["container-runtime", flags.containerRuntime, config.containerRuntime, `the ${config.containerRuntime} runtime`],
+    ["node-memory", flags.nodeMemory, config.nodeMemoryBytes],
+    ["node-cpus", flags.nodeCpus, config.nodeCPUs],
+    ["node-disk", flags.nodeDisk, config.nodeDiskBytes],
+    ["fake-nodes", flags.fakeNodes, pretendNodes, plural(pretendNodes, "fake node")],
+    ["node-group", flags.nodeGroup?.join(" "), nodeGroups.join(" ")],
+    ["ip-families", flags.ipFamilies?.join(), familiesOf(config), `--ip-families ${familiesOf(config)}`],
+    ["clock", isOtherClock(flags, config.clock), false, describeClock(config.clock)],
+    ["compact", flags.compact, config.isCompact ?? false],
+    ["egress", flags.egress, config.hasOutside ?? false],
+    ["pull-through", flags.pullThrough, config.pullThrough ?? true],
+    ["eviction-after", flags.evictionAfter, config.evictionAfterSeconds],
+    ["publish", flags.publish?.map(formatPublishedPort).join(), published.map(formatPublishedPort).join()],
+  ];
+  const different = compared.filter(([, requested, actual]) => requested !== undefined && requested !== actual);
+  return Object.fromEntries(different.map(([flag, , , description]) => [flag, description ?? `a different --${flag}`]));
+}
+
+/** Throws Error if the flags would change a lab that is running. */
+export function checkUnchanged(flags: UpFlags, running: LabConfig): void {
+  const different = differencesOf(flags, running);
+  const names = Object.keys(different).join();
+  if (names === "") return;
+  const scale = names === "nodes" ? `\`lenj scale nodes ${flags.nodes}\`, or ` : "";
+  throw new Error(
+    `The lab is up with ${Object.values(different).join(" and ")}, which \`lenj up\` cannot change while it runs. ` +
+      `Run ${scale}\`lenj down\` and then this command again. The cluster's data is kept.`,
+  );
+}
+
+/** Throws Error if the flags change something that is fixed at creation, or ask for what this host cannot provide. */
+export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: UpHost): PlannedConfig {
+  if (flags.nodeDisk !== undefined && flags.nodeDisk < nodeDiskBytesMin)
+    throw new Error(`--node-disk is ${flags.nodeDisk} bytes, must be at least ${nodeDiskBytesMin / 2 ** 20}Mi`);
+  const different = last === undefined ? {} : differencesOf(flags, last);
+  for (const flag of ["store-replicas", "ip-families", "clock", "node-disk"])
+    if (flag in different)
+      throw new Error(
+        `Cannot change --${flag}: this lab was created with ${different[flag]}. To start over, delete it with \`lenj down --purge\`.`,
+      );
+  const isCompact = flags.compact ?? last?.isCompact;
+  const nodeGroups = flags.nodeGroup ?? last?.nodeGroups ?? [];
+  const realGroups = realGroupsOf(nodeGroups);
+  const config = withoutUndefined<PlannedConfig>({
+    nodes: flags.nodes ?? last?.nodes ?? 3,
+    storeReplicas: last?.storeReplicas ?? flags.storeReplicas ?? (isCompact ? 1 : 3),
+    containerRuntime: flags.containerRuntime ?? last?.containerRuntime ?? "embedded",
+    nodeMemoryBytes: flags.nodeMemory ?? last?.nodeMemoryBytes,
+    nodeCPUs: flags.nodeCpus ?? last?.nodeCPUs,
+    nodeDiskBytes: flags.nodeDisk ?? last?.nodeDiskBytes,
+    evictionAfterSeconds: flags.evictionAfter ?? last?.evictionAfterSeconds,
+    published: flags.publish ?? last?.published,
+    apiservers: unless(1, flags.apiservers ?? last?.apiservers),
+    dnsReplicas: unless(1, flags.dnsReplicas ?? last?.dnsReplicas),
+    clock: last?.clock ?? planClock(flags, host.nowMs),
+    pretendNodes: unless(0, flags.fakeNodes ?? last?.pretendNodes),
+    pullThrough: unless(true, flags.pullThrough ?? last?.pullThrough),
+    hasOutside: (flags.egress ?? last?.hasOutside) || undefined,
+    nodeGroups: nodeGroups.length === 0 ? undefined : nodeGroups,
+    groupNodes: realGroups.length === 0 ? undefined : keptNodes(last?.groupNodes ?? [], realGroups),
+    isCompact: isCompact || undefined,
+    hasIPv6: (flags.ipFamilies?.includes("ipv6") ?? last?.hasIPv6) || undefined,
+    joinAddress: last?.joinAddress,
+  });
+  if (config.clock !== undefined && flags.containerRuntime === "containerd")
+    throw new Error("--clock needs the embedded runtime: containerd always uses the host's time.");
+  if (flags.nodeDisk !== undefined && !host.isRoot) throw new Error("--node-disk needs root to mount disks. Run `lenj up` as root.");
+  if (flags.nodeDisk !== undefined && !host.hasMkfs)
+    throw new Error("--node-disk needs the command mkfs.ext4, which is missing. Install the Debian package e2fsprogs.");
+  if (config.hasOutside && !host.isRoot) throw new Error("--egress needs root to set up NAT. Run `lenj up` as root, or with --no-egress.");
+  const problem = realGroupsProblem(realGroups, host);
+  if (problem !== undefined) throw new Error(problem);
+  return config;
+}
+
+/** lab.json leaves out default values. */
+const unless = <T>(defaultValue: T, value: T | undefined): T | undefined => (value === defaultValue ? undefined : value);
+
+const withoutUndefined = <T>(values: { [Key in keyof Required<T>]: T[Key] | undefined }): T =>
+  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as T;
