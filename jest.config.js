@@ -1,32 +1,36 @@
 // Projects by cost: unit (no sockets, disk or real timers), int (real processes on loopback), e2e (a whole lab).
-// "mutation" runs tests of the first two against code that was made wrong. The last needs a kernel that can do more
-// than most machines for tests: scripts/test-kernel.mjs.
-const shared = {
+// "mutation" runs tests of the first two against code that was made wrong. "kernel" exists only in the virtual machine of
+// scripts/test-kernel.mjs, which names the packages that have such tests: crawling all files takes minutes there.
+import { existsSync, readdirSync } from "node:fs";
+
+const kernelPackages = process.env.LENJ_TEST_KERNEL?.split(" ");
+const packages = new URL("packages/", import.meta.url);
+const roots = (kernelPackages ?? readdirSync(packages))
+  .filter((name) => existsSync(new URL(`${name}/src`, packages)))
+  .map((name) => `<rootDir>/packages/${name}/src`);
+
+const project = (displayName, suffix, settings) => ({
+  displayName,
+  roots,
+  testMatch: [`<rootDir>/packages/*/src/**/*${suffix}.test.ts`],
   runner: "<rootDir>/scripts/jest-native/runner.mjs",
   transform: {},
-  modulePathIgnorePatterns: ["<rootDir>/packages/.*/dist/"],
-  testPathIgnorePatterns: ["/node_modules/"],
-};
+  cacheDirectory: "<rootDir>/node_modules/.cache/jest",
+  coveragePathIgnorePatterns: ["/node_modules/", "/src/gen/", "/testing/", "\\.test\\.ts$"],
+  ...settings,
+});
 
 export default {
-  // Only what is stuck takes so long, also on a machine with other work to do.
+  // Only a test that is stuck takes this long, even on a busy host.
   testTimeout: 30_000,
-  projects: [
-    {
-      ...shared,
-      displayName: "unit",
-      testMatch: ["<rootDir>/packages/*/src/**/*.test.ts"],
-      testPathIgnorePatterns: ["/node_modules/", "\\.(int|e2e|mutation|kernel)\\.test\\.ts$"],
-    },
-    { ...shared, displayName: "int", testMatch: ["<rootDir>/packages/*/src/**/*.int.test.ts"] },
-    { ...shared, displayName: "e2e", testMatch: ["<rootDir>/packages/*/src/**/*.e2e.test.ts"] },
-    { ...shared, displayName: "mutation", testMatch: ["<rootDir>/packages/*/src/**/*.mutation.test.ts"] },
-    {
-      ...shared,
-      displayName: "kernel",
-      // Looking through all files takes minutes there.
-      roots: ["kubelet", "lab", "runtime"].map((name) => `<rootDir>/packages/${name}/src`),
-      testMatch: ["<rootDir>/packages/*/src/**/*.kernel.test.ts"],
-    },
-  ],
+  coverageProvider: "v8",
+  projects:
+    kernelPackages === undefined
+      ? [
+          project("unit", "", { testPathIgnorePatterns: ["/node_modules/", "\\.(int|e2e|mutation|kernel)\\.test\\.ts$"] }),
+          project("int", ".int"),
+          project("e2e", ".e2e"),
+          project("mutation", ".mutation"),
+        ]
+      : [project("kernel", ".kernel")],
 };

@@ -3,8 +3,9 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { invalidateStaleOutput } from "./stale-output.mjs";
 import { sourcesOf, translate } from "./translate.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -20,16 +21,36 @@ const packageFolders = () =>
 
 export const isInstalled = () => existsSync(installStamp);
 
-/** Does all of it; ends the process with the exit code of the step that failed. */
-export function setUp() {
+/**
+ * Builds everything, or only the packages in `only` ("packages/dns") with those they import, and no bundles.
+ * Ends the process with the exit code of the step that failed.
+ */
+export function setUp(only = []) {
   install("all");
   const startedMs = performance.now();
   if (!isCompiled()) say("generating and compiling (half a minute the first time, seconds later)");
+  invalidateStaleOutput(`${root}scripts`);
   step(`${root}node_modules/.bin/tsc`, ["-b", "scripts"]);
   step(process.execPath, [`${root}scripts/dist/generate.js`]);
-  step(`${root}node_modules/.bin/tsc`, ["-b"]);
-  makePrograms();
+  const projects = withReferences([
+    ...only,
+    ...referencesOf(".").filter((project) => only.length === 0 || only.includes(project.replace(/\/src\/.*/, ""))),
+  ]);
+  for (const folder of packageFolders()) if (projects.has(folder)) invalidateStaleOutput(`${root}${folder}`);
+  step(`${root}node_modules/.bin/tsc`, ["-b", ...projects]);
+  if (only.length === 0) makePrograms();
   say(`generated and compiled (${secondsSince(startedMs)} s)`);
+}
+
+function referencesOf(project) {
+  const { references = [] } = JSON.parse(readFileSync(`${root}${project}/tsconfig.json`, "utf8"));
+  return references.map(({ path }) => join(project, path));
+}
+
+function withReferences(projects) {
+  const all = new Set(projects);
+  for (const project of all) for (const reference of referencesOf(project)) all.add(reference);
+  return all;
 }
 
 /** As much as a lab needs: no tests, no declarations, no check of types. A checkout that was compiled once goes on that way. */
@@ -138,5 +159,5 @@ export function step(command, args, options = {}) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   if (process.argv.includes("--to-run")) await setUpToRun();
-  else setUp();
+  else setUp(process.argv.slice(2));
 }

@@ -37,7 +37,12 @@ for (const program of ["qemu-system-x86_64", "busybox", "mkfs.ext4", "apt-get"])
 setUp();
 if (!existsSync(unpacked)) unpackKernel();
 const [release] = readdirSync(`${unpacked}/lib/modules`);
-const jest = [process.execPath, "node_modules/jest/bin/jest.js", "--selectProjects", "kernel", "--runInBand", "--ci"];
+const jest = [process.execPath, "node_modules/jest/bin/jest.js", "--runInBand", "--ci"];
+const packagesWithTests = readdirSync(`${root}packages`).filter(
+  (name) =>
+    existsSync(`${root}packages/${name}/src`) &&
+    readdirSync(`${root}packages/${name}/src`, { recursive: true }).some((file) => file.endsWith(".kernel.test.ts")),
+);
 const folder = mkdtempSync(`${tmpdir()}/lenj-kernel-`);
 try {
   writeFirstFiles(process.argv.length > 2 ? process.argv.slice(2) : jest);
@@ -88,6 +93,7 @@ mount -t sysfs sys /new/sys; mount -t cgroup2 cgroup2 /new/sys/fs/cgroup; mount 
 mount -t tmpfs run /new/run; mount --move /dev /new/dev; mount --move /proc /new/proc
 mkdir /new/dev/pts /new/dev/shm; mount -t devpts pts /new/dev/pts; mount -t tmpfs shm /new/dev/shm; ln -s /proc/self/fd /new/dev/fd
 export PATH=${quoted(`${process.env.PATH}:/lenj-bin`)} TMPDIR=/lenj-tmp HOME=/root
+export LENJ_TEST_BUILT=1 LENJ_TEST_KERNEL=${quoted(packagesWithTests.join(" "))}
 exec /bin/switch_root /new /bin/bash -c ${quoted(`ip link set lo up; ${inside}`)}
 `;
   writeFileSync(`${folder}/first/init`, init, { mode: 0o755 });

@@ -1,69 +1,116 @@
-// Jest runner: native Node ESM in forked workers, no vm contexts. jest-circus runs the tests (timeouts, hooks, each, retry, concurrent).
-import { fork } from "node:child_process";
+// A Jest runner that builds what the tests import, and then runs the compiled tests as native ES modules in forked workers.
+// Jest's own runner links every module again for each file, which takes fifteen times as long. jest-circus runs the tests.
+import { fork, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { relative } from "node:path";
+import { fileURLToPath } from "node:url";
+import { startOrderOf } from "../test/plan.mjs";
+
+const root = fileURLToPath(new URL("../../", import.meta.url));
+const projectOf = (test) => test.context.config.displayName.name;
 
 export default class NativeRunner {
+  isSerial = false;
+  #globalConfig;
+  #coverageDirectory;
+
   constructor(globalConfig) {
-    this.globalConfig = globalConfig;
-    this.isSerial = false;
+    this.#globalConfig = globalConfig;
   }
+
   async runTests(tests, watcher, onStart, onResult, onFailure) {
-    const queue = [...tests];
-    const n = Math.min(this.globalConfig.maxWorkers, queue.length);
-    await Promise.all(Array.from({ length: n }, (_, i) => this.#lane(i + 1, queue, watcher, onStart, onResult, onFailure)));
+    if (process.env.LENJ_TEST_BUILT !== "1") build(tests);
+    const coverage = this.#globalConfig.collectCoverage ? await import("./coverage.mjs") : undefined;
+    this.#coverageDirectory = coverage?.startCoverage();
+
+    // Coverage is known when the workers have exited, so one result waits to carry it.
+    let held;
+    const report = async (test, result) => {
+      const due = coverage === undefined ? { test, result } : held;
+      if (coverage !== undefined) held = { test, result };
+      if (due !== undefined) await onResult(due.test, due.result);
+    };
+    const queue = tests.toSorted((left, right) => startOrderOf(left.path) - startOrderOf(right.path));
+    const next = () => (watcher.isInterrupted() ? undefined : queue.shift());
+    const lanes = Math.min(this.#globalConfig.maxWorkers, queue.length);
+    await Promise.all(Array.from({ length: lanes }, (_, lane) => this.#runLane(lane + 1, next, onStart, report, onFailure)));
+
+    const v8Coverage = coverage?.collectCoverage(this.#coverageDirectory, this.#globalConfig, tests[0].context.config);
+    if (held !== undefined) await onResult(held.test, { ...held.result, v8Coverage });
   }
-  async #lane(id, queue, watcher, onStart, onResult, onFailure) {
-    let w;
-    for (let test = queue.shift(); test !== undefined && !watcher.isInterrupted(); test = queue.shift()) {
-      const isolate = /@jest-isolate/.test(readFileSync(test.path, "utf8").slice(0, 400));
-      if (isolate && w) {
-        await w.stop();
-        w = undefined;
+
+  /** A worker is reused for files of one project, unless a file begins with "@jest-isolate" or fails to load. */
+  async #runLane(id, next, onStart, onResult, onFailure) {
+    let worker;
+    let reusableFor;
+    for (let test = next(); test !== undefined; test = next()) {
+      const project = readFileSync(test.path, "utf8").slice(0, 400).includes("@jest-isolate") ? undefined : projectOf(test);
+      if (project === undefined || project !== reusableFor) {
+        await worker?.stop();
+        // Mutation tests replace modules, whose coverage would not match the sources.
+        worker = new Worker(id, projectOf(test) === "mutation" ? undefined : this.#coverageDirectory);
       }
-      w ??= this.#worker(id, test.context.config);
+      reusableFor = project;
       await onStart(test);
       try {
-        await onResult(test, await w.run(test.path));
-      } catch (e) {
-        await onFailure(test, { message: e.message, stack: e.stack });
-        // A worker in which a suite could not even be loaded is not used again, and must not keep the run alive.
-        await w.stop();
-        w = undefined;
-      }
-      if (isolate && w) {
-        await w.stop();
-        w = undefined;
+        await onResult(test, await worker.run({ path: test.path, config: test.context.config, globalConfig: this.#globalConfig }));
+      } catch ({ message, stack }) {
+        reusableFor = undefined;
+        await onFailure(test, { message, stack });
       }
     }
-    if (w) await w.stop();
+    await worker?.stop();
   }
-  #worker(id, config) {
-    const child = fork(new URL("./worker.mjs", import.meta.url), {
+}
+
+/** Unit tests need their packages and what those import. Other tests may start any program. */
+function build(tests) {
+  const isUnitOnly = tests.every((test) => projectOf(test) === "unit");
+  const packages = isUnitOnly ? new Set(tests.map(({ path }) => relative(root, path).replace(/\/src\/.*/, ""))) : [];
+  const { status, stdout } = spawnSync(process.execPath, [`${root}scripts/setup.mjs`, ...packages], {
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", "inherit"],
+    maxBuffer: Number.POSITIVE_INFINITY,
+  });
+  if (status !== 0) throw Object.assign(new Error(), { stack: `The build failed, so no test ran:\n${stdout}` });
+}
+
+class Worker {
+  #child;
+  #exited;
+  #graceMs;
+
+  constructor(id, coverageDirectory) {
+    this.#graceMs = coverageDirectory === undefined ? 500 : 60_000;
+    this.#child = fork(new URL("./worker.mjs", import.meta.url), {
       execArgv: ["--enable-source-maps"],
       serialization: "advanced",
-      // No lab of a test asks registries outside.
-      env: { ...process.env, NODE_ENV: process.env.NODE_ENV ?? "test", JEST_WORKER_ID: String(id), LENJ_PULL_THROUGH: "off" },
+      env: {
+        NODE_ENV: "test",
+        ...process.env,
+        JEST_WORKER_ID: String(id),
+        NODE_V8_COVERAGE: coverageDirectory,
+        // Labs of tests never contact outside registries.
+        LENJ_PULL_THROUGH: "off",
+      },
     });
-    let done;
-    child.on("message", (m) =>
-      m.error ? done?.reject(Object.assign(new Error(m.error.message), { stack: m.error.stack })) : done?.resolve(m.result),
-    );
-    child.on("exit", (code, sig) => done?.reject(new Error(`test worker exited (code ${code}, signal ${sig}) while running ${done.path}`)));
-    const { globalConfig } = this;
-    return {
-      run: (path) =>
-        new Promise((resolve, reject) => {
-          done = { resolve, reject, path };
-          child.send({ path, config, globalConfig });
-        }),
-      stop: () =>
-        new Promise((r) => {
-          done = undefined;
-          if (child.exitCode !== null || child.signalCode !== null) return r();
-          child.once("exit", r);
-          child.disconnect();
-          setTimeout(() => child.kill("SIGKILL"), 500).unref();
-        }),
-    };
+    this.#exited = once(this.#child, "exit");
+  }
+
+  /** Resolves with Jest's result for the file. */
+  async run(request) {
+    this.#child.send(request);
+    const crashed = this.#exited.then(([code, signal]) => [{ error: new Error(`The test worker exited with ${signal ?? code}`) }]);
+    const [{ error, result }] = await Promise.race([once(this.#child, "message"), crashed]);
+    if (error !== undefined) throw error;
+    return result;
+  }
+
+  async stop() {
+    if (this.#child.connected) this.#child.disconnect();
+    const timer = setTimeout(() => this.#child.kill("SIGKILL"), this.#graceMs);
+    await this.#exited;
+    clearTimeout(timer);
   }
 }

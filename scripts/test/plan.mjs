@@ -1,0 +1,26 @@
+// Which test files `npm test` runs, and in which order files start. Patterns are regular expressions on a file's path.
+
+/** The quick run: all unit tests, the integration tests that take seconds, and one lab. The rest belongs to `npm run test:full`. */
+export const quickFiles = [
+  String.raw`(?<!\.(int|e2e|mutation))\.test\.ts$`,
+  String.raw`/packages/(base|client|component-base|controller-manager|dns|envtest|etcd-client|grpc|proxy|scheduler|streaming)/src/.*\.int\.`,
+  String.raw`/packages/apiserver/src/(drivers|grpc)/.*\.int\.`,
+  String.raw`/packages/cluster/src/drivers/(endpoint|ingress|manifest-files|webhooks)\.int\.`,
+  String.raw`/packages/store/src/(client-flags|http|lock-election|store-cluster)\.int\.`,
+  String.raw`/packages/e2e/src/smoke\.e2e\.`,
+];
+
+/** Longest first, so that no worker is left alone with a long file at the end. Jest knows durations only from an earlier run. */
+const startOrder = [
+  /\/(lab|clients|(pretend|fake)-nodes)\.e2e\./,
+  /\/(install|grpc-clients|experiments|examples|state-directory)\.e2e\./,
+  /\/(failures|workloads|manual|leaders|hardships|faults|two-machines|node-groups|compact)\.e2e\./,
+  /\.e2e\./,
+  /\/(campaign|etcdctl|chaos|flood|cri-contract|snapshot-resume)\.int\./,
+  /\/(pod-fields|server|termination|store-failure|membership|data-directory|streams|store-cluster)\.int\./,
+  /\/packages\/simulator\/src\/.*simulation\.test\./,
+  /\.int\./,
+  /./,
+];
+
+export const startOrderOf = (path) => startOrder.findIndex((pattern) => pattern.test(path));
