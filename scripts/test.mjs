@@ -1,146 +1,133 @@
-// `npm test`: set up, install what the tests compare with where that is possible, run every suite, and sum up.
-// Closes with "N passed, N failed, N skipped". Arguments: names of suites (unit, int, e2e, mutation; default all), and parts of paths
-// of test files: `npm test packages/kubelet`, `npm test e2e rollout`.
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+// Builds, runs tests, and ends with "N passed, N failed, N skipped".
+//
+//   npm test                  The quick run (test/plan.mjs). It passes for any user and leaves nothing outside the checkout.
+//   npm test e2e rollout      The named suites (unit, int, e2e, mutation), and in them the files whose paths match.
+//   npm run test:full         Everything, or the same kind of selection. It installs system packages, and a skipped test fails it.
+//     --yes                   Do not ask before installing.
+//     --after REPORT          Count, and do not repeat, the files that passed without a skip in a quick run's dist/test/quick.json.
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
 import { setUp } from "./setup.mjs";
+import { quickFiles } from "./test/plan.mjs";
+import { formatSummary, resultOf, totalOf } from "./test/summary.mjs";
+import { installSystemPackages } from "./test/system-packages.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
+const jest = `${root}node_modules/jest/bin/jest.js`;
+const reports = `${root}dist/test`;
+/** Tests of processes spend much of their time waiting for elections, leases and probes. */
+const workersOfSuite = { unit: 2, int: 3, e2e: 2, mutation: 1 };
+const suiteOf = (path) => /\.(int|e2e|mutation)\.test\.ts$/.exec(path)?.[1] ?? "unit";
+const say = (text) => process.stdout.write(`[test] ${text}\n`);
 
-/** Programs that tests compare with or drive, and the Debian packages that bring them. */
-const debianPackages = {
-  ip: "iproute2",
-  nft: "nftables",
-  conntrack: "conntrack",
-  etcd: "etcd-server",
-  etcdctl: "etcd-client",
-  containerd: "containerd",
-  runc: "runc",
-  "/lib/systemd/systemd": "systemd",
-  "dbus-daemon": "dbus",
-  "/usr/lib/cni/bridge": "containernetworking-plugins",
-  dockerd: "docker.io",
-  "docker-compose": "docker-compose",
-  "mkfs.ext4": "e2fsprogs",
-  curl: "curl",
-  strace: "strace",
-  script: "bsdutils",
-  "/usr/lib/python3/dist-packages/grpc/__init__.py": "python3-grpcio",
-  busybox: "busybox-static",
-  openssl: "openssl",
-  h2load: "nghttp2-client",
-  chromium: "chromium",
-  "qemu-aarch64": "qemu-user",
-  "docker-registry": "docker-registry",
-  zstd: "zstd",
-};
+const { values: options, positionals } = readArguments();
+const isQuick = !options.full && positionals.length === 0;
+let interruption;
 
-/** Suites by cost. Tests of processes wait much of their time: for elections, leases and probes. */
-const suites = [
-  { name: "unit", workers: 2 },
-  { name: "int", workers: 3 },
-  { name: "e2e", workers: 2 },
-  { name: "mutation", workers: 1 },
-];
+mkdirSync(reports, { recursive: true });
+if (isQuick) setUpInsideCheckout();
+else setUp();
+if (options.full) await installSystemPackages(options.yes);
+const { results, leftOut = [] } = isQuick ? await runQuick() : await runSelection();
+const { passed, failed, skipped } = totalOf(results);
+if (options.full && skipped > 0) say("The full suite fails because tests were skipped.");
+process.stdout.write(formatSummary(results, leftOut));
+process.exitCode = failed > 0 || passed === 0 || (options.full && skipped > 0) ? 1 : 0;
 
-setUp();
-const isSuite = (word) => suites.some(({ name }) => name === word);
-const chosen = process.argv.slice(2).filter(isSuite);
-const paths = process.argv.slice(2).filter((word) => !isSuite(word));
-if (chosen.length === 0 || chosen.some((name) => name !== "unit")) installPeers();
-
-const total = { passed: 0, failed: 0, skipped: 0 };
-for (const suite of suites.filter(({ name }) => chosen.length === 0 || chosen.includes(name))) {
-  process.stdout.write(`\n[test] ${suite.name}\n`);
-  const found = runSuite(suite);
-  total.passed += found.passed;
-  total.failed += found.failed;
-  total.skipped += found.skipped;
-}
-process.stdout.write(`\n${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped\n`);
-// Where everything can be installed, a skipped test is one that nobody runs.
-const tooManySkipped = process.env.CI === "true" && total.skipped > 0;
-process.exit(total.failed > 0 || total.passed === 0 || tooManySkipped ? 1 : 0);
-
-function runSuite({ name, workers }) {
-  const folder = mkdtempSync(`${tmpdir()}/lenj-test-`);
-  const report = `${folder}/report.json`;
-  // Each worker has one lab for the end-to-end tests that need no special one; it is taken down here, whatever became of them.
-  const env = name === "e2e" ? { ...process.env, LENJ_E2E_STATE: folder } : process.env;
-  spawnSync(
-    process.execPath,
-    [
-      `${root}node_modules/jest/bin/jest.js`,
-      "--selectProjects",
-      name,
-      `--maxWorkers=${workers}`,
-      "--passWithNoTests",
-      "--json",
-      `--outputFile=${report}`,
-      ...(paths.length === 0 ? [] : ["--testPathPatterns", ...paths]),
-    ],
-    // The report also goes to standard output, where nobody wants it; people read standard error.
-    { cwd: root, stdio: ["ignore", "ignore", "inherit"], env },
-  );
-  for (const lab of readdirSync(folder).filter((entry) => entry.startsWith("lab-")))
-    spawnSync(process.execPath, [`${root}packages/cli/dist/main.js`, "--state", `${folder}/${lab}`, "down", "--purge"], {
-      stdio: "ignore",
-    });
+function readArguments() {
   try {
-    const result = JSON.parse(readFileSync(report, "utf8"));
-    for (const file of result.testResults) {
-      for (const test of file.assertionResults) if (test.status === "pending") process.stdout.write(`[test] skipped: ${test.fullName}\n`);
-    }
-    // A suite that could not even be loaded counts as one failure.
-    return {
-      passed: result.numPassedTests,
-      failed: result.numFailedTests + result.numRuntimeErrorTestSuites,
-      skipped: result.numPendingTests,
-    };
+    const flag = { type: "boolean" };
+    return parseArgs({ options: { full: flag, yes: flag, after: { type: "string" } }, allowPositionals: true });
   } catch (error) {
-    process.stdout.write(`[test] ${name}: no report: ${error.message}\n`);
-    return { passed: 0, failed: 1, skipped: 0 };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+    say(`${error.message.split(". ")[0]}. For Jest's own options, run \`npx jest\`.`);
+    process.exit(2);
   }
 }
 
-function installPeers() {
-  const isThere = (program) =>
-    spawnSync("sh", ["-c", `command -v ${program} || test -e ${program}`], {
-      env: { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` },
-    }).status === 0;
-  const missing = Object.entries(debianPackages).filter(([program]) => !isThere(program));
-  if (missing.length === 0) return;
-  if (process.getuid() !== 0 || !isThere("apt-get")) {
-    process.stdout.write(`[test] not installed, tests that need them are skipped: ${missing.map(([program]) => program).join(", ")}\n`);
-    return;
-  }
-  const packages = [...new Set(missing.map(([, name]) => name))];
-  process.stdout.write(`[test] installing ${packages.join(", ")}\n`);
-  withoutServices(() => {
-    const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
-    const apt = (...args) => spawnSync("apt-get", ["-qq", ...args], { stdio: ["ignore", "ignore", "inherit"], env }).status === 0;
-    if (!apt("update") || !apt("install", "--yes", "--no-install-recommends", ...packages))
-      process.stdout.write("[test] installing failed; tests that need them are skipped or fail\n");
+function setUpInsideCheckout() {
+  const cache = `${reports}/npm-cache`;
+  process.env.npm_config_cache = cache;
+  setUp();
+  rmSync(cache, { recursive: true, force: true });
+}
+
+/** All suites at once: the unit tests use the CPU while the others wait. */
+async function runQuick() {
+  const all = listFiles([]);
+  const files = quickFiles.flatMap((pattern) => {
+    const matching = all.filter((path) => new RegExp(pattern).test(`/${path}`));
+    if (matching.length === 0) throw new Error(`scripts/test/plan.mjs: no test file matches ${pattern}`);
+    return matching;
   });
+  const results = await runFiles("quick run", files, 3, (directory) => {
+    for (const name of ["home", "tmp"]) mkdirSync(`${directory}/${name}`);
+    const unset = Object.keys(process.env).filter((name) => /^(XDG_|LENJ_|KUBECONFIG$|DOCKER_CONFIG$)/.test(name));
+    return {
+      ...Object.fromEntries(unset.map((name) => [name, undefined])),
+      HOME: `${directory}/home`,
+      TMPDIR: `${directory}/tmp`,
+      LENJ_TEST_OFFLINE: "1",
+    };
+  });
+  writeFileSync(`${reports}/quick.json`, JSON.stringify(results));
+  return { results, leftOut: all.filter((path) => !files.includes(path)) };
 }
 
-/** Debian starts a package's services when it installs it, unless this file says no. */
-function withoutServices(install) {
-  const policy = "/usr/sbin/policy-rc.d";
-  let own = false;
-  try {
-    writeFileSync(policy, "#!/bin/sh\nexit 101\n", { mode: 0o755, flag: "wx" });
-    own = true;
-  } catch {
-    // Somebody else's policy stands.
+async function runSelection() {
+  const suites = positionals.filter((word) => Object.hasOwn(workersOfSuite, word));
+  const patterns = positionals.filter((word) => !suites.includes(word));
+  const selected = listFiles(patterns).filter((path) => suites.length === 0 || suites.includes(suiteOf(path)));
+  if (selected.length === 0) say(`No test file matches: ${positionals.join(" ")}`);
+  const earlier = options.after === undefined ? [] : JSON.parse(readFileSync(options.after, "utf8"));
+  const results = earlier.filter(({ path, failed, skipped }) => selected.includes(path) && failed + skipped.length === 0);
+  if (results.length > 0) say(`${results.length} files passed in the quick run and are not repeated`);
+  for (const [suite, workers] of Object.entries(workersOfSuite)) {
+    const files = selected.filter((file) => suiteOf(file) === suite && !results.some(({ path }) => path === file));
+    if (files.length > 0) results.push(...(await runFiles(suite, files, workers)));
   }
+  return { results };
+}
+
+function listFiles(patterns) {
+  const listed = execFileSync(process.execPath, [jest, "--listTests", "--json", ...patterns], { cwd: root, encoding: "utf8" });
+  return JSON.parse(listed).map((path) => relative(root, path));
+}
+
+/** Returns a result for every file; one that Jest did not report has failed. */
+async function runFiles(title, files, workers, environmentIn = () => ({})) {
+  say(`${title}: ${files.length} files`);
+  const directory = mkdtempSync(`${tmpdir()}/lenj-test-`);
+  const report = `${directory}/report.json`;
+  const env = { ...process.env, ...environmentIn(directory), LENJ_TEST_BUILT: "1", LENJ_E2E_STATE: directory };
   try {
-    install();
+    await runJest([`--maxWorkers=${workers}`, "--json", `--outputFile=${report}`, "--runTestsByPath", ...files], env);
+    const reported = existsSync(report) ? JSON.parse(readFileSync(report, "utf8")).testResults : [];
+    const missing = { status: "failed", assertionResults: [] };
+    return files.map((path) => resultOf(path, reported.find(({ name }) => relative(root, name) === path) ?? missing));
   } finally {
-    if (own) rmSync(policy, { force: true });
+    // The labs that the end-to-end tests of each worker share (packages/e2e/src/lab.ts).
+    for (const lab of readdirSync(directory).filter((entry) => entry.startsWith("lab-")))
+      spawnSync(process.execPath, [`${root}packages/cli/dist/main.js`, "--state", `${directory}/${lab}`, "down", "--purge"], { env });
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+    if (interruption !== undefined) process.kill(process.pid, interruption);
   }
+}
+
+/** A signal ends Jest first, so that the caller can clean up. */
+async function runJest(args, env) {
+  // Jest prints the JSON report to standard output, and what people read to standard error.
+  const child = spawn(process.execPath, [jest, ...args], { cwd: root, stdio: ["ignore", "ignore", "inherit"], env });
+  const interrupt = (signal) => {
+    interruption = signal;
+    child.kill(signal);
+  };
+  const signals = ["SIGINT", "SIGTERM", "SIGHUP"];
+  for (const signal of signals) process.on(signal, interrupt);
+  await once(child, "exit");
+  for (const signal of signals) process.off(signal, interrupt);
 }

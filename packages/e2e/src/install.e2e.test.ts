@@ -2,7 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { canRunLabs, repository } from "./lab.js";
+import { describeNeeding, itNeeding } from "@lenj/base/testing";
+import { e2eNeeds, repository } from "./lab.js";
 
 const test = (imports: string): string => `${imports}
 test("a pod runs", async () => {
@@ -15,7 +16,7 @@ test("a pod runs", async () => {
 }, 60_000);
 `;
 
-describe("an installed package", () => {
+describeNeeding(["downloads"], "an installed package", () => {
   let folder: string;
   const run = (command: string, ...args: string[]): string => {
     const { NODE_TEST_CONTEXT: _, JEST_WORKER_ID: __, NODE_ENV: ___, ...env } = process.env;
@@ -81,7 +82,8 @@ describe("an installed package", () => {
     }
   }, 600_000);
 
-  (canRunLabs ? it : it.skip)(
+  itNeeding(
+    [...e2eNeeds, "curl"],
     "brings a lab up, in which a pod runs",
     () => {
       const lenj = (...args: string[]): string => run("npx", "lenj", ...args);

@@ -1,8 +1,11 @@
 // Drives a lab as a user does: by the `lenj` command and kubectl, and waits for conditions instead of time.
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
+import { describeNeeding, eventually, labNeeds, type Need } from "@lenj/base/testing";
+
+export { eventually };
 
 export const repository = fileURLToPath(new URL("../../../", import.meta.url));
 export const lenjProgram = `${repository}packages/cli/dist/main.js`;
@@ -67,8 +70,8 @@ function findKubectl(): string {
 
 const kubectlProgram = findKubectl();
 
-/** True where labs can run: the end-to-end tests need root and namespaces. */
-export const canRunLabs = process.getuid?.() === 0 && spawnSync("unshare", ["--net", "--pid", "--mount", "--fork", "true"]).status === 0;
+/** What most end-to-end tests need. */
+export const e2eNeeds: readonly Need[] = ["root", ...labNeeds, "kubectl"];
 
 /** Set when a file is run alone: then it takes the lab down itself. */
 let sharedInThisFile: { readonly lab: Lab; readonly state: string } | undefined;
@@ -175,24 +178,6 @@ export class Lab {
   }
 }
 
-/** Asks again and again until `probe` gives a value. Rejects with the last error, or what was waited for, after `timeoutMs`. */
-export async function eventually<T>(what: string, probe: () => Promise<T | undefined | false>, timeoutMs = 60_000): Promise<T> {
-  const deadlineMs = performance.now() + timeoutMs;
-  let last: unknown;
-  for (;;) {
-    try {
-      const found = await probe();
-      if (found !== undefined && found !== false) return found;
-      last = undefined;
-    } catch (error) {
-      last = error;
-    }
-    if (performance.now() > deadlineMs)
-      throw new Error(`Waited ${timeoutMs} ms for ${what}${last === undefined ? "" : `: ${String(last)}`}`, { cause: last });
-    await new Promise((resolve) => setTimeout(resolve, 200));
-  }
-}
-
 /** Ends a child and waits for it. */
 export async function stop(child: ChildProcess, signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
@@ -201,15 +186,17 @@ export async function stop(child: ChildProcess, signal: NodeJS.Signals = "SIGKIL
   await ended;
 }
 
-/** `describe` where labs can run, else skipped by name; in CI nothing is skipped. */
-export function describeLab(name: string, body: () => void): void {
-  (canRunLabs || process.env["CI"] === "true" ? describe : describe.skip)(name, () => {
+/** `describe` for tests of a lab, skipped unless the host has `e2eNeeds` and `moreNeeds`. */
+export function describeLab(name: string, body: () => void, moreNeeds: readonly Need[] = []): void {
+  describeNeeding([...e2eNeeds, ...moreNeeds], name, () => {
     body();
     // Hooks run in the order of their registration: the file's own, which still need the lab, come first.
     afterAll(async () => {
       if (sharedInThisFile === undefined) return;
-      await sharedInThisFile.lab.down();
-      rmSync(sharedInThisFile.state, { recursive: true, force: true });
+      const { lab, state } = sharedInThisFile;
+      sharedInThisFile = undefined;
+      await lab.down();
+      rmSync(state, { recursive: true, force: true });
     }, 60_000);
   });
 }

@@ -57,6 +57,7 @@ const requirements = () =>
     ip: programs("ip", "iproute2"),
     java: programs("java mvn", "default-jdk-headless", "maven"),
     kubectl: programs("kubectl"),
+    llvm: programs("llvm-mc llvm-objcopy", "llvm"),
     nft: programs("nft", "nftables"),
     openssl: programs("openssl", "openssl"),
     procps: programs("ps pgrep", "procps"),

@@ -1,0 +1,47 @@
+// What a run prints at its end. A file's result is { path, passed, failed, skipped: [reason, ...] }.
+
+const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
+const shortName = (path) => path.replace(/^packages\/|\.test\.ts$/g, "").replace("/src/", "/");
+
+/** From an entry of `testResults` in the report of `jest --json`. */
+export function resultOf(path, { status, assertionResults: tests }) {
+  const withStatus = (wanted) => tests.filter((test) => test.status === wanted);
+  return {
+    path,
+    passed: withStatus("passed").length,
+    // A file that did not load, or that failed outside its tests, counts as one failure.
+    failed: withStatus("failed").length || Number(status === "failed"),
+    // describeNeeding() and itNeeding() put the reason into the name.
+    skipped: withStatus("pending").map(({ fullName }) => /\[(needs [^\]]+)\]/.exec(fullName)?.[1] ?? "no reason given"),
+  };
+}
+
+export function totalOf(results) {
+  const sum = (each) => results.reduce((total, result) => total + each(result), 0);
+  return { passed: sum(({ passed }) => passed), failed: sum(({ failed }) => failed), skipped: sum(({ skipped }) => skipped.length) };
+}
+
+/** `leftOut`: the paths that only the full suite runs. The last line is always "N passed, N failed, N skipped". */
+export function formatSummary(results, leftOut) {
+  const skips = results.flatMap(({ path, skipped }) => skipped.map((reason) => [reason, shortName(path)]));
+  const failures = results.filter(({ failed }) => failed > 0);
+  const { passed, failed, skipped } = totalOf(results);
+  const sections = {
+    "Only `npm run test:full` runs:": group(leftOut.map((path) => [/(\w+)\.test\.ts$/.exec(path)[1], path.split("/")[1]])).map(
+      ([suite, packages]) => `${count(packages.length, `${suite} file`)} in ${[...new Set(packages)].join(", ")}`,
+    ),
+    "Skipped:": group(skips).map(([reason, files]) => `${reason}: ${count(files.length, "test")} in ${[...new Set(files)].join(", ")}`),
+    "Failed:": failures.map(({ path, failed }) => `${count(failed, "test")} in ${path}`),
+  };
+  const lines = Object.entries(sections).flatMap(([title, items]) => (items.length === 0 ? [] : ["", title, ...items.map(indent)]));
+  return [...lines, "", `${passed} passed, ${failed} failed, ${skipped} skipped`, ""].join("\n");
+}
+
+const indent = (line) => `  ${line}`;
+
+/** [key, value] pairs as sorted [key, values] pairs. */
+function group(pairs) {
+  const groups = new Map();
+  for (const [key, value] of pairs.toSorted()) groups.set(key, [...(groups.get(key) ?? []), value]);
+  return [...groups];
+}
