@@ -18,7 +18,9 @@ const parts = [
   {
     name: "wire",
     inputs: [
-      ...["etcd", "raft", "cri", "lenj/api", "lenj/typed", "grpc", "kms", "plugins"].map((folder) => `proto/${folder}`),
+      ...["etcd", "raft", "cri", "lenj/api", "lenj/lab", "lenj/typed", "supervisor", "grpc", "kms", "plugins"].map(
+        (folder) => `proto/${folder}`,
+      ),
       ...["buf.yaml", "buf.gen.yaml", "scripts/dist/generate.js"],
     ],
     run: generateWire,
@@ -59,8 +61,7 @@ function generateDescriptors(target: string): void {
   const image = buf([
     "build",
     ...paths,
-    "--exclude-path",
-    "proto/lenj/typed",
+    ...["proto/lenj/typed", "proto/lenj/lab"].flatMap((path) => ["--exclude-path", path]),
     "--as-file-descriptor-set",
     "--exclude-source-info",
     "-o",

@@ -1,7 +1,8 @@
 // What runs a lab: namespaces, Compose or one process. A backend only injects and clears. LabService (api/lab-service.ts) adds
-// validation, IDs, durations, sessions and events, and refuses whatever the backend does not declare. contract.ts tests every backend.
+// validation, IDs, durations, sessions and events, and refuses whatever the backend does not declare. testing/contract.ts tests every backend.
 import type { Fault, FaultType } from "@lenj/faults";
 import type { BackendName, LabStatus } from "../api/control.js";
+import { messageOf } from "../api/errors.js";
 import type { LabOperations, ObjectReference } from "../api/lab-client.js";
 
 export interface LabBackend {
@@ -34,4 +35,13 @@ export interface FaultHandler<T extends FaultType> {
   clear(fault: Fault<T>): Promise<void>;
   /** False once something else has ended the fault, such as `resume` or a restart of its target. Default: true until it is cleared. */
   isActive?(fault: Fault<T>): boolean | Promise<boolean>;
+}
+
+/** An injection failed halfway. The lab clears the fault to remove what it left behind. */
+export class PartialChangeError extends Error {
+  override readonly name = "PartialChangeError";
+
+  constructor(cause: unknown) {
+    super(messageOf(cause), { cause });
+  }
 }

@@ -1,0 +1,207 @@
+// The lab API on any backend: validates requests, refuses what the backend does not declare, keeps faults and records events.
+import type { Clock } from "@lenj/base";
+import {
+  describeCleared,
+  describeFault,
+  durationMsMax,
+  type Fault,
+  type FaultType,
+  faultDescriptors,
+  faultTypes,
+  isLasting,
+  parametersOf,
+  settingOf,
+  toFault,
+  withDuration,
+} from "@lenj/faults";
+import type { FaultHandler, LabBackend } from "../backends/backend.js";
+import type { EventFeed } from "../events/event-feed.js";
+import type { ActiveFault, LabStatus } from "./control.js";
+import { LabError, messageOf, unknownName } from "./errors.js";
+import { type Effect, FaultKeeper } from "./fault-keeper.js";
+import type {
+  Capabilities,
+  Change,
+  EventOptions,
+  FaultSelector,
+  Injected,
+  InjectOptions,
+  LabClient,
+  LabEvent,
+  LabOperations,
+  LabSession,
+  ObjectReference,
+} from "./lab-client.js";
+
+export class LabService implements LabClient {
+  readonly #keeper: FaultKeeper;
+  readonly #events: EventFeed;
+
+  constructor(
+    readonly backend: LabBackend,
+    { clock, events }: { readonly clock: Clock; readonly events: EventFeed },
+  ) {
+    this.#events = events;
+    this.#keeper = new FaultKeeper(clock, (change) => this.#record(change));
+  }
+
+  async status(): Promise<LabStatus> {
+    const [status, faults] = await Promise.all([this.backend.status(), this.faults()]);
+    return { ...status, backend: this.backend.name, faults, failedUndos: this.#keeper.failures };
+  }
+
+  async capabilities(): Promise<Capabilities> {
+    const { name, operations } = this.backend;
+    const faults = await Promise.all(this.#supported().map(async (type) => [type, await this.#handlerOf(type).targets()] as const));
+    return { backend: name, faults: Object.fromEntries(faults), operations: Object.keys(operations) as (keyof LabOperations)[] };
+  }
+
+  events(options?: EventOptions): AsyncIterable<LabEvent> {
+    return this.#events.read(options);
+  }
+
+  async inject(given: Fault, { dryRun, ...lifetime }: InjectOptions & { readonly session?: string } = {}): Promise<Injected> {
+    const { durationMs } = lifetime;
+    const fault = validate(given, durationMs);
+    const handler = this.#handlerOf(fault.type);
+    await handler.check?.(fault);
+    checkTargets(fault, await handler.targets());
+    const change = {
+      subject: fault.target,
+      text: describeFault(fault) + (durationMs === undefined ? "" : ` (for ${durationMs / 1_000} s)`),
+    };
+    if (dryRun === true) return change;
+    if (!isLasting(fault)) {
+      await handler.inject(fault);
+      await this.#keeper.prune();
+      return this.#record(change);
+    }
+    // Before, too: a fault that has ended unnoticed must not count as overlapping with this one.
+    await this.#keeper.prune();
+    return { id: await this.#keeper.apply(effectOf(fault, handler), lifetime), ...this.#record(change) };
+  }
+
+  async faults(): Promise<ActiveFault[]> {
+    await this.#keeper.prune();
+    return this.#keeper.faults;
+  }
+
+  async clear({ ids, types, target }: FaultSelector): Promise<Change[]> {
+    const active = await this.faults();
+    const unknown = ids?.find((id) => !active.some((one) => one.id === id));
+    if (unknown !== undefined)
+      throw new LabError("NOT_FOUND", `No active fault has the ID ${JSON.stringify(unknown)}. \`lenj faults\` lists them.`);
+    const selected = active.filter(
+      ({ id, fault }) => (ids?.includes(id) ?? true) && (types?.includes(fault.type) ?? true) && (target ?? fault.target) === fault.target,
+    );
+    return await this.#keeper.clear(selected.map(({ id }) => id));
+  }
+
+  async openSession(): Promise<LabSession> {
+    const session = this.#keeper.openSession();
+    return {
+      id: session,
+      inject: (fault, options) => this.inject(fault, { ...options, session }),
+      own: (object) => this.own(session, object),
+      close: () => this.closeSession(session),
+    };
+  }
+
+  closeSession(session: string): Promise<void> {
+    return this.#keeper.endSession(session);
+  }
+
+  async own(session: string, object: ObjectReference): Promise<void> {
+    if (object.uid === "") throw new LabError("INVALID_ARGUMENT", "The object's uid is missing");
+    const name = `${object.resource}/${object.name}`;
+    const created = { subject: "experiment", text: `created ${name}` };
+    const clear = (): Promise<void> => this.backend.deleteObject(object);
+    await this.#keeper.apply(
+      { ...created, setting: object.uid, clearedText: `deleted ${name}`, apply: async () => {}, clear },
+      { session },
+    );
+    this.#record(created);
+  }
+
+  readonly resume: LabOperations["resume"] = (target) => this.#change(() => this.#operation("resume")(target));
+  readonly start: LabOperations["start"] = (target) => this.#change(() => this.#operation("start")(target));
+  readonly replace: LabOperations["replace"] = (target) => this.#change(() => this.#operation("replace")(target));
+  readonly powerOn: LabOperations["powerOn"] = (node) => this.#change(() => this.#operation("powerOn")(node));
+  readonly heal: LabOperations["heal"] = (host, other) => this.#change(() => this.#operation("heal")(host, other));
+  readonly scale: LabOperations["scale"] = (nodes) => this.#change(() => this.#operation("scale")(nodes));
+  readonly saveSnapshot: LabOperations["saveSnapshot"] = async (name) => this.#operation("saveSnapshot")(name);
+  readonly listSnapshots: LabOperations["listSnapshots"] = async () => this.#operation("listSnapshots")();
+  readonly deleteSnapshot: LabOperations["deleteSnapshot"] = async (name) => this.#operation("deleteSnapshot")(name);
+  readonly flows: LabOperations["flows"] = async () => this.#operation("flows")();
+  readonly openServiceProxy: LabOperations["openServiceProxy"] = async () => this.#operation("openServiceProxy")();
+
+  close(): void {
+    this.#keeper.close();
+  }
+
+  #supported(): FaultType[] {
+    return faultTypes.filter((type) => this.backend.faults[type] !== undefined);
+  }
+
+  #handlerOf<T extends FaultType>(type: T): FaultHandler<T> {
+    return this.backend.faults[type] ?? this.#refuse(`the ${type} fault`, this.#supported());
+  }
+
+  #operation<Name extends keyof LabOperations>(name: Name): LabOperations[Name] {
+    const { operations } = this.backend;
+    return (operations[name] as LabOperations[Name] | undefined) ?? this.#refuse(`the ${name} operation`, Object.keys(operations));
+  }
+
+  #refuse(what: string, supported: readonly string[]): never {
+    throw new LabError(
+      "UNIMPLEMENTED",
+      `The ${this.backend.name} backend does not support ${what}. It supports ${supported.join(", ") || "none"}.`,
+    );
+  }
+
+  /** An operation may end faults. */
+  async #change(operate: () => Promise<Change>): Promise<Change> {
+    const change = await operate();
+    await this.#keeper.prune();
+    return this.#record(change);
+  }
+
+  #record(change: Change): Change {
+    this.#events.add(change.subject, change.text);
+    return change;
+  }
+}
+
+function validate(given: Fault, durationMs: number | undefined): Fault {
+  try {
+    const fault = toFault(given);
+    if (durationMs === undefined) return fault;
+    if (!(durationMs > 0 && durationMs <= durationMsMax)) throw new Error("The duration of a fault must be above 0 and at most 576h");
+    if (!isLasting(withDuration(fault))) throw new Error(`A ${fault.type} ends by itself, so it cannot have a duration`);
+    return withDuration(fault);
+  } catch (error) {
+    throw new LabError("INVALID_ARGUMENT", messageOf(error));
+  }
+}
+
+function checkTargets(fault: Fault, targets: readonly string[]): void {
+  const hostFields = parametersOf(fault.type).flatMap(({ field, unit }) => (unit === "host" ? [field] : []));
+  for (const [field, name] of Object.entries(fault))
+    if ((field === "target" || hostFields.includes(field)) && !targets.includes(String(name)))
+      throw unknownName(faultDescriptors[fault.type].target, String(name), targets);
+}
+
+function effectOf(fault: Fault, handler: FaultHandler<FaultType>): Effect {
+  const { terminates, parameters } = faultDescriptors[fault.type];
+  return {
+    fault,
+    subject: fault.target,
+    text: describeFault(fault),
+    clearedText: describeCleared(fault),
+    setting: settingOf(fault),
+    apply: () => handler.inject(fault),
+    clear: () => handler.clear(fault),
+    isActive: () => handler.isActive?.(fault) ?? true,
+    isRepeatable: terminates !== true && Object.keys(parameters).length > 0,
+  };
+}
