@@ -4,9 +4,10 @@ import { createHash, type Hash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
+import { encodePause } from "@lenj/syscalls";
+import { architecture as hostArchitecture } from "@lenj/syscalls/spawn";
 import { type Pack, pack } from "tar-stream";
 import { type Descriptor, type ImageStore, type Manifest, mediaTypes } from "./image-store.js";
-import { pauseExecutable } from "./pause-elf.js";
 import { type ProgramFiles, readStoreProgram } from "./store-program.js";
 
 export const pauseImage = "lenj.local/pause:1";
@@ -84,7 +85,8 @@ export async function ensureBuiltInImages(store: ImageStore): Promise<string[]> 
 async function ensurePause(store: ImageStore): Promise<string[]> {
   const names = store.names();
   if (pauseAliases.every((name) => names[name] !== undefined)) return [];
-  const image = await buildImage(store, [await layerOf(store, (tar) => addFile(tar, "pause", pauseExecutable(), 0o755))], {
+  const pause = Buffer.from(encodePause(hostArchitecture()));
+  const image = await buildImage(store, [await layerOf(store, (tar) => addFile(tar, "pause", pause, 0o755))], {
     Entrypoint: ["/pause"],
   });
   for (const name of pauseAliases) store.setName(name, image);
