@@ -34,33 +34,47 @@ export const hashLogin = ({ username, password }: PodCredentials): string =>
 
 export class PullRequestQueue {
   readonly #pending = new Map<string, (result: PullResult) => void>();
-  #helper: ServerResponse | undefined;
+  #send: ((request: PullRequest & { id: string }) => void) | undefined;
   #count = 0;
+
+  /** Sends all further requests to a helper. Returns the function that detaches it, which fails the pending pulls. */
+  attach(send: (request: PullRequest & { id: string }) => void): () => void {
+    this.#send = send;
+    return () => {
+      if (this.#send !== send) return;
+      this.#send = undefined;
+      for (const id of this.#pending.keys()) this.resolve(id, { failure: "failed", message: "the lab's image helper has exited" });
+    };
+  }
+
+  /** Completes a request with the helper's result. */
+  resolve(id: string, result: PullResult): void {
+    this.#pending.get(id)?.(result);
+    this.#pending.delete(id);
+  }
 
   /** The helper reads requests from `response`, one JSON object with an `id` on each line, for as long as the lab runs. */
   serve(response: ServerResponse): void {
-    this.#helper = response.writeHead(200, { "content-type": "application/x-ndjson" });
-    response.flushHeaders();
-    response.once("close", () => {
-      if (this.#helper !== response) return;
-      this.#helper = undefined;
-      for (const resolve of this.#pending.values()) resolve({ failure: "failed", message: "the lab's image helper has exited" });
-      this.#pending.clear();
-    });
+    response.writeHead(200, { "content-type": "application/x-ndjson" }).flushHeaders();
+    response.once(
+      "close",
+      this.attach((request) => response.write(`${JSON.stringify(request)}\n`)),
+    );
   }
 
   async want(request: PullRequest): Promise<PullResult> {
-    const helper = this.#helper;
-    if (helper === undefined) return { failure: "disabled", message: "" };
+    const send = this.#send;
+    if (send === undefined) return { failure: "disabled", message: "" };
     if (this.#pending.size >= pendingMax) return { failure: "failed", message: `the lab is already running ${pendingMax} pulls` };
     const id = String(++this.#count);
-    helper.write(`${JSON.stringify({ id, ...request })}\n`);
-    return new Promise((resolve) => this.#pending.set(id, resolve));
+    return new Promise((resolve) => {
+      this.#pending.set(id, resolve);
+      send({ id, ...request });
+    });
   }
 
   /** `result` is a PullResult as JSON. */
   answer(id: string, result: string | undefined): void {
-    this.#pending.get(id)?.(JSON.parse(result ?? "") as PullResult);
-    this.#pending.delete(id);
+    this.resolve(id, JSON.parse(result ?? "") as PullResult);
   }
 }

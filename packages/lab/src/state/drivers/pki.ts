@@ -91,6 +91,7 @@ function leaves(config: LabConfig): Leaf[] {
       ],
       usages: ["server"],
     },
+    { file: "lab-api", authority: "cluster", commonName: "lenj-lab-api", ...local, usages: ["server"] },
     { file: "front-proxy-client", authority: "frontProxy", commonName: "front-proxy-client", usages: ["client"] },
     client("apiserver-kubelet-client", "kube-apiserver-kubelet-client", "system:masters"),
     client("admin", "kubernetes-admin", "system:masters"),
