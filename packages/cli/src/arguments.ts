@@ -80,10 +80,12 @@ export function parseIPFamilies(text: string): IPFamily[] {
   return text.split(",") as IPFamily[];
 }
 
-export function parseRuntime(text: string): string {
-  if (text !== "embedded" && text !== "containerd") throw new InvalidArgumentError("Must be embedded or containerd.");
-  return text;
-}
+export const oneOf =
+  (...choices: string[]) =>
+  (text: string): string => {
+    if (!choices.includes(text)) throw new InvalidArgumentError(`Must be ${choices.join(" or ")}.`);
+    return text;
+  };
 
 export function parseSeconds(text: string): number {
   const seconds = (readDurationMs(text) ?? -1) / 1_000;

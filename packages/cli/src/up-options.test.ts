@@ -23,6 +23,7 @@ const everything: UpFlags = {
   publish: [{ port: 8080, target: { nodePort: 30_080 } }],
   ipFamilies: ["ipv4", "ipv6"],
   egress: true,
+  grpcDriver: "grpc-js",
   clock: 60,
 };
 
@@ -50,6 +51,7 @@ describe("the configuration of a lab", () => {
       published: everything.publish,
       hasIPv6: true,
       hasOutside: true,
+      grpcDriver: "grpc-js",
       clock: { rate: 60, sinceMs: host.nowMs },
     }));
 

@@ -29,6 +29,7 @@ export interface UpFlags extends ClockOptions {
   readonly publish?: readonly PublishedPort[];
   readonly ipFamilies?: readonly IPFamily[];
   readonly egress?: boolean;
+  readonly grpcDriver?: LabConfig["grpcDriver"];
 }
 
 export interface UpHost extends HostCapacity {
@@ -62,6 +63,7 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["clock", isOtherClock(flags, config.clock), false, describeClock(config.clock)],
     ["compact", flags.compact, config.isCompact ?? false],
     ["egress", flags.egress, config.hasOutside ?? false],
+    ["grpc-driver", flags.grpcDriver, config.grpcDriver],
     ["pull-through", flags.pullThrough, config.pullThrough ?? true],
     ["eviction-after", flags.evictionAfter, config.evictionAfterSeconds],
     ["publish", flags.publish?.map(formatPublishedPort).join(), published.map(formatPublishedPort).join()],
@@ -114,6 +116,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     groupNodes: realGroups.length === 0 ? undefined : keptNodes(last?.groupNodes ?? [], realGroups),
     isCompact: isCompact || undefined,
     hasIPv6: (flags.ipFamilies?.includes("ipv6") ?? last?.hasIPv6) || undefined,
+    grpcDriver: flags.grpcDriver ?? last?.grpcDriver,
     joinAddress: last?.joinAddress,
   });
   if (config.clock !== undefined && flags.containerRuntime === "containerd")

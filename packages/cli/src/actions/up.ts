@@ -3,6 +3,7 @@ import type { AddressInfo, Server } from "node:net";
 import { availableParallelism, totalmem } from "node:os";
 import { SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
+import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import { ensureBuiltInImages } from "@lenj/images/build";
 import { ImageStore } from "@lenj/images/store";
 import { ControlClient } from "@lenj/lab/api/drivers/control-client";
@@ -70,6 +71,8 @@ export async function up(options: UpFlags & { readonly state: string }): Promise
     say(
       `starting ${groupByProcess(planTopology(lab.config, lab.paths).processes).length} processes (a few seconds, longer on a busy host)`,
     );
+    // Every process of the lab inherits the variable.
+    if (config.grpcDriver !== undefined) process.env[grpcDriverVariable] = config.grpcDriver;
     if (lab.config.hasOutside === true) writeResolvConf(lab.paths);
     await enterWorld(lab, listeners);
     if (lab.config.hasOutside === true) await openOutside(lab);

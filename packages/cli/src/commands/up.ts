@@ -2,6 +2,7 @@ import { importBundled } from "@lenj/base/programs";
 import type { Command } from "commander";
 import {
   integerIn,
+  oneOf,
   parseBytes,
   parseCPUs,
   parseGroups,
@@ -12,7 +13,6 @@ import {
   parsePublished,
   parseRate,
   parseReplicas,
-  parseRuntime,
   parseSeconds,
   parseTimeMs,
 } from "../arguments.js";
@@ -56,7 +56,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     )
     .option("--no-compact", "run each component in its own process (default)")
     .optionsGroup("Nodes:")
-    .option("--container-runtime <name>", "container runtime: embedded or containerd (default: embedded)", parseRuntime)
+    .option("--container-runtime <name>", "container runtime: embedded or containerd (default: embedded)", oneOf("embedded", "containerd"))
     .option("--node-cpus <quantity>", "CPU limit of each node, such as 2 or 500m (default: the host's CPUs)", parseCPUs)
     .option("--node-memory <quantity>", "memory limit of each node, such as 2Gi (default: the host's memory)", parseNodeMemory)
     .option(
@@ -85,6 +85,11 @@ export function addUp(program: Command, context: ProgramContext): void {
     )
     .option("--egress", "allow outbound connections from pods and nodes, with NAT through the host and the host's DNS servers; needs root")
     .option("--no-egress", "disable outbound network access (default)")
+    .option(
+      "--grpc-driver <name>",
+      "gRPC transport of all components: lean (Lenj's own) or grpc-js (default: $LENJ_GRPC_DRIVER, or each component's default)",
+      oneOf("lean", "grpc-js"),
+    )
     .optionsGroup("Clock:")
     .option(
       "--clock <rate>",

@@ -47,6 +47,8 @@ export interface LabConfig {
   readonly hasIPv6?: true;
   /** Pods and nodes reach what the machine reaches. */
   readonly hasOutside?: true;
+  /** The gRPC transport of all components. Undefined: the default of each. */
+  readonly grpcDriver?: "lean" | "grpc-js";
   /** Components share processes. */
   readonly isCompact?: true;
   /** Where other machines find this lab, to join it. */
