@@ -1,13 +1,14 @@
-// The processes of a real control plane without sockets: each started and ended on its own, or one of each together.
+// The real api-server, controller-manager and scheduler without sockets: each on its own, or one of each together.
 //
-// Owns:  every part it makes; close() ends them, those who write first.
-// Not:   the store, clients' ways to the api-server (see whoever starts a process).
+// Owns:  every component that it starts; close() stops the clients before the api-server.
+// Not:   the store.
 import { builtinResources } from "@lenj/api";
 import { type APIServer, type APIServerSettings, createAPIServer, parseIPRange, parsePortRange } from "@lenj/apiserver/assembly";
+import { StorageError } from "@lenj/apiserver/core";
 import { createInProcessClient, createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import { WebhookClient } from "@lenj/apiserver/webhook-client";
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
-import type { ApiClient, DiscoveryClient } from "@lenj/client";
+import { type ApiClient, type DiscoveryClient, unavailableError } from "@lenj/client";
 import { HealthChecks } from "@lenj/component-base";
 import {
   type ControllerManagerConfig,
@@ -20,6 +21,10 @@ import { type LeaderElectorOptions, LeadersClient, noQueueMetrics, runAsLeader }
 import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { createScheduler } from "@lenj/scheduler/assembly";
 import { Registry } from "prom-client";
+import { Component } from "./faults/component.js";
+import { Host } from "./faults/host.js";
+import { Network } from "./faults/network.js";
+import { relayStorage } from "./simulation/relay-storage.js";
 
 export interface ProcessPorts {
   readonly clock: Clock;
@@ -29,7 +34,7 @@ export interface ProcessPorts {
 
 export interface ServerPorts extends ProcessPorts {
   readonly storage: APIServerSettings["storage"];
-  /** Its own among the api-servers of a cluster. */
+  /** The advertise address; unique among the api-servers of a cluster. */
   readonly address?: string;
 }
 
@@ -42,7 +47,7 @@ export interface ControllerPorts extends ProcessPorts {
 }
 
 export interface ControlProcess {
-  /** Resolves when it cannot go on. */
+  /** Resolves if it cannot continue. */
   readonly failed: Promise<Error>;
   close(): Promise<void>;
 }
@@ -53,31 +58,79 @@ export interface ControlPlane extends ControlProcess {
   clientOf(user: string): ApiClient;
 }
 
+export interface FaultyControlPlane extends ControlPlane {
+  /** The api-server is the first. */
+  readonly components: readonly Component[];
+  readonly network: Network<APIServer>;
+  /** The host of the test's own clients. Only faults of the api-server affect it. */
+  readonly outside: Host;
+  clientOf(user: string, host?: Host): ApiClient;
+}
+
 const port = 6443;
 /** Read once, however many api-servers a process starts. */
 let schemaTable: ReturnType<typeof loadSchemaTable> | undefined;
 const administrators = ["system:masters", "system:authenticated"];
 
-/** One process of each kind, none of which is ever lost. */
-export async function startControlPlane(ports: ServerPorts): Promise<ControlPlane> {
-  const server = await startAPIServer(ports);
-  const clientOf = (user: string): ApiClient => clientFor(server, user);
-  const discovery = createInProcessDiscovery(server);
-  const controllers = startControllers({ ...ports, client: clientOf("kube-controller-manager"), discovery });
-  const scheduler = startScheduler({ ...ports, client: clientOf("kube-scheduler") });
+/** Starts one component of each kind. The clients of `clientOf` reconnect when the api-server restarts. */
+export async function startControlPlane(ports: ServerPorts): Promise<FaultyControlPlane> {
+  const apiServer: Component<APIServer> = new Component("apiserver", ports.clock, ({ clock }, killed) => {
+    killed.addEventListener("abort", () => network.resetConnections());
+    return startAPIServer({ ...ports, clock, storage: readOnlyOnceKilled(ports.storage, killed) });
+  });
+  const network = new Network(apiServer);
+  const outside = new Host("outside", ports.clock);
+  const clientOf = (user: string, host = outside, killed?: AbortSignal): ApiClient => {
+    const clients = new WeakMap<APIServer, ApiClient>();
+    const directClient = (server: APIServer): ApiClient => {
+      const client = clients.get(server) ?? clientFor(server, user);
+      clients.set(server, client);
+      return client;
+    };
+    return network.client(host, directClient, killed);
+  };
+  const components = [
+    apiServer,
+    new Component("controller-manager", ports.clock, (host, killed) =>
+      startControllers({
+        ...ports,
+        clock: host.clock,
+        client: clientOf("kube-controller-manager", host, killed),
+        discovery: { discover: () => network.call(host, (server) => createInProcessDiscovery(server).discover(), { killed }) },
+      }),
+    ),
+    new Component("scheduler", ports.clock, (host, killed) =>
+      startScheduler({ ...ports, clock: host.clock, client: clientOf("kube-scheduler", host, killed) }),
+    ),
+  ];
+  for (const component of components) await component.start();
   return {
-    server,
-    failed: Promise.race([server.failed, controllers.failed, scheduler.failed]),
+    get server() {
+      if (apiServer.running === undefined) throw unavailableError("connect: connection refused");
+      return apiServer.running;
+    },
+    failed: Promise.race(components.map(({ failed }) => failed)),
+    components,
+    network,
+    outside,
     clientOf,
     close: async () => {
-      await scheduler.close();
-      await controllers.close();
-      await server.close();
+      for (const component of components.toReversed()) await component.close();
     },
   };
 }
 
-/** Everybody is an administrator: whoever is in the process has the key to everything in it. */
+function readOnlyOnceKilled(storage: ServerPorts["storage"], killed: AbortSignal): ServerPorts["storage"] {
+  const refuse = (): Promise<never> => Promise.reject(new StorageError("UNAVAILABLE", "the process was killed"));
+  return {
+    ...relayStorage(storage),
+    create: (...call) => (killed.aborted ? refuse() : storage.create(...call)),
+    replace: (...call) => (killed.aborted ? refuse() : storage.replace(...call)),
+    delete: (...call) => (killed.aborted ? refuse() : storage.delete(...call)),
+  };
+}
+
+/** Every user is an administrator. */
 export function clientFor(server: APIServer, user: string): ApiClient {
   return createInProcessClient(server, { name: user, groups: administrators });
 }
@@ -128,19 +181,19 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
   return server;
 }
 
-/** Pretend nodes write nothing. */
-const pretendFolders: VolumeFolders = {
+/** Fake nodes write nothing. */
+const fakeDirectories: VolumeFolders = {
   create: async (name) => `/volumes/${name}`,
   copy: async (_from, name) => `/volumes/${name}`,
   remove: async () => {},
 };
 
-/** `candidate`: its name among several controller-managers, of which one works. Absent: it is the only one. */
+/** `candidate` is its identity in the leader election. Without one, there is no election. */
 export function startControllers(ports: ControllerPorts, candidate?: string): ControlProcess {
   const config = { ...defaultConfig, clusterCIDRs: ["10.240.0.0/12"], loadBalancerRange: "10.200.64.0/18", ...ports.config };
   const leader = new LeadersClient(ports.client, ports.clock);
   const client = candidate === undefined ? ports.client : leader;
-  const manager = createControllerManager({ ...ports, client, queueMetrics: () => noQueueMetrics, volumeFolders: pretendFolders }, config);
+  const manager = createControllerManager({ ...ports, client, queueMetrics: () => noQueueMetrics, volumeFolders: fakeDirectories }, config);
   const election = startWork(ports, { lease: "kube-controller-manager", candidate, leader }, () => manager.start());
   return {
     failed: Promise.race([election.failed, manager.failed]),

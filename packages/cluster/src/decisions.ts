@@ -1,7 +1,7 @@
 // What the controllers and the scheduler decided, and why: taken from what they log.
 import type { Clock, LogFields, Logger } from "@lenj/base";
 
-/** One decision, in the words of whoever made it. */
+/** One decision of a controller or the scheduler, with its reason. */
 export interface Decision {
   readonly atMs: number;
   /** "create", "patch", "delete", "bind", "wait", … */

@@ -1,7 +1,6 @@
-// Why a cluster is not where a test wants it: what its pods and its warnings say, in a few lines.
+// Summarizes unready pods and warning events, for the error of a wait that timed out.
 import type { corev1 } from "@lenj/proto/k8s";
 
-/** More than this many lines help nobody. */
 const linesMax = 10;
 
 /** One line for each pod that neither is ready nor has done its work, and for each kind of warning. */

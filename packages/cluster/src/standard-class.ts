@@ -4,8 +4,8 @@
 // C1. The class is created at most once, and only for a PVC that is still unbound after a grace period.
 // C2. The class is the default only while the test has no default class of its own and no PersistentVolume without a class.
 import { storageClassOf } from "@lenj/api/volume-matching";
-import { Doorbell, delay, TaskGroup } from "@lenj/base";
-import { type ApiClient, InformerFactory, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
+import { delay, Notifier, TaskGroup } from "@lenj/base";
+import { type ApiClient, InformerFactory, isAlreadyExists, isConflict, isNotFound, isUnavailable, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { ControlProcess, ProcessPorts } from "./control-plane.js";
 
@@ -33,9 +33,9 @@ export function provideStandardClass(ports: ProcessPorts & { readonly client: Ap
   const claims = informers.informer<corev1.PersistentVolumeClaim>(resources.persistentVolumeClaims);
   const volumes = informers.informer<corev1.PersistentVolume>(resources.persistentVolumes);
   const classes = informers.informer<storagev1.StorageClass>(resources.storageClasses);
-  const changed = new Doorbell();
-  const ring = (): void => changed.ring();
-  for (const informer of [claims, volumes, classes]) informer.addHandler({ onAdd: ring, onUpdate: ring, onDelete: ring });
+  const changed = new Notifier();
+  const notify = (): void => changed.notify();
+  for (const informer of [claims, volumes, classes]) informer.addHandler({ onAdd: notify, onUpdate: notify, onDelete: notify });
   informers.start();
 
   const hasOwnStorage = (): boolean =>
@@ -48,23 +48,35 @@ export function provideStandardClass(ports: ProcessPorts & { readonly client: Ap
   };
   const isNeeded = (): boolean => classes.lister.get(undefined, name) === undefined && claims.lister.list().some(waitsForClass);
 
+  /** Retries while the api-server is unavailable. Undefined if the test changed the class first. */
+  async function write<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+    for (; ; await delay(clock, graceMs, signal)) {
+      try {
+        return await request();
+      } catch (error) {
+        if (isAlreadyExists(error) || isConflict(error) || isNotFound(error)) return undefined;
+        if (!isUnavailable(error)) throw error;
+      }
+    }
+  }
+
   /** C1. Undefined: the test created its own class of that name first. */
   async function createWhenNeeded(signal: AbortSignal): Promise<storagev1.StorageClass | undefined> {
     do {
-      while (!isNeeded() && !signal.aborted) await changed.sleep(clock, undefined, signal);
+      while (!isNeeded() && !signal.aborted) await changed.wait(clock, undefined, signal);
       await delay(clock, graceMs, signal);
     } while (!isNeeded());
-    return client.create(resources.storageClasses, standardClass(!hasOwnStorage()), { signal }).catch(unlessOvertaken);
+    return write(() => client.create(resources.storageClasses, standardClass(!hasOwnStorage()), { signal }), signal);
   }
 
   /** C2. Writes only when the test's storage comes or goes, so that the test's own edits of the class stay. */
   async function followOwnStorage(created: storagev1.StorageClass, signal: AbortSignal): Promise<void> {
-    for (let isDefault = isDefaultClass(created); !signal.aborted; await changed.sleep(clock, undefined, signal)) {
+    for (let isDefault = isDefaultClass(created); !signal.aborted; await changed.wait(clock, undefined, signal)) {
       const current = classes.lister.get(undefined, name);
       if (current?.metadata?.uid !== created.metadata?.uid || isDefault === !hasOwnStorage()) continue;
       isDefault = !isDefault;
       const body = { metadata: { annotations: { [defaultAnnotation]: String(isDefault) } } };
-      await client.patch(resources.storageClasses, { name }, { type: "merge", body }, { signal }).catch(unlessOvertaken);
+      await write(() => client.patch(resources.storageClasses, { name }, { type: "merge", body }, { signal }), signal);
     }
   }
 
@@ -84,9 +96,4 @@ export function provideStandardClass(ports: ProcessPorts & { readonly client: Ap
 
 function isDefaultClass({ metadata }: storagev1.StorageClass): boolean {
   return metadata?.annotations?.[defaultAnnotation] === "true";
-}
-
-function unlessOvertaken(error: unknown): undefined {
-  if (isAlreadyExists(error) || isConflict(error) || isNotFound(error)) return undefined;
-  throw error;
 }

@@ -1,4 +1,4 @@
-// For checking other histories.
+export { type FaultKind, runSimulation, type SimulationOptions } from "./deprecated.js";
 export { checkLinearizability, type Operation, type Verdict } from "./kernel/linearizability.js";
-export { deriveOptions, type FaultKind, type SimulationOptions } from "./raft/raft-options.js";
-export { runSimulation, type SimulationResult } from "./raft/raft-simulation.js";
+export { deriveOptions } from "./raft/raft-options.js";
+export type { SimulationResult } from "./raft/raft-simulation.js";

@@ -1,6 +1,6 @@
-// A cluster's api-server on a port of this machine, for clients of other processes and languages.
+// Serves a cluster's API on a loopback port, for clients in other processes.
 //
-// Owns:  the listener and the certificates; close() ends the one, and with it the use of the others.
+// Owns:  the listener; close() ends it.
 import type { APIServer } from "@lenj/apiserver/assembly";
 import { listenHTTPS } from "@lenj/apiserver/https-front";
 import { formatKubeconfig } from "@lenj/client";
@@ -8,7 +8,7 @@ import { formatKubeconfig } from "@lenj/client";
 export interface Endpoint {
   /** "https://127.0.0.1:41234". */
   readonly url: string;
-  /** An administrator's, as text. */
+  /** A kubeconfig with administrator permissions, as YAML text. */
   readonly kubeconfig: string;
   close(): Promise<void>;
 }
@@ -16,8 +16,9 @@ export interface Endpoint {
 const address = "127.0.0.1";
 const validDays = 30;
 
-export async function listen(server: Pick<APIServer, "rest">, port: number): Promise<Endpoint> {
-  // Its library costs a tenth of a second, which most tests never need.
+/** `reach` resolves when a request would arrive at the api-server, and rejects while that is down. */
+export async function listen(reach: () => Promise<APIServer["rest"]>, port: number): Promise<Endpoint> {
+  // Loading the X.509 library takes 100 ms, and most tests do not need it.
   const { createAuthority, issueCertificate } = await import("@lenj/component-base/pki");
   const nowMs = Date.now();
   const authority = await createAuthority({ commonName: "lenj-test", validDays, nowMs });
@@ -32,7 +33,12 @@ export async function listen(server: Pick<APIServer, "rest">, port: number): Pro
     }),
     issueCertificate(authority, { commonName: "admin", organizations: ["system:masters"], usages: ["client"], validDays, nowMs }),
   ]);
-  const front = await listenHTTPS(server.rest, { address, port, tls: { ...serving, clientCA: authority.cert } });
+  const serve: APIServer["rest"]["serve"] = (exchange) =>
+    reach().then(
+      (rest) => rest.serve(exchange),
+      (error: Error) => exchange.send(503, { "content-type": "text/plain" }, error.message),
+    );
+  const front = await listenHTTPS({ serve }, { address, port, tls: { ...serving, clientCA: authority.cert } });
   const url = `https://${address}:${front.port}`;
   return {
     url,

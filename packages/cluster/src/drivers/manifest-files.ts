@@ -1,11 +1,11 @@
-// Manifests as people give them: text, files, folders of files, or objects.
+// Reads manifests from text, files, directories of files, or objects.
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import type { KubeObject } from "@lenj/client";
 
-/** YAML or JSON text, the path of a file or folder (a string of one line without a colon, or a `file:` URL), or objects. */
+/** YAML or JSON text, the path of a file or directory (a string of one line without a colon, or a `file:` URL), or objects. */
 export type Manifests = string | URL | KubeObject | readonly (string | URL | KubeObject)[];
 
 const manifestFile = /\.(ya?ml|json)$/;
@@ -23,13 +23,13 @@ export function readManifests(manifests: Manifests): KubeObject[] {
 const isPath = (text: string): boolean => text.trim() !== "" && !/[\n{]|:\s/.test(text.trim());
 
 function readPath(path: string): KubeObject[] {
-  let isFolder: boolean;
+  let isDirectory: boolean;
   try {
-    isFolder = statSync(path).isDirectory();
+    isDirectory = statSync(path).isDirectory();
   } catch {
-    throw new Error(`No manifest to apply: there is no file or folder ${JSON.stringify(path)}`);
+    throw new Error(`No manifest to apply: there is no file or directory ${JSON.stringify(path)}`);
   }
-  if (!isFolder) return readText(readFileSync(path), path);
+  if (!isDirectory) return readText(readFileSync(path), path);
   const files = readdirSync(path).filter((name) => manifestFile.test(name));
   if (files.length === 0) throw new Error(`No manifest to apply: ${path} holds no .yaml, .yml or .json file`);
   return files.sort().flatMap((name) => readText(readFileSync(join(path, name)), join(path, name)));

@@ -1,7 +1,7 @@
-// One call from a process to another or to the store: it travels, is served, and its answer travels back.
+// One request between two processes: it travels, is served, and its response travels back.
 //
-// C1. The answer settles in the caller's process only, and at most once: a caller that died or gave up never hears of it.
-import type { VirtualProcess } from "./process.js";
+// C1. The result settles only in the caller's process, and at most once. A caller that died or gave up never sees the response.
+import type { Receiver } from "./process.js";
 
 export class Call<T> {
   readonly result: Promise<T>;
@@ -11,7 +11,7 @@ export class Call<T> {
   readonly #listeners: (() => void)[] = [];
 
   constructor(
-    readonly from: VirtualProcess,
+    readonly from: Receiver,
     readonly delayMs: () => number,
     signal: AbortSignal | undefined,
   ) {
@@ -19,7 +19,7 @@ export class Call<T> {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    const onAbort = (): void => this.#end(() => this.#reject(signal?.reason));
+    const onAbort = (): void => this.abort(signal?.reason);
     if (signal?.aborted === true) onAbort();
     else if (signal !== undefined) {
       signal.addEventListener("abort", onAbort, { once: true });
@@ -27,7 +27,16 @@ export class Call<T> {
     }
   }
 
-  /** Calls `listener` once the caller has its answer or gave up. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** The caller gives up now. */
+  abort(error: unknown): void {
+    this.#end(() => this.#reject(error));
+  }
+
+  /** Calls `listener` once the caller has its response or has given up. */
   whenOver(listener: () => void): void {
     if (this.#isOver) listener();
     else this.#listeners.push(listener);

@@ -3,7 +3,7 @@
 // D1. What arrives while the receiver is stopped waits for it, in order; what arrives after its death reaches nobody.
 // D2. After breakOff() nothing arrives any more but the error that it gave.
 import { BoundedQueue } from "@lenj/base";
-import type { VirtualProcess } from "./process.js";
+import type { Receiver } from "./process.js";
 
 /** Far more than a simulation sends; a receiver this far behind is a bug. */
 const undeliveredMax = 1_000_000;
@@ -15,8 +15,9 @@ export class Delivery<T> {
   #isBroken = false;
 
   constructor(
-    readonly receiver: VirtualProcess,
-    readonly delayMs: () => number,
+    readonly receiver: Receiver,
+    /** Undefined: the message needs no timer, unless an earlier one is still on its way. */
+    readonly delayMs: () => number | undefined,
   ) {}
 
   /** Whether anybody will ever take what is sent. */
@@ -25,12 +26,12 @@ export class Delivery<T> {
   }
 
   send(message: T): void {
-    this.#travel(() => this.#inbox.offer(message));
+    this.travel(() => this.#inbox.offer(message));
   }
 
   /** After everything that was sent. */
   end(error?: unknown): void {
-    this.#travel(() => {
+    this.travel(() => {
       if (error === undefined) this.#inbox.close();
       else this.#inbox.fail(error);
     });
@@ -42,6 +43,12 @@ export class Delivery<T> {
     this.#isBroken = true;
     this.#underWay.length = 0;
     this.receiver.run(() => this.#inbox.fail(error));
+  }
+
+  /** As breakOff(), but the receiver sees the error even while it is paused. */
+  abort(error: unknown): void {
+    this.breakOff(error);
+    this.#inbox.fail(error);
   }
 
   /** Sends everything that comes from `messages`, and how they end. */
@@ -61,16 +68,20 @@ export class Delivery<T> {
     return this.#inbox[Symbol.asyncIterator]();
   }
 
-  #travel(arrive: () => void): void {
+  /** Runs `arrive` in the receiver after the delay, and after everything that was sent before. */
+  travel(arrive: () => void): void {
     if (!this.isOpen) return;
     const { loop } = this.receiver;
-    this.#lastDueMs = Math.max(this.#lastDueMs, loop.nowMs + this.delayMs());
+    const delayMs = this.delayMs();
     this.#underWay.push(arrive);
-    // Whose turn it is decides, not whose timer it was: after a stop they come late and close together.
+    // The queue decides the order, not the timers: after a pause they fire late and close together.
+    const deliver = (): void => this.receiver.run(() => this.#underWay.shift()?.());
+    if (delayMs === undefined && this.#underWay.length === 1) return deliver();
+    this.#lastDueMs = Math.max(this.#lastDueMs, loop.nowMs + (delayMs ?? 0));
     loop.after(this.#lastDueMs - loop.nowMs, () => {
-      // What comes of news is the deed of whoever hears them.
+      // A reaction to a message is attributed to its receiver.
       loop.actor = undefined;
-      this.receiver.run(() => this.#underWay.shift()?.());
+      deliver();
     });
   }
 }

@@ -3,3 +3,4 @@ export { Call } from "./call.js";
 export { Delivery } from "./delivery.js";
 export { settled } from "./drivers/settled.js";
 export { VirtualProcess } from "./process.js";
+export { relayStorage } from "./relay-storage.js";

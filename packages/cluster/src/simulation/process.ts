@@ -7,6 +7,9 @@ export interface Scheduler {
   actor?: string | undefined;
 }
 
+/** Where messages arrive. */
+export type Receiver = Pick<VirtualProcess, "loop" | "isAlive" | "run" | "after">;
+
 /**
  * One incarnation of a process. Its timers and messages wait while it is paused (SIGSTOP), and are dropped when it terminates.
  *

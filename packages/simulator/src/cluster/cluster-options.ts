@@ -1,4 +1,5 @@
 import { SeededRandom } from "@lenj/base";
+import type { ModelFault } from "../kernel/fault-schedule.js";
 import { type App, type AppKind, appKinds } from "./workload/manifests.js";
 
 /** A run of a whole cluster, fully described. Everything but the seed is drawn from the seed ("swarm"). */
@@ -18,7 +19,7 @@ export interface ClusterSimulationOptions {
   /** What all of them have, whatever else is drawn for each. */
   readonly traits: Partial<App>;
   readonly hasQuotas: boolean;
-  /** Somebody gives work to the controllers that apps give none (`workload/scenarios.ts`). */
+  /** Scenarios exercise the controllers that the tenants' apps do not (`workload/scenarios.ts`). */
   readonly hasScenarios: boolean;
   /** Which, by name. Absent: all. */
   readonly scenarios?: readonly string[];
@@ -37,52 +38,39 @@ export interface ClusterSimulationOptions {
   readonly faults: readonly ClusterFault[];
 }
 
+type Component = "apiserver" | "controller-manager" | "scheduler" | "kubelet";
+
 export type ClusterFault =
-  | "killServer"
-  | "pauseServer"
-  | "killControllers"
-  | "pauseControllers"
-  | "killScheduler"
-  | "pauseScheduler"
-  | "killKubelet"
-  | "pauseKubelet"
-  | "losePower"
-  | "cutLink"
-  | "drainNode"
-  | "taintNode"
-  | "forgetNode"
-  | "hungryPod"
-  | "breakWatches"
-  | "lateWatches"
-  | "lostCalls"
-  | "slowNetwork"
-  | "slowStore"
-  | "flakyStore"
-  | "lateStore"
+  | ModelFault<`${"kill" | "pause"}:${Component}` | "power-off" | "partition" | "stress:memory" | "loss" | "loss:store">
+  | ModelFault<"delay" | `delay:${"watches" | "store" | "store-watches"}`>
+  | "drain-node"
+  | "taint-node"
+  | "delete-node"
+  | "break-watches"
   | "compact";
 
-export const allFaults: readonly ClusterFault[] = [
-  "killServer",
-  "pauseServer",
-  "killControllers",
-  "pauseControllers",
-  "killScheduler",
-  "pauseScheduler",
-  "killKubelet",
-  "pauseKubelet",
-  "losePower",
-  "cutLink",
-  "drainNode",
-  "taintNode",
-  "forgetNode",
-  "hungryPod",
-  "breakWatches",
-  "lateWatches",
-  "lostCalls",
-  "slowNetwork",
-  "slowStore",
-  "flakyStore",
-  "lateStore",
+const allFaults: readonly ClusterFault[] = [
+  "kill:apiserver",
+  "pause:apiserver",
+  "kill:controller-manager",
+  "pause:controller-manager",
+  "kill:scheduler",
+  "pause:scheduler",
+  "kill:kubelet",
+  "pause:kubelet",
+  "power-off",
+  "partition",
+  "drain-node",
+  "taint-node",
+  "delete-node",
+  "stress:memory",
+  "break-watches",
+  "delay:watches",
+  "loss",
+  "delay",
+  "delay:store",
+  "loss:store",
+  "delay:store-watches",
   "compact",
 ];
 
@@ -113,7 +101,7 @@ export function deriveClusterOptions(seed: number): ClusterSimulationOptions {
     // Controllers wait up to 1,000 s between two attempts: so long may it take until one that a full quota refused asks again.
     healMs: 1_200_000,
     faultEveryMs: oneOf(2_000, 5_000, 12_000),
-    faults: faults.length > 0 ? faults : ["killServer"],
+    faults: faults.length > 0 ? faults : ["kill:apiserver"],
     hasScenarios: random.below(3) === 0,
     competitors: oneOf(0, 0, 3),
   };

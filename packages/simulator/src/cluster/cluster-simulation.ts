@@ -1,5 +1,5 @@
 import { startControllers, startScheduler } from "@lenj/cluster/control-plane";
-import { type PodBehaviour, PretendNode } from "@lenj/cluster/pretend-node";
+import { NumberedNode, type PodBehaviour } from "@lenj/cluster/fake-node";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Violation } from "../kernel/violation.js";
 import { Convergence, type Lack } from "./checkers/convergence.js";
@@ -155,7 +155,7 @@ class ClusterRun {
     return new ComponentHost(this.env, name, `system:node:${name}`, async (ports) => {
       const capacity = { cpu: String(this.options.podsPerNode), memory: String(nodeMemoryBytes), pods: "110" };
       const behaviourOf = (pod: corev1.Pod): PodBehaviour => behaviourOn(name, pod, this.env);
-      const node = new PretendNode({ name, number, labels: {}, capacity, behaviourOf }, ports);
+      const node = new NumberedNode({ name, number, labels: {}, capacity, behaviourOf }, ports);
       await node.start();
       return { close: () => node.close() };
     });

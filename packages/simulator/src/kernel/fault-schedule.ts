@@ -1,6 +1,10 @@
+import type { FaultType } from "@lenj/faults";
 import type { EventLoop } from "./event-loop.js";
 
-/** When faults come, which, and how many came. */
+/** Faults of the shared model. A suffix selects the target or a variant; the seed selects the rest. */
+export type ModelFault<Name extends FaultType | `${FaultType}:${string}`> = Name;
+
+/** Injects random faults at random times, and counts them. */
 export class FaultSchedule<Fault extends string> {
   readonly counts = new Map<Fault, number>();
   #isStopped = false;
@@ -27,7 +31,7 @@ export class FaultSchedule<Fault extends string> {
     this.#isStopped = true;
   }
 
-  /** Nothing is left to repair once it is stopped: who stops it repairs all. */
+  /** Schedules a repair. It is skipped after stop(), whose caller repairs everything. */
   later(ms: number, repair: () => void): void {
     this.loop.after(ms, () => {
       if (!this.#isStopped) repair();

@@ -6,7 +6,7 @@ export class Tally {
     for (const [name, count] of Object.entries(counts)) this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
   }
 
-  /** "killServer 12, pauseServer 3", or nothing. */
+  /** "kill:all 12, pause 3", or nothing. */
   toString(): string {
     return [...this.#counts].map(([name, count]) => `${name} ${count}`).join(", ");
   }

@@ -51,7 +51,7 @@ export class Nemesis {
       case "membership":
         this.#changeMembership();
         break;
-      case "shortReigns":
+      case "short-terms":
         this.#shortTerms.allowFor(loop.between(4_000, 16_000));
         break;
       default:

@@ -17,19 +17,19 @@ export interface SimulationOptions extends RunOptions {
   readonly faults: readonly FaultKind[];
 }
 
-export type FaultKind = CommonFault | "transfer" | "membership" | "shortReigns";
+export type FaultKind = CommonFault | "transfer" | "membership" | "short-terms";
 
 const allFaults: readonly FaultKind[] = [
-  "crash",
-  "crashAll",
+  "kill",
+  "kill:all",
   "partition",
-  "oneWay",
-  "isolateLeader",
-  "slowDisk",
+  "partition:one-way",
+  "partition:leader",
+  "io-fault:slow",
   "pause",
   "transfer",
   "membership",
-  "lossBurst",
+  "loss",
 ];
 
 /** The options that `seed` stands for. */
@@ -43,8 +43,8 @@ export function deriveOptions(seed: number): SimulationOptions {
   const isOnlyShortReigns = swarm.below(3) === 0;
   const noticesDeaths = swarm.below(2) === 0;
   const drawn = allFaults.filter(() => random.below(3) > 0);
-  if (noticesDeaths) drawn.push("falseDeath");
-  const faults: readonly FaultKind[] = !hasShortReigns ? drawn : isOnlyShortReigns ? ["shortReigns"] : [...drawn, "shortReigns"];
+  if (noticesDeaths) drawn.push("false-peer-down");
+  const faults: readonly FaultKind[] = !hasShortReigns ? drawn : isOnlyShortReigns ? ["short-terms"] : [...drawn, "short-terms"];
   return {
     seed,
     members: oneOf(1, 2, 3, 3, 3, 3, 4, 5, 5, 5),
@@ -68,6 +68,6 @@ export function deriveOptions(seed: number): SimulationOptions {
     preVote: random.below(5) > 0,
     checkQuorum: random.below(5) > 0,
     noticesDeaths,
-    faults: faults.length > 0 ? faults : ["crash"],
+    faults: faults.length > 0 ? faults : ["kill"],
   };
 }

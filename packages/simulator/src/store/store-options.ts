@@ -1,6 +1,7 @@
 import { SeededRandom } from "@lenj/base";
 import type { CommonFault } from "../kernel/consensus/common-faults.js";
 import type { RunOptions } from "../kernel/consensus/run-options.js";
+import type { ModelFault } from "../kernel/fault-schedule.js";
 
 /** A run of whole stores, fully described. Everything but the seed is drawn from the seed ("swarm"). */
 export interface StoreOptions extends RunOptions {
@@ -20,35 +21,33 @@ export interface StoreOptions extends RunOptions {
 
 export type StoreFault =
   | CommonFault
-  | "fullDisk"
-  | "bitFlip"
+  | ModelFault<"io-fault:full" | "pause:leader" | "partition:long">
+  | "bit-flip"
   | "rot"
-  | "pauseLeader"
   | "transfer"
   | "replace"
   | "grow"
   | "shrink"
-  | "defragment"
-  | "lag";
+  | "defragment";
 
 const allFaults: readonly StoreFault[] = [
-  "crash",
-  "crashAll",
+  "kill",
+  "kill:all",
   "partition",
-  "oneWay",
-  "isolateLeader",
-  "slowDisk",
-  "fullDisk",
-  "bitFlip",
+  "partition:one-way",
+  "partition:leader",
+  "io-fault:slow",
+  "io-fault:full",
+  "bit-flip",
   "pause",
-  "pauseLeader",
+  "pause:leader",
   "transfer",
   "replace",
   "grow",
   "shrink",
   "defragment",
-  "lossBurst",
-  "lag",
+  "loss",
+  "partition:long",
 ];
 
 /** Raft time of every simulated member: upstream's defaults. */
@@ -64,9 +63,9 @@ export function deriveStoreOptions(seed: number): StoreOptions {
   const swarm = new SeededRandom(seed ^ 0x0207);
   const faults = allFaults.filter(() => random.below(5) > 1);
   if (swarm.below(4) === 0) faults.push("rot");
-  const isChecked = faults.includes("bitFlip") || faults.includes("rot");
+  const isChecked = faults.includes("bit-flip") || faults.includes("rot");
   const noticesDeaths = new SeededRandom(seed ^ 0x60e).below(2) === 0;
-  if (noticesDeaths) faults.push("falseDeath");
+  if (noticesDeaths) faults.push("false-peer-down");
   return {
     seed,
     members: oneOf(1, 3, 3, 3, 3, 5),
@@ -90,6 +89,6 @@ export function deriveStoreOptions(seed: number): StoreOptions {
     leaseCheckpointEverySeconds: oneOf(1, 2, 300),
     noticesDeaths,
     corruptCheckMs: isChecked ? ([500, 1_000, 3_000][swarm.below(3)] as number) : 0,
-    faults: faults.length > 0 ? faults : ["crash"],
+    faults: faults.length > 0 ? faults : ["kill"],
   };
 }

@@ -7,7 +7,7 @@ import { runStoreSimulation } from "./store-simulation.js";
 const withoutNews = ({ faults, ...rest }: StoreOptions): StoreOptions => ({
   ...rest,
   noticesDeaths: false,
-  faults: faults.filter((fault) => fault !== "falseDeath"),
+  faults: faults.filter((fault) => fault !== "false-peer-down"),
 });
 
 const violationOf = async (seed: number): Promise<string | undefined> =>
@@ -60,7 +60,7 @@ describe("runStoreSimulation()", () => {
     expect({ refilled: refilled > 1, named: named > 0 }).toEqual({ refilled: true, named: true });
   }, 120_000);
 
-  // See docs/internals/track-record.md.
+  // Seeds that once found a bug. campaign.int.test.ts covers seed 42 (as 277) and seed 313 (a quarantined member never got a snapshot).
   it.each([
     [15, "the time written down before a renewal, counted from by the next leader"],
     [30, "a renewal at a leader that had not applied the grant"],

@@ -1,42 +1,57 @@
-// What befalls the members: one fault after the other, each mended before the next.
+// Injects faults into real store members, one at a time.
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "@lenj/base";
 import { leaderName } from "@lenj/store/testing";
+import type { ModelFault } from "../../kernel/fault-schedule.js";
 import type { Members } from "./members.js";
 
 const quietMs = 1_000;
 const linkFaults = ["cut", "stalled", "halfClosed"] as const;
-const processKinds = ["kill", "killLeader", "killAll", "pause", "pauseLeader", "link"] as const;
-const diskKinds = ["fill", "fillLeader", "fillAll", "freeze", "freezeLeader"] as const;
-type FaultKind = (typeof processKinds)[number] | (typeof diskKinds)[number];
-/** A few writes: a slow machine makes no more of them while it lasts. */
-const roomLeftBytes = { min: 8 * 1024, span: 16 * 1024 };
+type FaultKind = ModelFault<"kill" | "pause" | "partition" | "io-fault:full" | "io-fault:frozen">;
+type Choice = readonly [FaultKind, "random" | "leader" | "all"];
+const processFaults: readonly Choice[] = [
+  ["kill", "random"],
+  ["kill", "leader"],
+  ["kill", "all"],
+  ["pause", "random"],
+  ["pause", "leader"],
+  ["partition", "random"],
+];
+const diskFaults: readonly Choice[] = [
+  ["io-fault:full", "random"],
+  ["io-fault:full", "leader"],
+  ["io-fault:full", "all"],
+  ["io-fault:frozen", "random"],
+  ["io-fault:frozen", "leader"],
+];
+/** Enough for only a few writes, so that a slow host fills it too. */
+const freeBytes = { min: 8 * 1024, span: 16 * 1024 };
 
 interface Fault {
-  /** As it is logged. */
-  readonly name: string;
-  /** Disk faults take their time to be noticed. */
-  readonly lastsLonger?: boolean;
+  /** For the log. */
+  readonly detail?: string;
   begin(victim: string): void | Promise<void>;
   end(victim: string): void | Promise<void>;
 }
 
-/** Goes on for `seconds`. Returns how many there were. */
+/** Runs for `seconds`. Resolves with the number of faults. */
 export async function injectFaults(
   members: Members,
   random: Random,
   { seconds, log }: { readonly seconds: number; readonly log: (line: string) => void },
 ): Promise<number> {
   const endMs = performance.now() + seconds * 1_000;
-  const kinds: readonly FaultKind[] = members.hasDisks ? [...processKinds, ...diskKinds] : processKinds;
+  const choices = members.hasDisks ? [...processFaults, ...diskFaults] : processFaults;
   const { names } = members;
   let count = 0;
   for (; performance.now() < endMs; count += 1) {
-    const kind = kinds[random.below(kinds.length)] as FaultKind;
-    const leader = kind.endsWith("Leader") ? await leaderName(members.cluster) : undefined;
-    const victims = kind.endsWith("All") ? names : [leader ?? (names[random.below(names.length)] as string)];
+    const [kind, who] = choices[random.below(choices.length)] as Choice;
+    const leader = who === "leader" ? await leaderName(members.cluster) : undefined;
+    const victims = who === "all" ? names : [leader ?? (names[random.below(names.length)] as string)];
     const fault = faultOf(kind, members, random);
-    const lastMs = 500 + random.below(fault.lastsLonger === true ? 5_000 : 2_500);
-    log(`${kind}${fault.name === kind ? "" : ` ${fault.name}`} ${victims.join(" ")} for ${lastMs} ms`);
+    // A disk fault takes longer to be noticed.
+    const lastMs = 500 + random.below(kind.startsWith("io-fault") ? 5_000 : 2_500);
+    log(`${kind} ${victims.join(" ")} (${[who, fault.detail ?? []].flat().join(", ")}) for ${lastMs} ms`);
     await Promise.all(victims.map((victim) => fault.begin(victim)));
     await sleep(lastMs);
     await Promise.all(victims.map((victim) => fault.end(victim)));
@@ -49,36 +64,25 @@ function faultOf(kind: FaultKind, members: Members, random: Random): Fault {
   const { cluster } = members;
   switch (kind) {
     case "kill":
-    case "killLeader":
-    case "killAll":
-      return { name: kind, begin: (victim) => cluster.signal(victim, "SIGKILL"), end: (victim) => members.start(victim) };
+      return { begin: (victim) => cluster.signal(victim, "SIGKILL"), end: (victim) => members.start(victim) };
     case "pause":
-    case "pauseLeader":
-      return { name: kind, begin: (victim) => cluster.signal(victim, "SIGSTOP"), end: (victim) => cluster.signal(victim, "SIGCONT") };
-    case "link": {
+      return { begin: (victim) => cluster.signal(victim, "SIGSTOP"), end: (victim) => cluster.signal(victim, "SIGCONT") };
+    case "partition": {
       const link = linkFaults[random.below(linkFaults.length)] as (typeof linkFaults)[number];
-      return { name: link, begin: (victim) => members.relay(victim).set(link), end: (victim) => members.relay(victim).set(undefined) };
+      return { detail: link, begin: (victim) => members.relay(victim).set(link), end: (victim) => members.relay(victim).set(undefined) };
     }
-    case "fill":
-    case "fillLeader":
-    case "fillAll": {
-      const leftBytes = roomLeftBytes.min + random.below(roomLeftBytes.span);
+    case "io-fault:full": {
+      const leftBytes = freeBytes.min + random.below(freeBytes.span);
       return {
-        name: `to ${leftBytes} bytes`,
-        lastsLonger: true,
+        detail: `${leftBytes} bytes free`,
         begin: (victim) => members.disk(victim).fill(leftBytes),
         end: (victim) => members.disk(victim).makeRoom(),
       };
     }
-    case "freeze":
-    case "freezeLeader":
+    case "io-fault:frozen":
       return {
-        name: kind,
-        lastsLonger: true,
         begin: (victim) => members.disk(victim).freeze(),
         end: (victim) => members.disk(victim).thaw(),
       };
   }
 }
-
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -176,7 +176,7 @@ export class Convergence {
     const slices = this.ledger
       .list<discoveryv1.EndpointSlice>("EndpointSlice")
       .filter(({ metadata }) => metadata?.namespace === namespace && metadata.labels?.["kubernetes.io/service-name"] === name);
-    const told = slices.flatMap(({ endpoints = [] }) => endpoints.flatMap(({ addresses = [] }) => addresses)).sort();
+    const told = slices.flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses = [] }) => addresses)).sort();
     const real = pods.map(({ status }) => status?.podIP ?? "").sort();
     if (String(told) === String(real)) return undefined;
     return {

@@ -1,19 +1,17 @@
-// The way from one process to the api-servers, as its ApiClient: it stays with one server until the connection breaks.
+// The ApiClient of a simulated process. It stays with one server until the connection breaks.
 //
-// CL1. A call that failed for want of an answer may have been carried out.
+// CL1. A request without a response may have been executed.
 // CL2. Events of a watch arrive in order and without a gap until it breaks.
 import {
-  type ApiClient,
-  type CallOptions,
+  type ApiRequest,
   type DiscoveryClient,
-  type GroupVersionResource,
+  InterceptedClient,
   isApiError,
+  isWrite,
   type KubeObject,
-  type ListResult,
-  type ObjectKey,
+  type ListOptions,
   unavailableError,
   type WatchEvent,
-  type WatchOptions,
 } from "@lenj/client";
 import { Call, Delivery } from "@lenj/cluster/simulation";
 import type { SimulatedProcess } from "../../kernel/process.js";
@@ -34,7 +32,7 @@ export interface LinkFaults {
 
 const breakMessage = "read: connection reset by peer";
 
-export class ClientLink implements ApiClient, Pick<DiscoveryClient, "discover"> {
+export class ClientLink extends InterceptedClient implements Pick<DiscoveryClient, "discover"> {
   #server: Server | undefined;
   readonly #watches = new Set<() => void>();
 
@@ -43,48 +41,30 @@ export class ClientLink implements ApiClient, Pick<DiscoveryClient, "discover"> 
     readonly process: SimulatedProcess,
     readonly user: string,
     readonly faults: LinkFaults,
-  ) {}
+  ) {
+    super({ unary: (request) => this.#unary(request), watch: (request) => this.#watch(request), close: () => Promise.resolve() });
+  }
 
-  get<T extends KubeObject>(...[gvr, key, options]: Parameters<ApiClient["get"]>): Promise<T> {
-    return this.#ask(options, ({ client }, asked) => client.get<T>(gvr, key, asked));
-  }
-  list<T extends KubeObject>(...[gvr, options]: Parameters<ApiClient["list"]>): Promise<ListResult<T>> {
-    if (gvr.group === podMetrics.group) return this.#ask(options, async () => listPodMetrics<T>(this.env, options));
-    return this.#ask(options, ({ client }, asked) => client.list<T>(gvr, asked));
-  }
   discover(): ReturnType<DiscoveryClient["discover"]> {
-    return this.#ask(undefined, ({ discovery }) => discovery.discover());
-  }
-  create<T extends KubeObject, R extends KubeObject = T>(...[gvr, object, options]: Parameters<ApiClient["create"]>): Promise<R> {
-    const { name = options?.name ?? "", namespace = options?.namespace } = object.metadata ?? {};
-    if (gvr.resource === "events" && !this.env.options.keepsEvents) return Promise.resolve(object as unknown as R);
-    return this.#write("create", gvr, { name, ...(namespace !== undefined && { namespace }) }, options, ({ client }, asked) =>
-      client.create<T, R>(gvr, object as T, asked),
-    );
-  }
-  update<T extends KubeObject>(...[gvr, object, options]: Parameters<ApiClient["update"]>): Promise<T> {
-    const { name = "", namespace, resourceVersion } = object.metadata ?? {};
-    const key = { name, ...(namespace !== undefined && { namespace }) };
-    return this.#write("update", gvr, key, options, ({ client }, asked) => client.update<T>(gvr, object as T, asked), resourceVersion);
-  }
-  patch<T extends KubeObject>(...[gvr, key, patch, options]: Parameters<ApiClient["patch"]>): Promise<T> {
-    if (gvr.resource === "events" && !this.env.options.keepsEvents) return Promise.resolve(patch.body as T);
-    return this.#write("patch", gvr, key, options, ({ client }, asked) => client.patch<T>(gvr, key, patch, asked));
-  }
-  delete(...[gvr, key, options]: Parameters<ApiClient["delete"]>): Promise<void> {
-    return this.#write("delete", gvr, key, options, ({ client }, asked) => client.delete(gvr, key, asked));
-  }
-  deleteCollection(...[gvr, select, options]: Parameters<ApiClient["deleteCollection"]>): Promise<void> {
-    return this.#write("delete all", gvr, { name: "*", ...select }, options, ({ client }, asked) =>
-      client.deleteCollection(gvr, select, asked),
-    );
+    return this.#call(undefined, ({ discovery }) => discovery.discover());
   }
 
-  async *watch<T extends KubeObject>(gvr: GroupVersionResource, options: WatchOptions = {}): AsyncIterable<WatchEvent<T>> {
-    const { signal } = options;
+  #unary<R>(request: ApiRequest<Promise<R>>): Promise<R> {
+    const { verb, resource, options, body } = request;
+    if (verb === "list" && resource.group === podMetrics.group)
+      return this.#call(options?.signal, async () => listPodMetrics(this.env, options as ListOptions) as R);
+    if (resource.resource === "events" && (verb === "create" || verb === "patch") && !this.env.options.keepsEvents)
+      return Promise.resolve(body as R);
+    // The server completes a request even if its caller has given up.
+    const send = ({ client }: ServerSide): Promise<R> => request.send(client, { signal: undefined });
+    return isWrite(request) ? this.#write(request, send) : this.#call(options?.signal, send);
+  }
+
+  async *#watch<T>(request: ApiRequest<AsyncIterable<WatchEvent<T>>>): AsyncIterable<WatchEvent<T>> {
+    const signal = request.options?.signal;
     signal?.throwIfAborted();
     const server = this.#connect();
-    const delivery = new Delivery<WatchEvent<T>>(this.process, () => this.#delayMs() + this.#lagMs(gvr.resource));
+    const delivery = new Delivery<WatchEvent<T>>(this.process, () => this.#delayMs() + this.#lagMs(request.resource.resource));
     const hangUp = new AbortController();
     const serving = server.process;
     const end = (): void => void this.env.loop.after(this.#delayMs(), () => serving.run(() => hangUp.abort(new Error("client hung up"))));
@@ -97,7 +77,7 @@ export class ClientLink implements ApiClient, Pick<DiscoveryClient, "discover"> 
     const onAbort = (): void => delivery.breakOff(signal?.reason);
     signal?.addEventListener("abort", onAbort, { once: true });
     this.env.loop.after(this.#delayMs(), () =>
-      server.serve(this.user, ({ client }) => void delivery.forward(client.watch<T>(gvr, { ...options, signal: hangUp.signal }))),
+      server.serve(this.user, ({ client }) => void delivery.forward(request.send(client, { signal: hangUp.signal }))),
     );
     try {
       yield* delivery;
@@ -107,10 +87,6 @@ export class ClientLink implements ApiClient, Pick<DiscoveryClient, "discover"> 
       disconnect();
       end();
     }
-  }
-
-  close(): Promise<void> {
-    return Promise.resolve();
   }
 
   /** The next call may go to another server. */
@@ -138,10 +114,8 @@ export class ClientLink implements ApiClient, Pick<DiscoveryClient, "discover"> 
     return this.#server;
   }
 
-  #ask<T, O extends CallOptions>(options: O | undefined, act: (side: ServerSide, options: Omit<O, "signal">) => Promise<T>): Promise<T> {
+  #call<T>(signal: AbortSignal | undefined, act: (side: ServerSide) => Promise<T>): Promise<T> {
     const { loop, networkFaults } = this.env;
-    // Who gives up waits no longer; what was asked for is done all the same.
-    const { signal, ...asked } = options ?? ({} as O);
     const call = new Call<T>(this.process, () => this.#delayMs(), signal);
     let server: Server;
     try {
@@ -159,7 +133,7 @@ export class ClientLink implements ApiClient, Pick<DiscoveryClient, "discover"> 
       else
         server.serve(this.user, (side) => {
           loop.actor = this.user;
-          const work = act(side, asked);
+          const work = act(side);
           if (isAnswerLost) {
             const forget = (): void => call.fail(unavailableError(breakMessage));
             work.then(forget, forget);
@@ -169,20 +143,17 @@ export class ClientLink implements ApiClient, Pick<DiscoveryClient, "discover"> 
     return call.result;
   }
 
-  #write<T, O extends CallOptions & { readonly subresource?: string }>(
-    verb: string,
-    resource: GroupVersionResource,
-    key: ObjectKey,
-    options: O | undefined,
-    act: (side: ServerSide, options: Omit<O, "signal">) => Promise<T>,
-    changes?: string,
-  ): Promise<T> {
-    const what = `${verb} ${resource.resource}${options?.subresource === undefined ? "" : `/${options.subresource}`} ${key.namespace ?? ""}/${key.name}`;
+  #write<T>(request: ApiRequest<Promise<T>>, act: (side: ServerSide) => Promise<T>): Promise<T> {
+    const { resource, subresource, namespace } = request;
+    const verb = request.verb === "deletecollection" ? "delete all" : request.verb;
+    const key = { name: verb === "delete all" ? "*" : (request.name ?? ""), ...(namespace !== undefined && { namespace }) };
+    const changes = verb === "update" ? (request.body as KubeObject).metadata?.resourceVersion : undefined;
+    const what = `${verb} ${resource.resource}${subresource === undefined ? "" : `/${subresource}`} ${namespace ?? ""}/${key.name}`;
     const { chronicle } = this.env;
-    // Told where the answer is given: it counts as given from then on, whether it arrives or not.
-    return this.#ask(options, async (side, asked) => {
+    // Recorded at the server: a write counts as acknowledged even if the response is lost.
+    return this.#call(request.options?.signal, async (side) => {
       try {
-        const answer = await act(side, asked);
+        const answer = await act(side);
         const written = answer as KubeObject | undefined;
         const name = key.name === "" ? (written?.metadata?.name ?? "") : "";
         const state = written === undefined ? "" : digestOf(written);

@@ -1,10 +1,11 @@
 // The api-server's real GuardedWriter between its storage port and the simulated store, over transactions that are lost, late or unanswered.
+
 import { type ObjectStorage, StorageError } from "@lenj/apiserver/core";
 import { GuardedWriter } from "@lenj/apiserver/testing";
 import type { Clock } from "@lenj/base";
+import { relayStorage } from "@lenj/cluster/simulation";
 import { type EtcdClient, EtcdError, isEtcdError } from "@lenj/etcd-client";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import { relayStorage } from "../seeded-bugs/cluster-bug.js";
 import type { StoreLink } from "./store-link.js";
 
 const lateMsMax = 3_000;

@@ -1,4 +1,4 @@
-import type { PodBehaviour } from "@lenj/cluster/pretend-node";
+import type { PodBehaviour } from "@lenj/cluster/fake-node";
 import type { corev1 } from "@lenj/proto/k8s";
 import { ownerOf } from "../checkers/facts.js";
 import type { Environment } from "./environment.js";

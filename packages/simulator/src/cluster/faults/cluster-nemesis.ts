@@ -69,40 +69,40 @@ export class ClusterNemesis {
     const { loop, storeFaults, networkFaults } = env;
     const { servers } = components;
     switch (fault) {
-      case "killServer":
+      case "kill:apiserver":
         this.#kill(loop.pick(servers), [500, 20_000]);
         break;
-      case "pauseServer":
+      case "pause:apiserver":
         this.#pause(loop.pick(servers), [100, 30_000]);
         break;
-      case "killControllers":
+      case "kill:controller-manager":
         this.#kill(loop.pick(components.controllerManagers), [500, 20_000]);
         break;
-      case "pauseControllers":
+      case "pause:controller-manager":
         this.#pause(loop.pick(components.controllerManagers), [100, 40_000]);
         break;
-      case "killScheduler":
+      case "kill:scheduler":
         this.#kill(loop.pick(components.schedulers), [500, 20_000]);
         break;
-      case "pauseScheduler":
+      case "pause:scheduler":
         this.#pause(loop.pick(components.schedulers), [100, 40_000]);
         break;
-      case "killKubelet":
+      case "kill:kubelet":
         this.#kill(loop.pick(components.kubelets), [500, 5_000]);
         break;
-      case "pauseKubelet":
+      case "pause:kubelet":
         this.#pause(loop.pick(components.kubelets), [100, 60_000]);
         break;
-      case "losePower":
+      case "power-off":
         this.#kill(loop.pick(components.kubelets), [20_000, 120_000]);
         break;
-      case "drainNode":
+      case "drain-node":
         this.#toNode((node) => components.operator.drain(node), "is drained", this.#busyNode());
         break;
-      case "taintNode":
+      case "taint-node":
         this.#toNode((node) => components.operator.taint(node, loop.between(1_000, 20_000)), "is tainted");
         break;
-      case "forgetNode": {
+      case "delete-node": {
         const host = loop.pick(components.kubelets);
         const node = env.ledger.get<corev1.Node>(`Node ${host.name}`);
         this.#kill(host, [20_000, 90_000]);
@@ -111,10 +111,10 @@ export class ClusterNemesis {
         components.operator.forget(node);
         break;
       }
-      case "hungryPod":
+      case "stress:memory":
         this.#toNode((node) => env.hungryNodes.add(node), "gets a pod that takes all memory");
         break;
-      case "cutLink": {
+      case "partition": {
         const { name, faults, link } = loop.pick(this.#clients());
         const ms = this.#tell(`${name} reaches no api-server`, [500, 60_000]);
         faults.isCut = true;
@@ -122,13 +122,13 @@ export class ClusterNemesis {
         this.#schedule.later(ms, () => (faults.isCut = false));
         break;
       }
-      case "breakWatches": {
+      case "break-watches": {
         const { name, link } = loop.pick(this.#clients());
         env.chronicle.note(faultSource, `watches of ${name} break`);
         link?.breakWatches();
         break;
       }
-      case "lateWatches": {
+      case "delay:watches": {
         const { name, faults } = loop.pick(this.#clients());
         faults.watchLagMs = loop.pick([200, 2_000, 10_000]);
         faults.lateResource = loop.pick([
@@ -145,32 +145,32 @@ export class ClusterNemesis {
         this.#schedule.later(ms, () => (faults.watchLagMs = 0));
         break;
       }
-      case "lostCalls":
+      case "loss":
         networkFaults.lostCallPerMille = loop.pick([0, 50, 200]);
         networkFaults.lostAnswerPerMille = loop.pick([20, 100, 300]);
         this.#schedule.later(this.#tell("calls and answers are lost", [1_000, 20_000]), () =>
           Object.assign(networkFaults, { lostCallPerMille: 0, lostAnswerPerMille: 0 }),
         );
         break;
-      case "slowNetwork":
+      case "delay":
         networkFaults.slowMs = loop.pick([50, 500]);
         this.#schedule.later(
           this.#tell(`each way takes ${networkFaults.slowMs} ms more`, [1_000, 20_000], slowNewsMs),
           () => (networkFaults.slowMs = 0),
         );
         break;
-      case "slowStore":
+      case "delay:store":
         storeFaults.slowMs = loop.pick([100, 1_000, 5_000]);
         this.#schedule.later(this.#tell(`the store takes ${storeFaults.slowMs} ms`, [1_000, 20_000]), () => (storeFaults.slowMs = 0));
         break;
-      case "flakyStore":
+      case "loss:store":
         storeFaults.refusedPerMille = loop.pick([0, 100, 1_000]);
         storeFaults.lostPerMille = loop.pick([20, 200]);
         this.#schedule.later(this.#tell("the store refuses calls and forgets to answer", [1_000, 15_000]), () =>
           Object.assign(storeFaults, { refusedPerMille: 0, lostPerMille: 0 }),
         );
         break;
-      case "lateStore":
+      case "delay:store-watches":
         storeFaults.watchLagMs = loop.pick([200, 2_000, 8_000]);
         this.#schedule.later(
           this.#tell(`api-servers hear of changes ${storeFaults.watchLagMs} ms late`, [2_000, 20_000]),

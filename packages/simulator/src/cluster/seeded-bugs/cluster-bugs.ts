@@ -1,10 +1,12 @@
 // Bugs that clusters had, each as near to the original as can be. Numbers are those of Kubernetes' issues.
+
 import { type ApiClient, ApiError, isUnavailable, type KubeObject, type WatchEvent } from "@lenj/client";
+import { relayStorage } from "@lenj/cluster/simulation";
 import type { corev1 } from "@lenj/proto/k8s";
 import { startWallMs } from "../../kernel/process.js";
 import type { Environment } from "../environment/environment.js";
 import { idOf } from "../environment/ledger.js";
-import { type ClusterBug, controllers, inClientOf, relayStorage, restarts } from "./cluster-bug.js";
+import { type ClusterBug, controllers, inClientOf, restarts } from "./cluster-bug.js";
 import { retryBugs } from "./retry-bugs.js";
 import { workloadBugs } from "./workload-bugs.js";
 
@@ -39,7 +41,7 @@ export const clusterBugs: readonly ClusterBug[] = [
     name: "stale-cache",
     symptom: "a controller creates pods again that its cache does not show yet",
     how: "answers to creations carry an old resource version, so that nobody waits for the cache",
-    options: { faults: ["lateWatches"], faultEveryMs: 5_000, thinkMs: 3_000 },
+    options: { faults: ["delay:watches"], faultEveryMs: 5_000, thinkMs: 3_000 },
     clientOf: inClientOf(controllers, (client) => ({
       create: async (...call) => {
         const written = await client.create(...call);
@@ -52,21 +54,21 @@ export const clusterBugs: readonly ClusterBug[] = [
     symptom: "after a restart a controller acts on a list from a cache that lags, and makes pods twice",
     how: "the first state that controllers get of pods is that of 45 seconds ago",
     // Whoever takes over waits for the lease to end: there has to be something to take over by then.
-    options: { ...restarts("killControllers"), faultEveryMs: 25_000 },
+    options: { ...restarts("kill:controller-manager"), faultEveryMs: 25_000 },
     clientOf: inClientOf(controllers, startsStale),
   },
   {
     name: "59848-scheduler",
     symptom: "after a restart the scheduler binds pods to room that is taken",
     how: "the first state that schedulers get of pods is that of 45 seconds ago",
-    options: { ...restarts("killScheduler"), podsPerNode: 4 },
+    options: { ...restarts("kill:scheduler"), podsPerNode: 4 },
     clientOf: inClientOf(scheduler, startsStale),
   },
   {
     name: "lost-answer",
     symptom: "an object is made twice because the answer to the first request was lost",
     how: "creations without an answer are sent again at once",
-    options: { ...restarts("lostCalls") },
+    options: { ...restarts("loss") },
     clientOf: inClientOf(controllers, (client) => ({
       create: async (...call) => {
         try {
@@ -82,14 +84,14 @@ export const clusterBugs: readonly ClusterBug[] = [
     name: "two-leaders",
     symptom: "a controller-manager that lost the lead works on beside the next one",
     how: "every candidate works",
-    options: { ...restarts("lateWatches"), controllerManagers: 2 },
+    options: { ...restarts("delay:watches"), controllerManagers: 2 },
     hasNoElection: true,
   },
   {
     name: "lost-event",
     symptom: "a watch that goes on after a break misses what happened meanwhile",
     how: "the first event of a watch that is resumed is left out",
-    options: { ...restarts("breakWatches", "lateWatches") },
+    options: { ...restarts("break-watches", "delay:watches") },
     clientOf: inClientOf(controllers, (client) => ({
       watch: <T extends KubeObject>(...[gvr, options]: Parameters<ApiClient["watch"]>): AsyncIterable<WatchEvent<T>> => {
         const events = client.watch<T>(gvr, options);
@@ -131,7 +133,7 @@ export const clusterBugs: readonly ClusterBug[] = [
     name: "live-children",
     symptom: "the garbage collector removes objects whose owner is there, because somebody who lags said it is not",
     how: "after a restart controllers neither see nor find Deployments that are younger than 45 seconds",
-    options: { ...restarts("killControllers"), faultEveryMs: 15_000, kinds: ["Deployment"], controllerManagers: 2 },
+    options: { ...restarts("kill:controller-manager"), faultEveryMs: 15_000, kinds: ["Deployment"], controllerManagers: 2 },
     clientOf: inClientOf(controllers, (client, env) => ({
       ...startsStale(client, env, "Deployment"),
       get: async (...call) => {
@@ -146,7 +148,7 @@ export const clusterBugs: readonly ClusterBug[] = [
     name: "eager-rollout",
     symptom: "a rollout takes old pods away before new ones are available",
     how: "controllers see every pod as ready",
-    options: { kinds: ["Deployment"], thinkMs: 8_000, faults: ["slowNetwork"] },
+    options: { kinds: ["Deployment"], thinkMs: 8_000, faults: ["delay"] },
     clientOf: inClientOf(controllers, (client) => ({
       watch: <T extends KubeObject>(...[gvr, options]: Parameters<ApiClient["watch"]>): AsyncIterable<WatchEvent<T>> => {
         const events = client.watch<T>(gvr, options);

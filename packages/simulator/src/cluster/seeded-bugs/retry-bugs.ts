@@ -1,13 +1,15 @@
 // Unsound ways for an api-server to retry a write whose response was lost. They take the place of its GuardedWriter.
+
 import { type ObjectStorage, StorageError } from "@lenj/apiserver/core";
+import { relayStorage } from "@lenj/cluster/simulation";
 import type { Environment } from "../environment/environment.js";
-import { type ClusterBug, relayStorage } from "./cluster-bug.js";
+import type { ClusterBug } from "./cluster-bug.js";
 
 type Outcome = Awaited<ReturnType<ObjectStorage["replace"]>>;
 /** Decides the outcome of a retry whose comparison failed. `value` is undefined for a deletion. */
 type Judge = (env: Environment, key: string, value: Uint8Array | undefined, expectedRevision: number) => Promise<Outcome | undefined>;
 
-const options = { competitors: 3, tenants: 0, apiServers: 2, faults: ["flakyStore"], faultEveryMs: 5_000 } as const;
+const options = { competitors: 3, tenants: 0, apiServers: 2, faults: ["loss:store"], faultEveryMs: 5_000 } as const;
 
 const retrying =
   (judge: Judge): NonNullable<ClusterBug["storageOf"]> =>

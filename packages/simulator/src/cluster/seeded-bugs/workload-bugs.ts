@@ -1,8 +1,10 @@
 // Bugs in what runs and protects pods: budgets, names, indexes, schedules, claims, quotas, autoscaling, scenarios.
+
 import type { ApiClient, KubeObject, WatchEvent } from "@lenj/client";
+import { relayStorage } from "@lenj/cluster/simulation";
 import type { appsv1, batchv1, certificatesv1, corev1, policyv1, resourcev1 } from "@lenj/proto/k8s";
 import { podMetrics } from "../environment/pod-metrics.js";
-import { type ClusterBug, controllers, inClientOf, relayStorage, restarts } from "./cluster-bug.js";
+import { type ClusterBug, controllers, inClientOf, restarts } from "./cluster-bug.js";
 
 /** Controllers see objects of one resource as `change` makes them. */
 const seeing = <K extends KubeObject>(resource: string, change: (object: K) => K): NonNullable<ClusterBug["clientOf"]> =>
@@ -39,7 +41,7 @@ const forgetfulClient = seeing<batchv1.CronJob>("cronjobs", ({ status: { lastSch
 
 /** A small cluster, in which one kind of scenario has no reason to take long. */
 const onlyScenario = (kind: string): NonNullable<ClusterBug["options"]> => ({
-  ...restarts("slowNetwork"),
+  ...restarts("delay"),
   nodes: 1,
   apiServers: 1,
   tenants: 0,
@@ -55,7 +57,7 @@ export const workloadBugs: readonly ClusterBug[] = [
     symptom: "a drain takes all pods of an app at once, although a budget keeps all but one",
     how: "an eviction is not taken off what the budget allows",
     options: {
-      ...restarts("drainNode"),
+      ...restarts("drain-node"),
       kinds: ["Deployment", "StatefulSet"],
       nodes: 2,
       podsPerNode: 8,
@@ -71,7 +73,7 @@ export const workloadBugs: readonly ClusterBug[] = [
     name: "forced-deletion",
     symptom: "two pods of one name run at a time, one of them on a node that was never asked",
     how: "controllers delete pods without a time to end",
-    options: { ...restarts("pauseKubelet"), kinds: ["StatefulSet"] },
+    options: { ...restarts("pause:kubelet"), kinds: ["StatefulSet"] },
     clientOf: inClientOf(controllers, (client) => ({
       delete: (gvr, key, options) => client.delete(gvr, key, gvr.resource === "pods" ? { ...options, gracePeriodSeconds: 0 } : options),
     })),
@@ -80,14 +82,14 @@ export const workloadBugs: readonly ClusterBug[] = [
     name: "recounted-index",
     symptom: "an index of a Job is worked on again after it was completed",
     how: "controllers do not see which indexes a Job's status has",
-    options: { ...restarts("slowNetwork"), kinds: ["Job"], traits: { isIndexed: true } },
+    options: { ...restarts("delay"), kinds: ["Job"], traits: { isIndexed: true } },
     clientOf: seeing<batchv1.Job>("jobs", ({ status: { completedIndexes: _, ...status } = {}, ...job }) => ({ ...job, status })),
   },
   {
     name: "second-run",
     symptom: "a CronJob starts two Jobs for one time",
     how: "controllers forget when a CronJob ran last, and the names of its Jobs do not say for which time they are",
-    options: { ...restarts("slowNetwork"), kinds: ["CronJob"], chaosMs: 90_000 },
+    options: { ...restarts("delay"), kinds: ["CronJob"], chaosMs: 90_000 },
     clientOf: (client, user, env) =>
       inClientOf(controllers, (seen) => ({
         create: (gvr, object, options) => {
@@ -100,7 +102,7 @@ export const workloadBugs: readonly ClusterBug[] = [
     name: "lost-claim",
     symptom: "a database that is scaled down and up again has lost its data",
     how: "controllers take every StatefulSet for one whose claims go with their pods",
-    options: { ...restarts("slowNetwork"), kinds: ["StatefulSet"], traits: { hasClaims: true } },
+    options: { ...restarts("delay"), kinds: ["StatefulSet"], traits: { hasClaims: true } },
     clientOf: seeing<appsv1.StatefulSet>("statefulsets", ({ spec, ...set }) => ({
       ...set,
       spec: { ...spec, persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete", whenScaled: "Delete" } } as appsv1.StatefulSetSpec,
@@ -111,7 +113,7 @@ export const workloadBugs: readonly ClusterBug[] = [
     symptom: "a namespace has more pods than its quota",
     how: "a quota's use is stored as none",
     options: {
-      ...restarts("pauseKubelet"),
+      ...restarts("pause:kubelet"),
       nodes: 2,
       podsPerNode: 4,
       tenants: 1,
@@ -129,7 +131,7 @@ export const workloadBugs: readonly ClusterBug[] = [
     name: "deaf-autoscaler",
     symptom: "an app is not scaled with its work",
     how: "all pods are told to be idle",
-    options: { ...restarts("slowNetwork"), kinds: ["Deployment"], traits: { isAutoscaled: true } },
+    options: { ...restarts("delay"), kinds: ["Deployment"], traits: { isAutoscaled: true } },
     clientOf: inClientOf(controllers, (client) => ({
       list: async (gvr, options) => {
         const found = await client.list(gvr, options);

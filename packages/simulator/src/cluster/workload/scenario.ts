@@ -5,7 +5,7 @@ import { isActive, isOver } from "../checkers/facts.js";
 import type { Ledger } from "../environment/ledger.js";
 import { lostNodeTolerations } from "./manifests.js";
 
-export const scenarioNamespace = "errands";
+export const scenarioNamespace = "scenarios";
 const namespace = scenarioNamespace;
 
 export type Thing = readonly [GroupVersionResource, KubeObject];
@@ -29,7 +29,7 @@ export function replicated(id: string, replicas: number, spec: Partial<corev1.Po
   const labels = { app: id };
   const template = {
     metadata: { labels },
-    spec: { containers: [{ name: "main", image: "errand:1" }], tolerations: lostNodeTolerations, ...spec },
+    spec: { containers: [{ name: "main", image: "scenario:1" }], tolerations: lostNodeTolerations, ...spec },
   };
   return thing(resources.replicationControllers, { namespace, name: id }, { spec: { replicas, selector: labels, template } });
 }

@@ -101,7 +101,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       const devices = [{ name: "a", taints: [{ ...taint, timeAdded: "2000-01-01T00:00:00Z" }] }];
       const exactly = { deviceClassName: id, tolerations: [{ ...taint, operator: "Exists", tolerationSeconds: 60 }] };
       const resourceClaims = [{ name: "card", resourceClaimName: id }];
-      const spec = { containers: [{ name: "main", image: "errand:1" }], tolerations: lostNodeTolerations, resourceClaims };
+      const spec = { containers: [{ name: "main", image: "scenario:1" }], tolerations: lostNodeTolerations, resourceClaims };
       return [
         thing(
           deviceResource("deviceclasses"),

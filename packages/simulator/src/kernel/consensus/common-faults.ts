@@ -1,20 +1,13 @@
-// The faults that members meet whatever they run: crashes, pauses, slow disks, bad links, news of deaths.
+// The faults that the Raft simulation and the store simulation share.
 import type { MemberID } from "@lenj/raft";
 import type { EventLoop } from "../event-loop.js";
-import type { FaultSchedule } from "../fault-schedule.js";
+import type { FaultSchedule, ModelFault } from "../fault-schedule.js";
 import type { Network } from "./network.js";
 import { reportPeerDown } from "./peer-down.js";
 
 export type CommonFault =
-  | "crash"
-  | "crashAll"
-  | "partition"
-  | "oneWay"
-  | "isolateLeader"
-  | "slowDisk"
-  | "pause"
-  | "lossBurst"
-  | "falseDeath";
+  | ModelFault<"kill" | "kill:all" | "pause" | "partition" | "partition:one-way" | "partition:leader" | "io-fault:slow" | "loss">
+  | "false-peer-down";
 
 export interface FaultyMember {
   readonly id: MemberID;
@@ -47,10 +40,10 @@ export class CommonFaults<Member extends FaultyMember> {
   inject(kind: CommonFault, victim: Member, members: readonly Member[]): void {
     const { loop, network } = this.cluster;
     switch (kind) {
-      case "crash":
+      case "kill":
         this.crash(victim);
         break;
-      case "crashAll":
+      case "kill:all":
         for (const member of members) this.crash(member);
         break;
       case "partition":
@@ -59,23 +52,23 @@ export class CommonFaults<Member extends FaultyMember> {
           false,
         );
         break;
-      case "oneWay":
+      case "partition:one-way":
         this.#partition([victim], true);
         break;
-      case "isolateLeader":
+      case "partition:leader":
         this.#partition([this.cluster.leader() ?? victim], false);
         break;
-      case "slowDisk":
+      case "io-fault:slow":
         this.#slowDisk(victim);
         break;
       case "pause":
         victim.pause(loop.between(100, 4_000));
         break;
-      case "lossBurst":
+      case "loss":
         network.lossPerMille = 700;
         this.schedule.later(1_500, () => network.heal());
         break;
-      case "falseDeath":
+      case "false-peer-down":
         reportPeerDown(network, (this.cluster.leader() ?? victim).id, this.cluster.members, false);
         break;
     }

@@ -52,19 +52,19 @@ export class StoreNemesis {
     const victim = loop.pick(members);
     if (victim === undefined) return;
     switch (kind) {
-      case "fullDisk":
+      case "io-fault:full":
         victim.disk.isFull = true;
         this.#schedule.later(loop.between(100, 3_000), () => {
           victim.disk.isFull = false;
         });
         break;
-      case "bitFlip":
+      case "bit-flip":
         this.#flipBit(victim);
         break;
       case "rot":
         this.#rot(victim);
         break;
-      case "pauseLeader":
+      case "pause:leader":
         (this.cluster.leader() ?? victim).pause(loop.between(1_000, 6_000));
         break;
       case "transfer":
@@ -84,7 +84,7 @@ export class StoreNemesis {
           victim.backend?.flush().catch(() => {});
         });
         break;
-      case "lag":
+      case "partition:long":
         // Long enough for the others to truncate the log past it.
         this.#common.isolateFor(victim, loop.between(2_000, 6_000));
         break;

@@ -13,7 +13,7 @@ export const damageOptions: Partial<StoreOptions> = {
   compactEveryMs: 1_000,
   corruptCheckMs: 500,
   faultEveryMs: 1_000,
-  faults: ["rot", "rot", "bitFlip", "crash", "pauseLeader", "transfer", "replace"],
+  faults: ["rot", "rot", "bit-flip", "kill", "pause:leader", "transfer", "replace"],
 };
 
 export const damageBugs: readonly StoreBug[] = [

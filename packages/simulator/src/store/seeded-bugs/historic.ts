@@ -239,7 +239,7 @@ export const historicBugs: readonly StoreBug[] = [
       catchUpEntries: 0,
       lossPerMille: 10,
       faultEveryMs: 1_000,
-      faults: ["partition", "oneWay", "isolateLeader", "crash", "lossBurst", "lag"],
+      faults: ["partition", "partition:one-way", "partition:leader", "kill", "loss", "partition:long"],
     },
     hooks: () => ({
       ...noHooks,

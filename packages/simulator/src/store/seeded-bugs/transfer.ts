@@ -12,7 +12,7 @@ export const transferOptions: Partial<StoreOptions> = {
   catchUpEntries: 0,
   lossPerMille: 100,
   faultEveryMs: 1_000,
-  faults: ["partition", "oneWay", "crash", "lossBurst", "lag"],
+  faults: ["partition", "partition:one-way", "kill", "loss", "partition:long"],
 };
 
 export const transferBugs: readonly StoreBug[] = [
