@@ -15,6 +15,7 @@ const root = fileURLToPath(new URL("../../", import.meta.url));
 interface Recipe {
   readonly name: string;
   readonly description: string;
+  readonly keywords: readonly string[];
   /** Commands, and the programs behind them. */
   readonly bin?: Readonly<Record<string, string>>;
   /** Doors for importers: each a compiled file with declarations. */
@@ -30,7 +31,8 @@ interface Recipe {
 const recipes: readonly Recipe[] = [
   {
     name: "lenj",
-    description: "Kubernetes clusters on one machine: separate processes, real containers, failures on request",
+    description: "Kubernetes clusters on one host: separate processes, real containers and fault injection",
+    keywords: ["cluster", "fault-injection", "chaos-engineering", "envtest"],
     bin: { lenj: mainOf("cli"), ...Object.fromEntries(processes.map((name) => [`lenj-${name}`, mainOf(name)])) },
     programs: [...labPrograms, ...starters],
     assets: [
@@ -46,7 +48,8 @@ const recipes: readonly Recipe[] = [
   },
   {
     name: "@lenj/cluster",
-    description: "A whole Kubernetes cluster inside a test, under a clock that the test turns",
+    description: "A whole Kubernetes cluster inside a test, with a virtual clock",
+    keywords: ["testing", "operator", "controller", "simulation"],
     exports: { ".": "packages/cluster/dist/index.js" },
     hasRequire: true,
     assets: ["packages/cluster/README.md"],
@@ -54,12 +57,14 @@ const recipes: readonly Recipe[] = [
   {
     name: "@lenj/client",
     description: "Client for the Kubernetes API over REST and gRPC, with informers",
+    keywords: ["client", "informer", "grpc"],
     exports: { ".": "packages/client/dist/index.js", "./testing": "packages/client/dist/testing/index.js" },
     assets: ["packages/client/README.md"],
   },
   {
     name: "@lenj/store",
     description: "A replicated key-value store with etcd's API",
+    keywords: ["etcd", "raft", "key-value"],
     bin: { "lenj-store": mainOf("store") },
     assets: ["packages/store/README.md"],
   },
@@ -100,32 +105,36 @@ function isNeeded(path: string): boolean {
   return !/\.test\.[jt]s$|\/dist\/.*\.(?:map|d\.ts)$/.test(path);
 }
 
-function manifestOf({ name, description, bin, exports: doors = {}, hasRequire }: Recipe, outside: readonly string[]): object {
+function manifestOf({ name, description, keywords, bin, exports: doors = {}, hasRequire }: Recipe, outside: readonly string[]): object {
   const { version, license, engines } = readManifest(root);
+  const main = doors["."];
+  const entries = Object.entries(doors).map(([door, file]) => [
+    door,
+    { types: `./${declarationsOf(file)}`, ...(hasRequire === true && { require: `./${commonJSOf(file)}` }), default: `./${file}` },
+  ]);
   return {
     name,
     version,
     description,
+    keywords: ["kubernetes", ...keywords],
     license,
     type: "module",
     engines,
     ...(bin !== undefined && { bin }),
-    exports: Object.fromEntries(
-      Object.entries(doors).map(([door, file]) => [
-        door,
-        {
-          types: `./${declarationsOf(file)}`,
-          ...(hasRequire === true && { require: `./${file.replace(/\.js$/, ".cjs")}` }),
-          default: `./${file}`,
-        },
-      ]),
-    ),
+    // For tools that do not read `exports`.
+    ...(main !== undefined && { main: `./${hasRequire === true ? commonJSOf(main) : main}`, types: `./${declarationsOf(main)}` }),
+    exports: { ...Object.fromEntries(entries), "./package.json": "./package.json" },
+    publishConfig: { access: "public" },
     dependencies: Object.fromEntries(outside.map((dependency) => [dependency, readManifest(`${root}node_modules/${dependency}/`).version])),
   };
 }
 
 function readManifest(folder: string): { readonly version: string; readonly license: string; readonly engines: object } {
   return JSON.parse(readFileSync(`${folder}package.json`, "utf8")) as ReturnType<typeof readManifest>;
+}
+
+function commonJSOf(file: string): string {
+  return file.replace(/\.js$/, ".cjs");
 }
 
 function declarationsOf(file: string): string {

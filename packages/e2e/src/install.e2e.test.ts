@@ -16,7 +16,7 @@ test("a pod runs", async () => {
 }, 60_000);
 `;
 
-describeNeeding(["downloads"], "an installed package", () => {
+describeNeeding(["downloads", "git"], "an installed package", () => {
   let folder: string;
   const run = (command: string, ...args: string[]): string => {
     const { NODE_TEST_CONTEXT: _, JEST_WORKER_ID: __, NODE_ENV: ___, ...env } = process.env;
@@ -54,6 +54,17 @@ describeNeeding(["downloads"], "an installed package", () => {
     expect(run(process.execPath, "--test", "a.node.mjs")).toMatch(/pass 1/);
   }, 300_000);
 
+  it.each([
+    ["lenj", "@grpc/grpc-js"],
+    ["@lenj/client", "yaml"],
+    ["@lenj/cluster", "yaml"],
+    ["@lenj/store", "commander"],
+  ])("%s has its licence and the notices of what it bundles", (name, bundled) => {
+    const read = (file: string): string => readFileSync(`${folder}/node_modules/${name}/${file}`, "utf8");
+    expect(read("LICENSE")).toContain("Apache License");
+    expect(read("THIRD_PARTY_NOTICES.txt")).toMatch(new RegExp(`^${bundled} \\d\\S+ - \\S+\\n\\n[^=]*Copyright`, "m"));
+  });
+
   it("finds envtest's commands and starts each process's program", () => {
     expect(run(`${run("npx", "lenj", "envtest", "path").trim()}/etcd`, "--help")).toContain("--unsafe-no-fsync");
     const pretendNodes = `${folder}/node_modules/lenj/packages/fake-nodes/dist/main.js`;
@@ -76,6 +87,7 @@ describeNeeding(["downloads"], "an installed package", () => {
       expect(run(`${other}/node_modules/.bin/lenj`, "--version")).toMatch(/^\d+\.\d+\.\d+\n$/);
       expect(run(`${other}/node_modules/.bin/lenj`, "store", "--help")).toContain("Usage");
       expect(readdirSync(`${other}/node_modules`).sort()).toEqual(expect.arrayContaining(["bcrypt", "classic-level", "lenj"]));
+      expect(readFileSync(`${other}/node_modules/lenj/dist/install/THIRD_PARTY_NOTICES.txt`, "utf8")).toContain("@grpc/grpc-js");
       expect(readdirSync(`${other}/node_modules`).length).toBeLessThan(30);
     } finally {
       for (const made of [source, other]) rmSync(made, { recursive: true, force: true });

@@ -7,6 +7,7 @@ import { dirname, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type BuildOptions, build, type Metafile, type PluginBuild } from "esbuild";
 import { wrapped } from "./code-cache.js";
+import { noticesFile, noticesOf } from "./notices.js";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -34,9 +35,10 @@ const esmBanner = [
 ].join("\n");
 const cjsBanner = `const{fileURLToPath:__pathOf,pathToFileURL:__urlOf}=require("node:url"),__base=__urlOf(__filename).href${baseOf};`;
 
-/** Writes the bundle of `entries` (paths in the checkout) below `folder`; resolves with the packages that it leaves outside. */
+/** Writes the bundle of `entries` (paths in the checkout) and its licence notices below `folder`; resolves with the packages that it leaves outside. */
 export async function bundle(entries: readonly string[], folder: string): Promise<string[]> {
-  return outsideOf(
+  return finishPackage(
+    folder,
     await build({
       ...small,
       format: "esm",
@@ -51,7 +53,7 @@ export async function bundle(entries: readonly string[], folder: string): Promis
 
 /** As `bundle`, for doors that stand open to `import` and `require` alike: one file behind both, which is compiled once for many runs. */
 export async function bundleDoors(entries: readonly string[], folder: string): Promise<string[]> {
-  const outside = await buildCached(entries, folder, cjsBanner, (building) => keepPlaces(building, vendored));
+  const built = await buildCached(entries, folder, cjsBanner, (building) => keepPlaces(building, vendored));
   for (const entry of entries) {
     const place = `${folder}/${entry.replace(/\.js$/, "")}`;
     const names = Object.keys((await import(pathToFileURL(`${root}${entry}`).href)) as object);
@@ -63,7 +65,7 @@ module.exports=cache.isMainWorld(globalThis)?cache.runCached(code,"${idOf(`${pla
     );
     writeFileSync(`${place}.js`, `import code from "./${nameOf(place)}.cjs";\nexport const {${names.join(",")}}=code;\n`);
   }
-  return outside;
+  return finishPackage(folder, built);
 }
 
 /**
@@ -105,7 +107,7 @@ async function buildCached(
   folder: string,
   banner: string,
   place: (building: PluginBuild) => void,
-): Promise<string[]> {
+): Promise<{ readonly metafile: Metafile }> {
   const format = { format: "cjs", outExtension: { ".js": ".cjs" } } as const;
   await build({
     ...small,
@@ -128,7 +130,7 @@ async function buildCached(
     const file = `${folder}/${entry.replace(/\.js$/, ".code.cjs")}`;
     writeFileSync(file, inASCII(readFileSync(file, "utf8")));
   }
-  return outsideOf(built);
+  return built;
 }
 
 /** A process keeps such a text in as many bytes as it has characters. */
@@ -148,7 +150,9 @@ function optionsOf(entries: readonly string[], folder: string) {
   } as const satisfies BuildOptions;
 }
 
-function outsideOf({ metafile }: { readonly metafile: Metafile }): string[] {
+/** Writes the notices, and returns the packages that stay outside the bundle. */
+function finishPackage(folder: string, { metafile }: { readonly metafile: Metafile }): string[] {
+  writeFileSync(`${folder}/${noticesFile}`, noticesOf(metafile));
   const outside = Object.values(metafile.outputs).flatMap(({ imports }) => imports.filter(({ external }) => external === true));
   return native.filter((name) => outside.some(({ path }) => path === name));
 }
