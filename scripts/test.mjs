@@ -13,7 +13,7 @@ import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { setUp } from "./setup.mjs";
-import { quickFiles } from "./test/plan.mjs";
+import { quickFiles, suiteOf } from "./test/plan.mjs";
 import { formatSummary, resultOf, totalOf } from "./test/summary.mjs";
 import { installSystemPackages } from "./test/system-packages.mjs";
 
@@ -22,7 +22,6 @@ const jest = `${root}node_modules/jest/bin/jest.js`;
 const reports = `${root}dist/test`;
 /** Tests of processes spend much of their time waiting for elections, leases and probes. */
 const workersOfSuite = { unit: 2, int: 3, e2e: 2, mutation: 1 };
-const suiteOf = (path) => /\.(int|e2e|mutation)\.test\.ts$/.exec(path)?.[1] ?? "unit";
 const say = (text) => process.stdout.write(`[test] ${text}\n`);
 
 const { values: options, positionals } = readArguments();
@@ -50,8 +49,9 @@ function readArguments() {
 }
 
 function setUpInsideCheckout() {
-  const cache = `${reports}/npm-cache`;
-  process.env.npm_config_cache = cache;
+  const cache = `${reports}/cache`;
+  process.env.npm_config_cache = `${cache}/npm`;
+  process.env.BUF_CACHE_DIR = `${cache}/buf`;
   setUp();
   rmSync(cache, { recursive: true, force: true });
 }

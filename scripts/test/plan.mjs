@@ -1,5 +1,7 @@
 // Which test files `npm test` runs, and in which order files start. Patterns are regular expressions on a file's path.
 
+export const suiteOf = (path) => /\.(int|e2e|mutation)\.test\.ts$/.exec(path)?.[1] ?? "unit";
+
 /** The quick run: all unit tests, the integration tests that take seconds, and one lab. The rest belongs to `npm run test:full`. */
 export const quickFiles = [
   String.raw`(?<!\.(int|e2e|mutation))\.test\.ts$`,

@@ -1,4 +1,5 @@
 // What a run prints at its end. A file's result is { path, passed, failed, skipped: [reason, ...] }.
+import { suiteOf } from "./plan.mjs";
 
 const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
 const shortName = (path) => path.replace(/^packages\/|\.test\.ts$/g, "").replace("/src/", "/");
@@ -27,7 +28,7 @@ export function formatSummary(results, leftOut) {
   const failures = results.filter(({ failed }) => failed > 0);
   const { passed, failed, skipped } = totalOf(results);
   const sections = {
-    "Only `npm run test:full` runs:": group(leftOut.map((path) => [/(\w+)\.test\.ts$/.exec(path)[1], path.split("/")[1]])).map(
+    "Only `npm run test:full` runs:": group(leftOut.map((path) => [suiteOf(path), path.split("/")[1]])).map(
       ([suite, packages]) => `${count(packages.length, `${suite} file`)} in ${[...new Set(packages)].join(", ")}`,
     ),
     "Skipped:": group(skips).map(([reason, files]) => `${reason}: ${count(files.length, "test")} in ${[...new Set(files)].join(", ")}`),
