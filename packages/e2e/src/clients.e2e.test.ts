@@ -33,7 +33,8 @@ describeLab("client libraries", () => {
     await lab?.must(["delete", "namespace", namespace, "--wait=false"]);
   }, minutes);
 
-  it.each(Object.entries(languages))(
+  // Most of the time goes into downloads and compilers. The programs change different objects.
+  it.concurrent.each(Object.entries(languages))(
     "%s: exec, port-forward and watch",
     async (language, script) => {
       const outcome = await run("sh", ["-c", `cd "$0" && ${script}`, `${folder}/${language}`, namespace, pod], {
@@ -55,4 +56,4 @@ describeLab("client libraries", () => {
     },
     10 * minutes,
   );
-});
+}, ["downloads", "go", "java", "python"]);

@@ -1,7 +1,8 @@
 // What a user waits for when a controller has to act: evictions within a budget, and a certificate that was asked for.
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { describeLab, eventually, Lab, run } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, run } from "./lab.js";
 
 describeLab("controllers", () => {
   let lab: Lab;
@@ -69,4 +70,4 @@ describeLab("controllers", () => {
       rmSync(folder, { recursive: true, force: true });
     }
   }, 60_000);
-});
+}, ["openssl"]);

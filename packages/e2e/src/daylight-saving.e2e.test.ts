@@ -1,5 +1,6 @@
 // CronJobs in a night in which clocks go from 02:00 to 03:00, on a lab whose clock begins in that night.
-import { describeLab, eventually, type Lab } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, type Lab } from "./lab.js";
 import { Reader } from "./reader.js";
 
 interface Item {

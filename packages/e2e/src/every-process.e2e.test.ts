@@ -1,7 +1,8 @@
 // What every process of a lab has in common: health and metrics, JSON logs, an orderly end.
 import { readdirSync, readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { describeLab, eventually, Lab, type ProcessStatus, run } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, type ProcessStatus, run } from "./lab.js";
 
 /** Where each kind of process answers, on its own host. */
 const endpoints: Readonly<Record<string, (host: string) => string>> = {
@@ -81,7 +82,7 @@ describeLab("every process", () => {
     );
     expect(odd).toEqual([]);
   });
-});
+}, ["curl"]);
 
 function isLogLine(line: string): boolean {
   try {

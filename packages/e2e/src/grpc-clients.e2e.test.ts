@@ -75,4 +75,4 @@ describeLab("the gRPC examples", () => {
     },
     5 * minutes,
   );
-});
+}, ["downloads", "go", "python"]);

@@ -1,7 +1,8 @@
 // A chart with hooks, a disruption budget and a test goes through its whole life, and its budget holds while a node is drained.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { describeLab, eventually, Lab, repository, run } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, repository, run } from "./lab.js";
 
 const namespace = "charts";
 const chart = `${repository}packages/e2e/chart`;
@@ -59,4 +60,4 @@ describeLab("helm", () => {
     await helm("uninstall", "shop", "--wait", "--timeout=60s");
     expect(await lab.must(["-n", namespace, "get", "deployment,service,poddisruptionbudget", "-o", "name"])).toBe("");
   }, 240_000);
-});
+}, ["downloads", "python"]);

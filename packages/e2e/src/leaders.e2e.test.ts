@@ -1,7 +1,8 @@
 // Two of each control-plane process at once: one leads, and when it is killed the other takes over.
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { describeLab, eventually, Lab, run, stop } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, run, stop } from "./lab.js";
 
 interface Lease {
   readonly spec: { readonly holderIdentity?: string };

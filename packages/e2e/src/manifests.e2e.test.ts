@@ -1,6 +1,7 @@
 // What the manifests under examples/ show besides what their table promises (examples.e2e.test.ts).
 import { readFileSync } from "node:fs";
-import { describeLab, eventually, Lab, repository } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, repository } from "./lab.js";
 
 const example = (name: string): string => readFileSync(`${repository}examples/${name}.yaml`, "utf8");
 

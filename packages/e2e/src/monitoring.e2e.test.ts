@@ -1,5 +1,6 @@
 // A collector in a pod reads the nodes as Prometheus and metrics-server do: by its service account's token, at the kubelet's port.
-import { describeLab, eventually, Lab } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab } from "./lab.js";
 
 const namespace = "monitoring";
 

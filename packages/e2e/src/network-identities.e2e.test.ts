@@ -1,7 +1,8 @@
 // NetworkPolicies select cluster DNS and the ingress proxy by the namespaces and labels that their pods have in other clusters.
 import { readFileSync } from "node:fs";
 import { get } from "node:http";
-import { describeLab, eventually, Lab } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab } from "./lab.js";
 
 const namespace = "network-identities";
 const host = "identities.localhost";

@@ -1,5 +1,6 @@
 // The network between hosts, cut and healed by `lenj partition` and `lenj heal`: traffic really stops, and comes back.
-import { describeLab, eventually, Lab } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab } from "./lab.js";
 
 interface Pod {
   readonly metadata: { readonly name: string };
@@ -123,4 +124,4 @@ describeLab("a cut", () => {
       return (await lab.shell(read)).stdout.includes("meanwhile");
     });
   }, 240_000);
-});
+}, ["etcdctl"]);

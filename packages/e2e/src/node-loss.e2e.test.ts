@@ -1,6 +1,7 @@
 // examples/database.yaml and log-agent.yaml: what is on every node sees the others' logs, and a replicated database outlives a node.
 import { readFileSync } from "node:fs";
-import { describeLab, eventually, Lab, repository } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, repository } from "./lab.js";
 
 const example = (name: string): string => readFileSync(`${repository}examples/${name}.yaml`, "utf8");
 const outOfService = "node.kubernetes.io/out-of-service";

@@ -1,6 +1,7 @@
 // Pods as people write them by hand: one file of a ConfigMap, a manifest laid into a node's folder.
 import { renameSync, rmSync, writeFileSync } from "node:fs";
-import { describeLab, eventually, Lab } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab } from "./lab.js";
 
 interface Pod {
   readonly status: { readonly phase: string };

@@ -1,7 +1,8 @@
 // What a lab comes back from with one command: a process that was paused when it died, a store replica without its disk.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { describeLab, eventually, Lab } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab } from "./lab.js";
 import { Reader } from "./reader.js";
 
 describeLab("a lab recovers", () => {

@@ -1,7 +1,8 @@
 // A rolling update under continuous requests: nobody notices, whichever way the requests come in.
 import { readFileSync } from "node:fs";
 import { request } from "node:http";
-import { describeLab, eventually, Lab } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab } from "./lab.js";
 
 const balancer = "10.200.64.99";
 const host = "steady.example.com";

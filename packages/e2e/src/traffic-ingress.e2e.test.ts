@@ -1,7 +1,8 @@
 // The ingress proxy as a lab wires it: its permissions, the host's ports, cluster DNS, and the addresses of Gateways.
 import { readFileSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
-import { describeLab, eventually, Lab, repository } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, repository } from "./lab.js";
 
 const namespace = "traffic-ingress";
 const crds = `${repository}examples/gateway-api.yaml`;

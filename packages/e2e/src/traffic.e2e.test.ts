@@ -1,5 +1,6 @@
 // Who reaches a Service by which way: from a pod, from nodes, and from a host that is no node; with policies, and under faults of a node.
-import { describeLab, eventually, Lab, run } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, run } from "./lab.js";
 import { Reader } from "./reader.js";
 
 const nodes = { one: "10.200.1.1", two: "10.200.1.2" } as const;

@@ -1,7 +1,8 @@
 // Volumes that are mounts on their node: with a limit, on a disk, made by a container as storage drivers do.
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { describeLab, eventually, Lab, repository } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, repository } from "./lab.js";
 
 describeLab("volumes that are mounted", () => {
   let lab: Lab;

@@ -1,6 +1,7 @@
 // Workloads beyond Deployments, as users run them: examples/statefulset.yaml, volume-snapshot.yaml, job.yaml and autoscaler.yaml.
 import { readFileSync } from "node:fs";
-import { describeLab, eventually, Lab, repository } from "./lab.js";
+import { eventually } from "@lenj/base/testing";
+import { describeLab, Lab, repository } from "./lab.js";
 
 const example = (name: string): string => readFileSync(`${repository}examples/${name}.yaml`, "utf8");
 
