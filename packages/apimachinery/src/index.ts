@@ -1,3 +1,4 @@
+export { compilePattern, patternError } from "@lenj/cel/pattern";
 export type { Status, StatusCause, StatusDetails, StatusReason } from "./errors/status.js";
 export * from "./errors/status-error.js";
 export * as field from "./field/field-error.js";
@@ -31,7 +32,6 @@ export { applyJSONPatch, jsonPatchOperationsMax } from "./patch/json-patch.js";
 export { applyMergePatch } from "./patch/merge-patch.js";
 export { PatchError, type PatchErrorCode, patchErrorToStatus } from "./patch/patch-error.js";
 export { applyStrategicMergePatch, type PatchField, type PatchSchema } from "./patch/strategic-merge-patch.js";
-export { compilePattern, patternError } from "./pattern/pattern.js";
 export { canonicalQuantity, Quantity, QuantityError, type QuantityErrorCode, type QuantityFormat } from "./quantity/quantity.js";
 export { queryBoolean } from "./query/query-boolean.js";
 export { formatMicroTime, formatTime, type RequestContext, type RequestUser } from "./resource/context.js";

@@ -1,7 +1,8 @@
 // The variable of expressions that choose devices: device.driver, device.attributes["domain"].name, device.capacity["domain"].name.
 // Source: k8s.io/dynamic-resource-allocation cel.
-import { createEnvironment, type Environment } from "./environment.js";
-import { boolType, dynType, mapType, quantityType, stringType, structType } from "./types.js";
+import type { Environment } from "@lenj/cel";
+import { boolType, dynType, mapType, quantityType, stringType, structType } from "@lenj/cel";
+import { createEnvironment } from "./environment.js";
 
 export function createDeviceEnvironment(): Environment {
   const device = structType("kubernetes.DRADevice", {

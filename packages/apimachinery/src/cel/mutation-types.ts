@@ -1,8 +1,6 @@
 // What expressions that change objects may make: `Object{spec: Object.spec{replicas: 3}}` and `JSONPatch{op: "add", path: "/x", value: 1}`.
 // Source: k8s.io/apiserver pkg/cel/mutation.
-import { CelError } from "./errors.js";
-import { type CelType, dynType, stringType, structType } from "./types.js";
-import { ListValue, MapValue, StructValue, type Value } from "./values.js";
+import { CelError, type CelType, dynType, ListValue, MapValue, StructValue, stringType, structType, type Value } from "@lenj/cel";
 
 export const jsonPatchType = structType("JSONPatch", { op: stringType, path: stringType, from: stringType, value: dynType });
 

@@ -1,4 +1,4 @@
-import { CelCostError } from "./errors.js";
+import { CelCostError } from "@lenj/cel";
 import {
   checkObjectTypes,
   compile,

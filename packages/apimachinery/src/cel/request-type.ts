@@ -1,5 +1,5 @@
 // `request` in expressions about writes. Source: k8s.io/apiserver pkg/admission/plugin/cel/compile.go.
-import { boolType, dynType, listType, mapType, stringType, structType } from "./types.js";
+import { boolType, dynType, listType, mapType, stringType, structType } from "@lenj/cel";
 
 const kindType = structType("kubernetes.GroupVersionKind", { group: stringType, version: stringType, kind: stringType });
 const resourceType = structType("kubernetes.GroupVersionResource", { group: stringType, version: stringType, resource: stringType });

@@ -1,17 +1,17 @@
 // The types that expressions see in objects of built-in kinds. Source: k8s.io/apiserver pkg/cel/common/schemas.go on upstream's OpenAPI.
-import { escapeName } from "../cel/field-names.js";
 import {
   boolType,
   bytesType,
   type CelType,
   doubleType,
   dynType,
+  escapeName,
   intType,
   listType,
   mapType,
   stringType,
   timestampType,
-} from "../cel/types.js";
+} from "@lenj/cel";
 import type { ScalarType, Schema, StructSchema } from "./types.js";
 
 const scalars: Readonly<Record<ScalarType, CelType>> = {

@@ -1,4 +1,6 @@
 // Reading and writing the scalar texts of the API: times, durations, base64. Results are the texts the Go implementation prints.
+
+import { parseDurationNs as parseGoDurationNs } from "@lenj/base";
 import { SchemaError } from "./errors.js";
 
 const secondsLayout = "2006-01-02T15:04:05Z07:00";
@@ -109,38 +111,13 @@ export function formatMicros(unixSeconds: number, micros: number): string {
   return `${new Date(unixSeconds * 1000).toISOString().slice(0, -5)}.${String(micros).padStart(6, "0")}Z`;
 }
 
-const durationUnitsNs: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1_000n,
-  µs: 1_000n,
-  μs: 1_000n,
-  ms: 1_000_000n,
-  s: 1_000_000_000n,
-  m: 60_000_000_000n,
-  h: 3_600_000_000_000n,
-};
-
-/** Go duration text ("1m30s", "1.5h") -> nanoseconds. */
+/** Go duration text ("1m30s", "1.5h") -> nanoseconds. Throws SchemaError TYPE_MISMATCH. */
 export function parseDurationNs(text: string): bigint {
-  const invalid = (why = "invalid duration"): SchemaError => new SchemaError("TYPE_MISMATCH", `time: ${why} ${JSON.stringify(text)}`);
-  const negative = text.startsWith("-");
-  let rest = /^[+-]/.test(text) ? text.slice(1) : text;
-  if (rest === "0") return 0n;
-  if (rest === "") throw invalid();
-  let total = 0n;
-  while (rest !== "") {
-    const match = /^(\d*)(?:\.(\d*))?([^\d.]*)/.exec(rest);
-    const [all = "", whole = "", fraction = "", unit = ""] = match ?? [];
-    if (whole === "" && fraction === "") throw invalid();
-    if (unit === "") throw invalid("missing unit in duration");
-    const size = durationUnitsNs[unit];
-    if (size === undefined) throw invalid(`unknown unit ${JSON.stringify(unit)} in duration`);
-    total += BigInt(whole || "0") * size;
-    if (fraction !== "") total += (BigInt(fraction) * size) / 10n ** BigInt(fraction.length);
-    rest = rest.slice(all.length);
+  try {
+    return parseGoDurationNs(text);
+  } catch (error) {
+    throw new SchemaError("TYPE_MISMATCH", (error as Error).message);
   }
-  if (total >= 1n << 63n) throw invalid();
-  return negative ? -total : total;
 }
 
 /** Nanoseconds -> the shortest Go duration text: 90s -> "1m30s", 0 -> "0s". */

@@ -5,14 +5,22 @@
 // R2. What did not change is not held against the client (ratcheting): it gets a warning.
 // R3. All rules of an object share one budget; when it is used up, that is the last error.
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/cel/{compilation,validation}.go.
+
+import {
+  CelCompileError,
+  CelCostError,
+  type CelError,
+  CelProgramError,
+  type CelType,
+  callCostMax,
+  compile,
+  escapeName,
+  OptionalValue,
+  optionalType,
+  type Program,
+  toValue,
+} from "@lenj/cel";
 import { createEnvironment } from "../../cel/environment.js";
-import { CelCostError, type CelError } from "../../cel/errors.js";
-import { escapeName } from "../../cel/field-names.js";
-import { toValue } from "../../cel/json-data.js";
-import { callCostMax, compile, type Program } from "../../cel/program.js";
-import { CelCompileError, CelProgramError } from "../../cel/syntax/source.js";
-import { type CelType, optionalType } from "../../cel/types.js";
-import { OptionalValue } from "../../cel/values.js";
 import { duplicate, type FieldError, forbidden, formatFieldError, invalid, required } from "../../field/field-error.js";
 import { isJSONObject } from "../../meta/json.js";
 import { celTypeOf } from "./cel-types.js";

@@ -1,6 +1,5 @@
 // The types that expressions see in objects of a schema, with bounds of their sizes. Data that no schema describes cannot be reached.
 // Source: k8s.io/apiserver pkg/cel/common/schemas.go.
-import { escapeName } from "../../cel/field-names.js";
 import {
   boolType,
   bytesType,
@@ -8,10 +7,11 @@ import {
   doubleType,
   durationType,
   dynType,
+  escapeName,
   intType,
   stringType,
   timestampType,
-} from "../../cel/types.js";
+} from "@lenj/cel";
 import { additionalOf, itemsOf, type JSONSchemaProps } from "./props.js";
 
 /** No request is longer, and so no value is. */

@@ -1,5 +1,7 @@
 // What an updated value was before, followed down the tree: values that did not change need not satisfy a schema that did.
 // Source: k8s.io/apiserver pkg/cel/common/{equality,maplist}.go.
+
+import { equalJSON } from "@lenj/cel";
 import { isJSONObject } from "../../meta/json.js";
 import { additionalOf, itemsOf, type JSONSchemaProps, propertyOf } from "./props.js";
 
@@ -59,16 +61,4 @@ function compositeKey(keys: readonly string[], item: unknown): string | undefine
   const values = keys.map((key) => item[key]);
   if (values.some((value) => value === undefined || value === null || typeof value === "object")) return undefined;
   return values.map((value) => `${typeof value}:${String(value)}`).join("\0");
-}
-
-/** Strict equality of JSON data: null, an empty list and nothing are three things. */
-export function equalJSON(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
-  if (Array.isArray(a) || Array.isArray(b)) {
-    return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, i) => equalJSON(item, b[i]));
-  }
-  const keys = Object.keys(a);
-  if (keys.length !== Object.keys(b).length) return false;
-  return keys.every((key) => Object.hasOwn(b, key) && equalJSON((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]));
 }

@@ -1,5 +1,5 @@
 // The rules of a definition must compile, and may not be able to cost too much.
-import type { CelType } from "../../cel/types.js";
+import type { CelType } from "@lenj/cel";
 import { type FieldError, forbidden, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
 import { compileRules } from "./cel-rules.js";

@@ -3,7 +3,7 @@
 // D1. Rules are compiled only when the schema itself is right: their mistakes would be its echo.
 // Source: k8s.io/apiextensions-apiserver pkg/apis/apiextensions/validation.
 
-import { escapeName } from "../../cel/field-names.js";
+import { escapeName } from "@lenj/cel";
 import { type FieldError, forbidden, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
 import { celTypeOf } from "./cel-types.js";

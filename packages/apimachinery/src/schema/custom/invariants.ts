@@ -1,8 +1,9 @@
 // Whether a schema is structural: every value has one known shape, and junctors (allOf, anyOf, oneOf, not) only judge values.
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/{validation,complete}.go.
+
+import { patternError } from "@lenj/cel/pattern";
 import { type FieldError, forbidden, formatFieldError, invalid, required } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
-import { patternError } from "../../pattern/pattern.js";
 import { additionalOf, itemsOf, type JSONSchemaProps, propertyOf } from "./props.js";
 
 /** All breaches, sorted by their text. `props` must be free of what definitions may never use ($ref, list forms of items…). */

@@ -5,10 +5,12 @@
 // V1. Every finding is reported, in upstream's words, also where those are odd: clients and people match on them.
 // V2. On update, what did not change is not reported (ratcheting).
 // Source: k8s.io/kube-openapi pkg/validation/validate, k8s.io/apiextensions-apiserver pkg/apiserver/validation.
+
+import { equalJSON } from "@lenj/cel";
+import { compilePattern } from "@lenj/cel/pattern";
 import { type FieldError, quote } from "../../field/field-error.js";
 import { formatGoFloat } from "../../meta/go-float.js";
-import { compilePattern } from "../../pattern/pattern.js";
-import { type Correlated, equalJSON } from "./correlated.js";
+import type { Correlated } from "./correlated.js";
 import { formatCheck } from "./formats.js";
 import {
   enumFinding,

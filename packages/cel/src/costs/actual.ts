@@ -1,6 +1,6 @@
 // What a call costs that was made: by the size of its arguments, so that long texts and lists count.
 // Source: cel-go interpreter/runtimecost.go, ext/{lists,sets}.go, k8s.io/apiserver pkg/cel/library/cost.go.
-import { FormatValue } from "../library/named-formats.js";
+import { FormatValue } from "../library/format-value.js";
 import { ListValue, MapValue, sizeOf, type Value } from "../values.js";
 
 /** Costs of a unit, and of walking through a text. */

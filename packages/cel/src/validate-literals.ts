@@ -1,8 +1,9 @@
 // Mistakes that only show in the text of literals: patterns, durations and times that cannot be read, and lists of mixed types.
-import { patternError } from "../pattern/pattern.js";
+
 import { CelError } from "./errors.js";
 import { type Clause, fillTemplate, refuse } from "./library/format-text.js";
 import { checkedTime, parseDuration, parseTimestamp } from "./library/time.js";
+import { patternError } from "./pattern.js";
 import type { Call, Expr, ListExpr } from "./syntax/ast.js";
 import type { Mistake } from "./syntax/source.js";
 import { type CelType, formatType, isOptional, isSameType } from "./types.js";

@@ -1,14 +1,18 @@
 // IP addresses, ranges of them, and URLs.
+
+import { formatIP, type IPAddress, parseZonedIP } from "@lenj/base";
 import { CelError, noSuchOverload } from "../errors.js";
 import { global, member, type Overload } from "../overload.js";
 import { cidrType, ipType, urlType } from "../types.js";
 import { ArrayList, CelObject, LiteralMap, type MapValue, type Value } from "../values.js";
-import { type Address, formatAddress, isMappedIPv4, parseAddress } from "./ip-address.js";
 import { parseRequestURL, type RequestURL } from "./request-url.js";
 
-export class IPValue extends CelObject {
+const formatAddress = ({ value, family }: IPAddress): string => formatIP(value, family);
+const isMappedIPv4 = ({ bits, value }: IPAddress): boolean => bits === 128 && value >> 32n === 0xffffn;
+
+class IPValue extends CelObject {
   readonly type = ipType;
-  constructor(readonly address: Address) {
+  constructor(readonly address: IPAddress) {
     super();
   }
   override get size(): number {
@@ -19,10 +23,10 @@ export class IPValue extends CelObject {
   }
 }
 
-export class CIDRValue extends CelObject {
+class CIDRValue extends CelObject {
   readonly type = cidrType;
   constructor(
-    readonly address: Address,
+    readonly address: IPAddress,
     readonly prefixLength: number,
   ) {
     super();
@@ -35,7 +39,7 @@ export class CIDRValue extends CelObject {
       other instanceof CIDRValue && other.prefixLength === this.prefixLength && new IPValue(this.address).equals(new IPValue(other.address))
     );
   }
-  contains({ bits, value }: Address): boolean {
+  contains({ bits, value }: IPAddress): boolean {
     const rest = BigInt(this.address.bits - this.prefixLength);
     return bits === this.address.bits && value >> rest === this.address.value >> rest;
   }
@@ -52,9 +56,9 @@ class URLValue extends CelObject {
 }
 
 function ipOf(text: string): IPValue {
-  let address: ReturnType<typeof parseAddress>;
+  let address: IPAddress & { zone: string };
   try {
-    address = parseAddress(text);
+    address = parseZonedIP(text);
   } catch (error) {
     throw new CelError(`IP Address ${JSON.stringify(text)} parse error during conversion from string: ${(error as Error).message}`);
   }
@@ -70,9 +74,9 @@ function cidrOf(text: string): CIDRValue {
   };
   const slash = text.lastIndexOf("/");
   if (slash < 0) fail("no '/'");
-  let address: Address & { zone: string };
+  let address: IPAddress & { zone: string };
   try {
-    address = parseAddress(text.slice(0, slash));
+    address = parseZonedIP(text.slice(0, slash));
   } catch (error) {
     return fail((error as Error).message);
   }
@@ -102,7 +106,7 @@ function succeeds(parse: () => unknown): boolean {
 
 const masked = ({ address, prefixLength }: CIDRValue): CIDRValue => {
   const rest = BigInt(address.bits - prefixLength);
-  return new CIDRValue({ bits: address.bits, value: (address.value >> rest) << rest }, prefixLength);
+  return new CIDRValue({ ...address, value: (address.value >> rest) << rest }, prefixLength);
 };
 
 const isInRange = ({ address }: IPValue, ipv4: string, ipv6: string): boolean =>

@@ -1,25 +1,8 @@
 // format.dns1123Label().validate(name): what Kubernetes asks of names, for expressions.
-import { formatCheck } from "../../schema/custom/formats.js";
-import { isLabelValue, isQualifiedName, nameIsDNS1035Label, nameIsDNSLabel, nameIsDNSSubdomain } from "../../validation/names.js";
-import { global, member, type Overload } from "../overload.js";
-import { formatTypeOf } from "../types.js";
-import { ArrayList, CelObject, OptionalValue, type Value } from "../values.js";
-import { parseRequestURL } from "./request-url.js";
 
-export class FormatValue extends CelObject {
-  readonly type = formatTypeOf;
-  constructor(
-    readonly name: string,
-    /** How long its pattern counts as in costs. */
-    readonly patternLength: number,
-    readonly check: (text: string) => readonly string[],
-  ) {
-    super();
-  }
-  equals(other: Value): boolean {
-    return other instanceof FormatValue && other.name === this.name;
-  }
-}
+import { ArrayList, FormatValue, global, member, OptionalValue, type Overload, parseRequestURL } from "@lenj/cel";
+import { formatCheck } from "../schema/custom/formats.js";
+import { isLabelValue, isQualifiedName, nameIsDNS1035Label, nameIsDNSLabel, nameIsDNSSubdomain } from "../validation/names.js";
 
 const known =
   (name: string, message: string): ((text: string) => string[]) =>

@@ -1,7 +1,8 @@
 // Functions of texts. Positions count characters.
-import { compilePattern } from "../../pattern/pattern.js";
+
 import { CelError } from "../errors.js";
 import { global, member, type Overload } from "../overload.js";
+import { compilePattern } from "../pattern.js";
 import { ArrayList, describeValue, type ListValue, textLength, type Value } from "../values.js";
 import { formatText } from "./format-text.js";
 

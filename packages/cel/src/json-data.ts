@@ -3,8 +3,6 @@
 // J1. What a schema says decides: numbers of `type: number` are doubles, texts with a time format are times.
 // J2. Data that no schema describes is taken as it looks.
 // Source: k8s.io/apiserver pkg/cel/common/valuesunstructured.go.
-import { isJSONObject } from "../meta/json.js";
-import { equalJSON } from "../schema/custom/correlated.js";
 import { CelError } from "./errors.js";
 import { escapeName, unescapeName } from "./field-names.js";
 import { parseDuration, parseTimestamp } from "./library/time.js";
@@ -32,7 +30,14 @@ export function toValue(data: unknown, type: CelType = dynType): Value {
       return new JSONList(expect(Array.isArray(data), data, "an array for the provided schema with type=array") as unknown[], type);
     case "map":
     case "struct":
-      return new JSONMap(expect(isJSONObject(data), data, "a map for the provided schema with type=object") as Data, type);
+      return new JSONMap(
+        expect(
+          typeof data === "object" && data !== null && !Array.isArray(data),
+          data,
+          "a map for the provided schema with type=object",
+        ) as Data,
+        type,
+      );
     case "timestamp":
       return timeOf(data as string);
     case "duration":
@@ -199,4 +204,16 @@ export class LazyObject extends MapValue {
   keys(): Iterable<Value> {
     return this.names;
   }
+}
+
+/** Strict equality of JSON data: null, an empty list and nothing are three things. */
+export function equalJSON(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
+  if (Array.isArray(a) || Array.isArray(b)) {
+    return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, i) => equalJSON(item, b[i]));
+  }
+  const keys = Object.keys(a);
+  if (keys.length !== Object.keys(b).length) return false;
+  return keys.every((key) => Object.hasOwn(b, key) && equalJSON((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]));
 }

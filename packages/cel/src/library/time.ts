@@ -1,5 +1,5 @@
 // Durations and timestamps, and their parts in a time zone.
-import { parseDurationNs } from "../../schema/scalar-text.js";
+import { parseDurationNs } from "@lenj/base";
 import { CelError } from "../errors.js";
 import { member, type Overload } from "../overload.js";
 import { DurationValue, TimestampValue } from "../values.js";

@@ -1,9 +1,7 @@
 // authorizer.group("apps").resource("deployments").check("create").allowed(): questions that policies put to the api-server.
-import { nameIsDNSLabel, nameIsDNSSubdomain } from "../../validation/names.js";
-import { CelError } from "../errors.js";
-import { member, type Overload } from "../overload.js";
-import { type CelType, parseType } from "../types.js";
-import { CelObject, type Value } from "../values.js";
+
+import { CelError, CelObject, type CelType, member, type Overload, parseType, type Value } from "@lenj/cel";
+import { nameIsDNSLabel, nameIsDNSSubdomain } from "../validation/names.js";
 
 export interface AuthorizerQuestion {
   readonly verb: string;

@@ -1,10 +1,7 @@
 // Quantities and semantic versions.
-import { Quantity, QuantityError } from "../../quantity/quantity.js";
-import { CelError } from "../errors.js";
-import { isInt64 } from "../numbers.js";
-import { global, member, type Overload } from "../overload.js";
-import { quantityType, semverType } from "../types.js";
-import { CelObject, type Value } from "../values.js";
+
+import { CelError, CelObject, global, isInt64, member, type Overload, quantityType, semverType, type Value } from "@lenj/cel";
+import { Quantity, QuantityError } from "../quantity/quantity.js";
 
 export class QuantityValue extends CelObject {
   readonly type = quantityType;

@@ -1,0 +1,38 @@
+// The Common Expression Language.
+//
+//   const environment = createEnvironment(createLibrary(), { variables: { object: dynType } });
+//   const program = compile("object.spec.replicas <= 5", environment);   // throws CelCompileError
+//   const { value, error, cost } = program.evaluate({ object });
+export type { CallEstimate } from "./costs/call-estimates.js";
+export type { Range } from "./costs/range.js";
+export { createEnvironment, createLibrary, type Environment, type EnvironmentOptions, type Library } from "./environment.js";
+export { CelCostError, CelError } from "./errors.js";
+export { escapeName, unescapeName } from "./field-names.js";
+export { equalJSON, LazyObject, toValue } from "./json-data.js";
+export { FormatValue } from "./library/format-value.js";
+export { parseRequestURL } from "./library/request-url.js";
+export { isInt64 } from "./numbers.js";
+export { global, member, type Overload } from "./overload.js";
+export { callCostMax, compile, type Outcome, type Program } from "./program.js";
+export { CelCompileError, CelProgramError } from "./syntax/source.js";
+export { toData } from "./to-data.js";
+export {
+  boolType,
+  bytesType,
+  type CelType,
+  doubleType,
+  durationType,
+  dynType,
+  formatType,
+  intType,
+  listType,
+  mapType,
+  optionalType,
+  parseType,
+  quantityType,
+  semverType,
+  stringType,
+  structType,
+  timestampType,
+} from "./types.js";
+export { ArrayList, CelObject, isEqual, ListValue, MapValue, OptionalValue, StructValue, type Value } from "./values.js";
