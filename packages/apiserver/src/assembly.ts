@@ -6,39 +6,33 @@
 import { setMaxListeners } from "node:events";
 import type { ResourceDeclaration } from "@lenj/apimachinery";
 import { generateUID } from "@lenj/apimachinery";
-import { createSchemaRegistry, type DescriptionTable, type SchemaTable } from "@lenj/apimachinery/schema";
-import { type Clock, delay, type Logger, type Random, startDeadline, TaskGroup } from "@lenj/base";
+import { createSchemaRegistry } from "@lenj/apimachinery/schema";
+import { type Clock, delay, startDeadline, TaskGroup } from "@lenj/base";
 import type { HealthChecks } from "@lenj/component-base";
 import type { Registry } from "prom-client";
 import { AdmissionChain } from "./admission/chain.js";
 import { createAdmission } from "./admission/index.js";
-import type { AdmissionDependencies, AdmissionPlugin, PluginRules } from "./admission/ports.js";
 import { Aggregator } from "./aggregation/aggregator.js";
 import { registerAvailabilityMetrics } from "./aggregation/availability-metrics.js";
-import { type Auditor, noAuditor } from "./audit/auditor.js";
-import type { AuthModule, ObjectReader } from "./auth/ports.js";
+import { noAuditor } from "./audit/auditor.js";
+import type { ObjectReader } from "./auth/ports.js";
 import { startBackground } from "./background.js";
 import { apiServicesHook, followDefinitions } from "./bootstrap/api-services.js";
-import { type ClusterAuthentication, clusterAuthenticationHook } from "./bootstrap/cluster-authentication.js";
+import { clusterAuthenticationHook } from "./bootstrap/cluster-authentication.js";
 import { flowControlHook } from "./bootstrap/flow-control-objects.js";
 import { systemObjectHooks } from "./bootstrap/system-objects.js";
 import type { CacheFreshness } from "./core/feed.js";
-import type { IPRange } from "./core/ip-range.js";
-import type { PortRange } from "./core/port-bitmap.js";
-import type { ObjectStorage } from "./core/storage.js";
-import type { BuildFacts } from "./core/version.js";
-import type { WebhookCaller } from "./core/webhook.js";
 import { CustomResources, definitionExtension } from "./custom/definitions.js";
 import { kubeletSummaries } from "./drivers/kubelet-summary.js";
 import { actionHandlers } from "./handlers/actions.js";
-import { type ComponentCheck, componentStatuses } from "./handlers/component-status.js";
+import { componentStatuses } from "./handlers/component-status.js";
 import { DirectWriter } from "./handlers/direct-writer.js";
 import type { Machine } from "./handlers/machine.js";
 import { ManagedFieldsTracker } from "./handlers/managed-fields.js";
 import { createNamespaceExtension } from "./handlers/namespaces.js";
-import { type AskKubelet, UsageReader } from "./metrics-api/usage-reader.js";
+import { UsageReader } from "./metrics-api/usage-reader.js";
 import { runHooks } from "./post-start-hooks.js";
-import { createProxies, type KubeletAccess } from "./proxy/subresource-proxies.js";
+import { createProxies } from "./proxy/subresource-proxies.js";
 import { reportDangling } from "./request/fairness/dangling.js";
 import { fairFlowControl } from "./request/fairness/fair-flow-control.js";
 import { type FlowControl, maxInFlight } from "./request/flow-control.js";
@@ -49,7 +43,7 @@ import { CacheReader } from "./resources/cache-reader.js";
 import { LiveResources } from "./resources/live-resources.js";
 import { createObjectChanger } from "./resources/object-changer.js";
 import { createOpenAPISource, fingerprintOf } from "./resources/openapi-documents.js";
-import { SchemaCodec, type StorageMediaType } from "./resources/schema-codec.js";
+import { SchemaCodec } from "./resources/schema-codec.js";
 import type { ServedResources } from "./resources/served-resources.js";
 import { StoreFeed } from "./resources/store-feed.js";
 import { createDocumentHandler } from "./rest/documents.js";
@@ -58,65 +52,11 @@ import { AddressAllocator } from "./services/address-allocator.js";
 import { PortAllocator } from "./services/port-allocator.js";
 import { createServiceExtension, type ServiceAllocators } from "./services/service-extension.js";
 import { DefaultServiceCIDR, ServiceRanges } from "./services/service-ranges.js";
+import type { APIServerSettings, ServerContext } from "./settings.js";
 
 export { parseIPRange } from "./core/ip-range.js";
 export { parsePortRange } from "./core/port-bitmap.js";
-
-export interface ServerContext {
-  readonly logger: Logger;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly metrics: Registry;
-  readonly health: HealthChecks;
-}
-
-/** What the api-server is built from. */
-export interface APIServerSettings {
-  readonly declarations: readonly ResourceDeclaration[];
-  readonly schemaTable: SchemaTable;
-  readonly loadDescriptions: () => Promise<DescriptionTable>;
-  readonly storage: ObjectStorage;
-  /** Ends with a slash. */
-  readonly keyRoot: string;
-  readonly storageMediaType: StorageMediaType;
-  readonly createAuth: (tools: { readonly reader: CacheReader }) => Promise<AuthModule>;
-  readonly admission: PluginRules &
-    Pick<AdmissionDependencies, "enabled" | "disabled" | "tolerationSeconds"> & {
-      /** In place of the built-in ones. */
-      readonly plugins?: readonly AdmissionPlugin[];
-    };
-  /** Default: nothing is written down. */
-  readonly auditor?: Auditor;
-  readonly allowAnonymous: boolean;
-  readonly alwaysAllowPaths: readonly string[];
-  readonly maxRequestsInFlight: number;
-  readonly maxMutatingRequestsInFlight: number;
-  /** Shares both limits among flows of requests, instead of refusing whoever comes late. */
-  readonly isFair?: boolean;
-  readonly requestTimeoutMs: number;
-  readonly advertiseAddress: string;
-  readonly build: BuildFacts;
-  readonly kubelets: KubeletAccess;
-  /** In place of the kubelets themselves, where nodes have none. */
-  readonly askKubelet?: AskKubelet;
-  /** Whose health `componentstatuses` tells, by name. */
-  readonly components?: ReadonlyMap<string, ComponentCheck>;
-  /** Default: none is called, which fails what asks for one. */
-  readonly createWebhooks?: (reader: ObjectReader) => WebhookCaller & { close(): void };
-  /** The certificate by which extension servers know this one. */
-  readonly proxyClient?: { readonly cert: string | undefined; readonly key: string | undefined };
-  /** What extension servers have to know to believe the same clients. */
-  readonly clusterAuthentication?: ClusterAuthentication;
-  /** The primary family first; at least one. */
-  readonly serviceRanges: readonly IPRange[];
-  readonly nodePortRange: PortRange;
-  readonly kubernetesServiceNodePort: number;
-  /** Compacts the store until aborted; undefined: nobody here does. */
-  readonly compact: ((signal: AbortSignal) => Promise<void>) | undefined;
-  readonly shutdownDelayMs: number;
-  /** How long resources that expire are kept. */
-  readonly eventTTLSeconds: number;
-}
+export type { APIServerSettings, ServerContext } from "./settings.js";
 
 /** An api-server that answers whoever calls its pipeline; nothing listens. */
 export interface APIServer {

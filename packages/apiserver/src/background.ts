@@ -1,6 +1,5 @@
 // Loops beside the requests: compaction, the kubernetes service, repair of allocations. All belong to one task group.
 import type { TaskGroup } from "@lenj/base";
-import type { APIServerSettings, ServerContext } from "./assembly.js";
 import { KubernetesService } from "./bootstrap/kubernetes-service.js";
 import { formatIP, type IPRange, usableAddresses } from "./core/ip-range.js";
 import type { DirectWriter } from "./handlers/direct-writer.js";
@@ -9,6 +8,7 @@ import type { StoreFeed } from "./resources/store-feed.js";
 import { AllocationRepair } from "./services/repair.js";
 import type { ServiceAllocators } from "./services/service-extension.js";
 import { DefaultServiceCIDR } from "./services/service-ranges.js";
+import type { APIServerSettings, ServerContext } from "./settings.js";
 
 export interface BackgroundParts {
   readonly settings: APIServerSettings;

@@ -1,12 +1,12 @@
 // Work that has to succeed once before the server is ready, such as objects that every cluster has.
 import { delay, type TaskGroup } from "@lenj/base";
 import type { HealthChecks } from "@lenj/component-base";
-import type { ServerContext } from "./assembly.js";
 import type { AuthModule } from "./auth/ports.js";
 import { warm } from "./background.js";
 import type { DirectWriter } from "./handlers/direct-writer.js";
 import type { CacheReader } from "./resources/cache-reader.js";
 import type { StoreFeed } from "./resources/store-feed.js";
+import type { ServerContext } from "./settings.js";
 
 export interface HookTools {
   readonly reader: CacheReader;

@@ -3,12 +3,13 @@
 // Owns:  the listeners and the assembly; close() ends both.
 // Not:   flags and files (see main.ts).
 
-import { type APIServerSettings, createAPIServer, type ServerContext } from "./assembly.js";
+import { createAPIServer } from "./assembly.js";
 import { GrpcServer } from "./drivers/grpc-server.js";
 import { listenHTTPS } from "./drivers/https-front.js";
 import { createServices } from "./grpc/services.js";
 import type { Machine } from "./handlers/machine.js";
 import type { Pipeline } from "./request/pipeline.js";
+import type { APIServerSettings, ServerContext } from "./settings.js";
 
 export interface ServerTLS {
   readonly cert: string;

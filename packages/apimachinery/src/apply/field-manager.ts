@@ -8,7 +8,8 @@ import { checkType } from "./check.js";
 import { clientSideManager, conflictsBesideLastApplied, withLastApplied } from "./client-side.js";
 import { conflictStatus } from "./conflict-text.js";
 import { type Owner, readOwners, storedOwners, type Writer, writeOwners } from "./owners.js";
-import { type Applied, ApplyConflicts, apply, ownersAfterUpdate, type Versions } from "./ownership.js";
+import { type Applied, ApplyConflicts, apply, ownersAfterUpdate } from "./ownership.js";
+import type { Versions } from "./prune.js";
 import type { Shape } from "./shape.js";
 import { sameJSON, type Typed } from "./values.js";
 

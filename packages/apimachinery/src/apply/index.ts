@@ -3,7 +3,7 @@ export { type ApplyEndpoint, type ApplyRequest, applyConfiguration, trackUpdate,
 export { differenceBelow, type FieldSet, setOfFields, within } from "./field-set.js";
 export { merge } from "./merge.js";
 export { readOwners } from "./owners.js";
-export type { Versions } from "./ownership.js";
+export type { Versions } from "./prune.js";
 export { shapeOf } from "./schema-shape.js";
 export type { Shape } from "./shape.js";
 export { isTypeMismatch, type Typed, TypeMismatch } from "./values.js";

@@ -9,17 +9,9 @@ import { difference, type FieldSet, intersection, isEmptySet, isSameSet, setOfFi
 import { merge } from "./merge.js";
 import { claimedFields } from "./owned-fields.js";
 import { capUpdaters, dropEmpty, identityOf, type Owner, type Owners, type Writer } from "./owners.js";
-import { prune } from "./prune.js";
+import { prune, type Versions } from "./prune.js";
 import { reconcile } from "./reconcile.js";
 import { sameJSON, type Typed } from "./values.js";
-
-/** The versions in which a resource is served. */
-export interface Versions {
-  /** The object as `apiVersion` shows it; undefined when that is served no more. */
-  convert(object: Typed, apiVersion: string): Typed | undefined;
-  /** The part of a set that writes through the endpoint at hand can change; absent: all of it. */
-  readonly written?: (fields: FieldSet) => FieldSet;
-}
 
 export interface Change {
   /** In the writer's version, as is `next`; without managedFields. */

@@ -5,7 +5,6 @@
 import { difference, type FieldSet, intersection, isEmptySet, leaf, union } from "./field-set.js";
 import { claimedFields } from "./owned-fields.js";
 import type { Owner, Owners } from "./owners.js";
-import type { Versions } from "./ownership.js";
 import { withNamedFields } from "./reconcile.js";
 import { remove } from "./remove.js";
 import type { Typed } from "./values.js";
@@ -58,4 +57,12 @@ function addOwned(whole: Typed, pruned: Typed, { owners, last, versions }: { own
 
 function allFields(object: Typed): FieldSet {
   return withNamedFields(claimedFields(object), object.shape);
+}
+
+/** The versions in which a resource is served. */
+export interface Versions {
+  /** The object as `apiVersion` shows it; undefined when that is served no more. */
+  convert(object: Typed, apiVersion: string): Typed | undefined;
+  /** The part of a set that writes through the endpoint at hand can change; absent: all of it. */
+  readonly written?: (fields: FieldSet) => FieldSet;
 }

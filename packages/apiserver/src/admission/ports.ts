@@ -4,10 +4,7 @@ import type { Authorizer, GroupResource, KubeObject, ObjectReader, PostStartHook
 
 import type { WebhookCaller } from "../core/webhook.js";
 import type { ServedResources } from "../resources/served-resources.js";
-import type { EventLimit } from "./optional/event-rate-limit.js";
-import type { ImagePolicy } from "./optional/image-policy.js";
-import type { NodeSelectors } from "./optional/pod-node-selector.js";
-import type { TolerationRules } from "./optional/pod-toleration-restriction.js";
+import type { EventLimit, ImagePolicy, NodeSelectors, TolerationRules } from "./optional/rules.js";
 import type { PodSecurityConfiguration } from "./pod-security/policy.js";
 
 export type AdmissionOperation = "CREATE" | "UPDATE" | "DELETE" | "CONNECT";

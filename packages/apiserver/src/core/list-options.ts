@@ -1,6 +1,7 @@
 // What list and watch requests may ask for, and where the answer comes from.
 // Source: k8s.io/apimachinery pkg/apis/meta/internalversion/validation, KEP-2340 and KEP-3157.
 import { type FieldError, forbidden, invalid, newBadRequest, newInvalid, notSupported, queryBoolean } from "@lenj/apimachinery";
+import type { CachedObject } from "./cached-object.js";
 import { type ContinueToken, decodeContinueToken } from "./continue-token.js";
 
 export interface ListOptions {
@@ -131,4 +132,12 @@ export function requireRevision(text: string): number {
   if (revision === undefined)
     throw newBadRequest(`Invalid value: ${JSON.stringify(text)}: strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`);
   return revision;
+}
+
+export interface ListResult {
+  readonly states: readonly CachedObject[];
+  readonly revision: number;
+  /** "" on the last page. */
+  readonly continue: string;
+  readonly remainingItemCount: number | undefined;
 }

@@ -1,7 +1,8 @@
 import { isStatusError, type KubernetesObject } from "@lenj/apimachinery";
 import { ManualClock } from "@lenj/base/testing";
+import type { Selection } from "./cache-event.js";
 import { CachedObject } from "./cached-object.js";
-import { type Selection, WatchCache, type Watcher, WatcherEnded, type WatchItem } from "./watch-cache.js";
+import { WatchCache, type Watcher, WatcherEnded, type WatchItem } from "./watch-cache.js";
 
 const everything: Selection = { keyPrefix: "", exactKey: undefined, matches: undefined };
 

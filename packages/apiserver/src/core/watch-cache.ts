@@ -11,6 +11,7 @@
 import { type KubernetesObject, newExpired } from "@lenj/apimachinery";
 import { BoundedQueue, type Clock, invariant } from "@lenj/base";
 import BTreeModule from "sorted-btree";
+import type { CacheEvent, Selection } from "./cache-event.js";
 import { CachedObject } from "./cached-object.js";
 import { ObjectIndex } from "./object-index.js";
 import { type IndexOf, WatcherGroups } from "./watcher-groups.js";
@@ -27,26 +28,6 @@ type Tree = InstanceType<typeof BTree<string, Slot>>;
 const stop = { break: true } as const;
 
 const byKey = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
-
-export interface CacheEvent {
-  readonly revision: number;
-  readonly before: CachedObject | undefined;
-  /** The new state; for a deletion the last state with the deletion's revision. */
-  readonly after: CachedObject;
-  readonly deleted: boolean;
-}
-
-/** Which objects a reader is interested in. */
-export interface Selection {
-  /** "" or `<namespace>/`. */
-  readonly keyPrefix: string;
-  /** Set when only one object can match. */
-  readonly exactKey: string | undefined;
-  /** What every match has in the indexed field of its resource (a pod's node), where the selector says so. */
-  readonly index?: string | undefined;
-  /** Undefined: everything in the range. */
-  readonly matches: ((object: KubernetesObject) => boolean) | undefined;
-}
 
 /** What a watcher delivers. Bookmarks carry only how far the watch is. */
 export type WatchItem =

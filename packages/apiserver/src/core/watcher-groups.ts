@@ -1,7 +1,7 @@
 // Watchers by what can concern them, so that a change costs as many questions as there are watchers that may want it.
 //
 // G1. A watcher is in exactly one group: the narrowest that holds every object of its selection.
-import type { CacheEvent, Selection } from "./watch-cache.js";
+import type { CacheEvent, Selection } from "./cache-event.js";
 
 interface Watching {
   readonly selection: Selection;

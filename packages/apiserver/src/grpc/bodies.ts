@@ -9,7 +9,7 @@ import type { Call, WriteOptions } from "../handlers/call.js";
 import type { Machine } from "../handlers/machine.js";
 import { stateJSON, stateMessage, stateProtobuf } from "../rest/encode.js";
 import { bookmarkObject } from "../rest/encode-watch.js";
-import { bodyLimitBytes } from "../rest/resource-routes.js";
+import { bodyLimitBytes } from "../rest/request-body.js";
 
 /** What a call answers with: a stored state in a served form, or a document made for it. */
 export type Outcome = { readonly state: CachedObject } | { readonly document: object; readonly kind: GroupVersionKind };

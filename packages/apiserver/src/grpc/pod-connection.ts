@@ -6,8 +6,7 @@ import { newGenericServerResponse } from "@lenj/apimachinery";
 import type { SwitchedConnection } from "@lenj/streaming";
 import { connectedPair } from "../drivers/connected-pair.js";
 import type { Call } from "../handlers/call.js";
-import type { Machine } from "../handlers/machine.js";
-import type { ResourceRequest } from "../rest/resource-routes.js";
+import type { Machine, ResourceRequest } from "../handlers/machine.js";
 import { CallExchange } from "./call-exchange.js";
 
 /** Calls `use` with the kubelet's side as soon as it has switched. Rejects with StatusError. */

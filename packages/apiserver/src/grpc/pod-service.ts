@@ -13,9 +13,8 @@ import type {
   ResourceRef,
 } from "@lenj/proto/lenj";
 import { type CommandStatus, carryCommand, commandProtocol, portForwardProtocol, SPDYSession } from "@lenj/streaming";
-import type { Machine } from "../handlers/machine.js";
+import type { Machine, ResourceRequest } from "../handlers/machine.js";
 import type { Pipeline } from "../request/pipeline.js";
-import type { ResourceRequest } from "../rest/resource-routes.js";
 import { CallExchange } from "./call-exchange.js";
 import { CallServer, writeMessage } from "./calls.js";
 import { Inputs } from "./inputs.js";

@@ -33,8 +33,9 @@ import { replaceObject } from "../handlers/update.js";
 import { watchObjects } from "../handlers/watch.js";
 import { checkWriteOptions } from "../handlers/write-options.js";
 import type { Pipeline } from "../request/pipeline.js";
-import { bodyLimitBytes, parseConfiguration } from "../rest/resource-routes.js";
+import { bodyLimitBytes } from "../rest/request-body.js";
 import { isExpected, statusOf } from "../rest/respond.js";
+import { parseConfiguration } from "../rest/serve-patch.js";
 import { contentTypeFor, decodeObject, encodeItem, encodeOutcome, encodeState, type Outcome, tooLarge } from "./bodies.js";
 import { type Addressing, CallServer } from "./calls.js";
 

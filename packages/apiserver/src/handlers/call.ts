@@ -4,21 +4,9 @@ import type { GroupResource, RequestContext, Verb } from "@lenj/apimachinery";
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { AuditNotes } from "../audit/notes.js";
 import type { UserInfo } from "../auth/ports.js";
+import type { Warnings } from "../core/warnings.js";
 import type { RequestRecord } from "../request/record.js";
 import type { Endpoint } from "../resources/served-resources.js";
-
-/** Warnings of one request, in order, each text once. Source: k8s.io/apiserver pkg/warning; header size limits of filters/warning.go. */
-export class Warnings {
-  readonly #texts = new Set<string>();
-
-  add(text: string): void {
-    if (text !== "") this.#texts.add(text);
-  }
-
-  get texts(): readonly string[] {
-    return [...this.#texts];
-  }
-}
 
 export interface Call {
   readonly endpoint: Endpoint;

@@ -1,17 +1,10 @@
 // Resources that are not stored but made when somebody asks.
-import { type KubernetesObject, newMethodNotSupported, newNotFound } from "@lenj/apimachinery";
+import { newMethodNotSupported, newNotFound } from "@lenj/apimachinery";
 import { CachedObject } from "../core/cached-object.js";
-import type { ListOptions } from "../core/list-options.js";
+import type { ListOptions, ListResult } from "../core/list-options.js";
 import { type Call, groupResourceOf } from "./call.js";
-import type { ListResult } from "./list.js";
-import type { Machine } from "./machine.js";
+import type { ComputedSource, Machine } from "./machine.js";
 import { selectionOf } from "./selection.js";
-
-/** `namespace` and `name` narrow what is needed; "" stands for any. */
-export type ComputedSource = (
-  wanted: { readonly namespace: string; readonly name: string },
-  signal: AbortSignal,
-) => Promise<readonly KubernetesObject[]>;
 
 export async function getComputed(machine: Machine, call: Call): Promise<CachedObject> {
   const { namespace, name, signal } = call;

@@ -1,12 +1,12 @@
 // Deletes, of one object and of collections. Source: k8s.io/apiserver pkg/registry/generic/registry/store.go Delete, DeleteCollection.
 import { beforeDelete, cloneJSON, type DeleteOptions, isStatusError, newInvalid, validateDeleteOptions } from "@lenj/apimachinery";
 import type { CachedObject } from "../core/cached-object.js";
-import type { ListOptions } from "../core/list-options.js";
+import type { ListOptions, ListResult } from "../core/list-options.js";
 import type { Change } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { admitWrite } from "./admit.js";
 import { type Call, contextOf } from "./call.js";
-import { type ListResult, listObjects } from "./list.js";
+import { listObjects } from "./list.js";
 import type { Machine } from "./machine.js";
 
 export interface DeleteResult {

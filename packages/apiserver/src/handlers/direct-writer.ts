@@ -4,8 +4,9 @@ import { cloneJSON, type KubernetesObject, newNotFound } from "@lenj/apimachiner
 import { unaudited } from "../audit/notes.js";
 import type { GroupResource, KubeObject, ObjectWriter, UserInfo } from "../auth/ports.js";
 import { emptyListOptions } from "../core/list-options.js";
+import { Warnings } from "../core/warnings.js";
 import { type Endpoint, endpointOf, findSubresource, type ServedResource } from "../resources/served-resources.js";
-import { type Call, Warnings } from "./call.js";
+import type { Call } from "./call.js";
 import { createObject } from "./create.js";
 import { deleteCollection, deleteObject } from "./delete.js";
 import type { Machine } from "./machine.js";

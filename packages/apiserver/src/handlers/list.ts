@@ -1,25 +1,17 @@
 // Lists: from the cache where it can show what is asked for, else page by page from the store.
 // Source: k8s.io/apiserver pkg/storage/cacher (delegation rules), pkg/storage/etcd3 GetList.
 import { newExpired, newResourceVersionTooLarge, type StatusError } from "@lenj/apimachinery";
+import type { Selection } from "../core/cache-event.js";
 import type { CachedObject } from "../core/cached-object.js";
 import { encodeContinueToken } from "../core/continue-token.js";
-import { type ListOptions, type ListPlan, planList, validateListOptions } from "../core/list-options.js";
+import { type ListOptions, type ListPlan, type ListResult, planList, validateListOptions } from "../core/list-options.js";
 import { isStorageError } from "../core/storage.js";
-import type { Selection } from "../core/watch-cache.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import type { Call } from "./call.js";
 import { listComputed } from "./computed.js";
 import type { Machine } from "./machine.js";
 import { selectionOf } from "./selection.js";
-
-export interface ListResult {
-  readonly states: readonly CachedObject[];
-  readonly revision: number;
-  /** "" on the last page. */
-  readonly continue: string;
-  readonly remainingItemCount: number | undefined;
-}
 
 /** How long a read waits for the caches to catch up. Source: cacher blockTimeout. */
 export const freshnessTimeoutMs = 3_000;

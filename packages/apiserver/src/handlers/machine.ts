@@ -3,12 +3,13 @@ import { type KubernetesObject, newInternalError } from "@lenj/apimachinery";
 import type { AdmissionChain } from "../admission/chain.js";
 import type { ReviewHandler } from "../auth/ports.js";
 import type { ObjectCodec } from "../core/codec.js";
+import type { RequestInfo } from "../core/request-info.js";
 import type { ObjectStorage } from "../core/storage.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { type ServedResources, storeOf } from "../resources/served-resources.js";
-import type { ResourceRequest } from "../rest/resource-routes.js";
+import type { Exchange } from "../rest/exchange.js";
+import type { Answer } from "../rest/respond.js";
 import type { Call, HandlerTools, WriteOptions } from "./call.js";
-import type { ComputedSource } from "./computed.js";
 import type { ManagedFieldsTracker } from "./managed-fields.js";
 
 /** Does something to the object named by the call; returns the document to answer with. */
@@ -36,4 +37,18 @@ export function storeOfResource(machine: Machine, group: string, name: string): 
   const resource = machine.resources().preferred(group, name);
   if (resource === undefined) throw newInternalError(new Error(`resource ${name} is not served`));
   return storeOf(resource);
+}
+
+/** `namespace` and `name` narrow what is needed; "" stands for any. */
+export type ComputedSource = (
+  wanted: { readonly namespace: string; readonly name: string },
+  signal: AbortSignal,
+) => Promise<readonly KubernetesObject[]>;
+
+export interface ResourceRequest {
+  readonly machine: Machine;
+  readonly call: Call;
+  readonly request: RequestInfo;
+  readonly exchange: Exchange;
+  readonly answer: Answer;
 }

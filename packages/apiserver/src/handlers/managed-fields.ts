@@ -27,8 +27,9 @@ import {
 } from "@lenj/apimachinery/apply";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
 import type { Clock } from "@lenj/base";
+import type { Warnings } from "../core/warnings.js";
 import type { ServedResource, ServedResources } from "../resources/served-resources.js";
-import type { Call, Warnings, WriteOptions } from "./call.js";
+import type { Call, WriteOptions } from "./call.js";
 
 export interface FieldWrite {
   readonly call: Call;

@@ -1,6 +1,6 @@
 // Owners named twice are kept once, and the client hears of it. Source: k8s.io/apiserver pkg/endpoints/handlers/rest.go.
 import { type KubernetesObject, semanticEqual } from "@lenj/apimachinery";
-import type { Warnings } from "./call.js";
+import type { Warnings } from "../core/warnings.js";
 
 export function dropRepeatedOwners({ metadata }: KubernetesObject, warnings: Warnings, when: "as sent" | "after admission"): void {
   const owners = metadata?.ownerReferences;

@@ -7,8 +7,8 @@ import {
   parseLabelSelector,
   type ResourceDeclaration,
 } from "@lenj/apimachinery";
+import type { Selection } from "../core/cache-event.js";
 import type { ListOptions } from "../core/list-options.js";
-import type { Selection } from "../core/watch-cache.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import type { Call } from "./call.js";
 

@@ -1,13 +1,6 @@
 // Who is served now, and who has to wait or come back later.
 import { newTooManyRequests, StatusError } from "@lenj/apimachinery";
-import type { RequestRecord } from "./record.js";
-
-/** A request's right to be worked on. */
-export interface Seat {
-  /** For the answer, whatever it is. */
-  readonly headers: Readonly<Record<string, string>>;
-  release(): void;
-}
+import type { RequestRecord, Seat } from "./record.js";
 
 export interface FlowControl {
   /** Resolves when the request may go on. Throws Overloaded when it may not. */

@@ -3,8 +3,7 @@
 import { type AuditNotes, unaudited } from "../audit/notes.js";
 import type { AuthorizerAttributes, Credentials, UserInfo } from "../auth/ports.js";
 import { isSelecting, type RequestInfo } from "../core/request-info.js";
-import { Warnings } from "../handlers/call.js";
-import type { Seat } from "./flow-control.js";
+import { Warnings } from "../core/warnings.js";
 import type { Impersonation } from "./impersonation.js";
 
 /** What a front reads off a request before anything is decided. */
@@ -109,4 +108,11 @@ export class RequestRecord {
   get answerHeaders(): Readonly<Record<string, string>> {
     return { "audit-id": this.auditID, ...this.seat?.headers };
   }
+}
+
+/** A request's right to be worked on. */
+export interface Seat {
+  /** For the answer, whatever it is. */
+  readonly headers: Readonly<Record<string, string>>;
+  release(): void;
 }

@@ -17,13 +17,13 @@ import {
   type StoragePlacement,
   semanticEqual,
 } from "@lenj/apimachinery";
-import { CachedObject } from "../core/cached-object.js";
+import type { CachedObject } from "../core/cached-object.js";
 import type { CacheFreshness } from "../core/feed.js";
-import { shareFields } from "../core/shared-fields.js";
 import { isStorageError, type ListPage, type ObjectStorage, StorageError, type StoredRecord } from "../core/storage.js";
 import type { WatchCache } from "../core/watch-cache.js";
 import type { VersionForm } from "./version-form.js";
 import type { WrittenStates } from "./written-states.js";
+import { stamp } from "./written-states.js";
 
 export interface ObjectStoreOptions {
   readonly declaration: ResourceDeclaration;
@@ -214,13 +214,6 @@ export class ObjectStore {
       throw error;
     }
   }
-}
-
-/** `object` becomes the cached one: its resourceVersion is set and it must not change any more. */
-export function stamp(key: string, object: KubernetesObject, revision: number, isOutdated = false): CachedObject {
-  metadataOf(object).resourceVersion = String(revision);
-  shareFields(object);
-  return new CachedObject(key, revision, object, isOutdated);
 }
 
 function copyShell(object: KubernetesObject): KubernetesObject {

@@ -12,8 +12,8 @@ import type { CachedObject } from "../core/cached-object.js";
 import type { CacheFreshness } from "../core/feed.js";
 import { RevisionClock } from "../core/revision-clock.js";
 import { WatchCache } from "../core/watch-cache.js";
-import { stamp } from "./object-store.js";
 import type { Awaitable, VersionForm } from "./version-form.js";
+import { stamp } from "./written-states.js";
 
 const retryMs = 1_000;
 /** Changes that wait for a conversion at most. Past it they are dropped, and `onOverflow` has to bring everything again. */

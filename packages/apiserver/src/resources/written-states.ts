@@ -3,8 +3,9 @@
 // W1. A value stands for its object: what comes back with other bytes is read like anybody's.
 // W2. The same value may be written several times, here and elsewhere: each revision has a state of its own.
 import type { KubernetesObject } from "@lenj/apimachinery";
+import { metadataOf } from "@lenj/apimachinery";
 import type { CachedObject } from "../core/cached-object.js";
-import { stamp } from "./object-store.js";
+import { shareFields } from "../core/shared-fields.js";
 
 /** Writes of which the store has not told yet; the oldest are forgotten past it. */
 const writesMax = 1_000;
@@ -46,4 +47,11 @@ export class Write {
     const { object } = this;
     return stamp(this.key, { ...object, metadata: { ...object.metadata } }, revision);
   }
+}
+
+/** `object` becomes the cached one: its resourceVersion is set and it must not change any more. */
+export function stamp(key: string, object: KubernetesObject, revision: number, isOutdated = false): CachedObject {
+  metadataOf(object).resourceVersion = String(revision);
+  shareFields(object);
+  return new CachedObject(key, revision, object, isOutdated);
 }

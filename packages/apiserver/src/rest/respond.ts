@@ -20,9 +20,9 @@ import { parseExactJSON } from "@lenj/apimachinery/schema";
 import type { AuditNotes } from "../audit/notes.js";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ObjectCodec } from "../core/codec.js";
+import type { ListResult } from "../core/list-options.js";
 import { acceptedMediaTypes, jsonObject, negotiate, type Representation } from "../core/media-type.js";
 import { isStorageError } from "../core/storage.js";
-import type { ListResult } from "../handlers/list.js";
 import {
   contentTypeOf,
   encodeDocument,

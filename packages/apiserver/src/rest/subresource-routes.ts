@@ -4,11 +4,13 @@ import { actOn } from "../handlers/act.js";
 import { decodeBody } from "../handlers/body.js";
 import { groupResourceOf } from "../handlers/call.js";
 import { getObject } from "../handlers/get.js";
+import type { ResourceRequest } from "../handlers/machine.js";
 import { getScale, patchScale, type Scale, scaleTable, updateScale } from "../handlers/scale.js";
 import { replaceObject } from "../handlers/update.js";
 import { checkWriteOptions, rawWriteOptions } from "../handlers/write-options.js";
-import { type ResourceRequest, readObjectBody, readPatch, servePatch, writeOptions } from "./resource-routes.js";
+import { readObjectBody, writeOptions } from "./request-body.js";
 import { representationFor, sendDocument, sendObject, sendState } from "./respond.js";
+import { readPatch, servePatch } from "./serve-patch.js";
 
 export async function serveSubresource(resource: ResourceRequest): Promise<void> {
   const { call, request } = resource;

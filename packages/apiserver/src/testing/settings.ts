@@ -1,11 +1,11 @@
 // What an api-server is built from when it lives in a test: nothing of the machine, and everybody who comes may do everything.
 import { builtinResources } from "@lenj/api";
 import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
-import type { APIServerSettings } from "../assembly.js";
 import type { AuthModule } from "../auth/ports.js";
 import { parseIPRange } from "../core/ip-range.js";
 import { parsePortRange } from "../core/port-bitmap.js";
 import type { ObjectStorage } from "../core/storage.js";
+import type { APIServerSettings } from "../settings.js";
 
 /** Believes the subject of a client certificate, and lets it do what it asks for. */
 export const openAuth: AuthModule = {

@@ -1,19 +1,9 @@
 // The valid objects that variants start from: each kind's minimal sample, and more where fields exclude or need each other.
 import { samples } from "@lenj/api/testing";
 import type { JSONSchemaProps } from "@lenj/apimachinery/schema";
-import type { Manifest } from "./mutations.js";
+import type { Base, Manifest } from "./mutations.js";
 import { sampleTime } from "./sample-values.js";
 import { workloadBases } from "./workload-bases.js";
-
-export interface Base {
-  /** Unique within the kind, and part of the object's name. */
-  readonly title: string;
-  readonly name?: string;
-  /** "(namespace)" in a string stands for the scenario's namespace. */
-  readonly object: Manifest;
-  /** Written through the status subresource. */
-  readonly status?: Manifest;
-}
 
 export const widgetSchema: JSONSchemaProps = {
   type: "object",

@@ -104,3 +104,13 @@ export function collectFields(schema: Schema, found: Set<string>, value?: unknow
     }
   }
 }
+
+export interface Base {
+  /** Unique within the kind, and part of the object's name. */
+  readonly title: string;
+  readonly name?: string;
+  /** "(namespace)" in a string stands for the scenario's namespace. */
+  readonly object: Manifest;
+  /** Written through the status subresource. */
+  readonly status?: Manifest;
+}

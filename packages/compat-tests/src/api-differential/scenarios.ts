@@ -4,8 +4,8 @@ import { formatAPIVersion, type ResourceDeclaration, stringifyExactJSON } from "
 import { createSchemaRegistry, type StructSchema, structuralSchema } from "@lenj/apimachinery/schema";
 import { SeededRandom } from "@lenj/base";
 import { loadSchemaTable } from "@lenj/proto/k8s-schema";
-import { type Base, basesOf, widgetDefinition, widgetSchema } from "./bases.js";
-import { formatPath, type Manifest, mergePatch, mutationsOf } from "./mutations.js";
+import { basesOf, widgetDefinition, widgetSchema } from "./bases.js";
+import { type Base, formatPath, type Manifest, mergePatch, mutationsOf } from "./mutations.js";
 import { fieldFilter } from "./scope.js";
 
 export interface Request {

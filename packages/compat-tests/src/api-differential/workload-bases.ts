@@ -1,5 +1,5 @@
 // More bases for pods and for the kinds that have pod templates.
-import type { Base } from "./bases.js";
+import type { Base } from "./mutations.js";
 import { sampleTime } from "./sample-values.js";
 
 const labels = { app: "sample" };

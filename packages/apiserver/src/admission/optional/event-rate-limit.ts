@@ -6,15 +6,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { joinProblems } from "../../auth/problems.js";
 import type { AdmissionAttributes, AdmissionPlugin } from "../ports.js";
 import { isMadeOrChanged } from "./pod-write.js";
-
-export interface EventLimit {
-  readonly type: string;
-  /** Events a second, once `burst` is used up. */
-  readonly qps: number;
-  readonly burst: number;
-  /** Of how many namespaces, users or sources the use is remembered. */
-  readonly cacheSize?: number;
-}
+import type { EventLimit } from "./rules.js";
 
 const bucketsMax = 4_096;
 

@@ -8,17 +8,10 @@ import type { Clock } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { ExpiringAnswers } from "../../auth/expiring-answers.js";
 import { callAgain, webhookBackoffMs } from "../../auth/webhook-retry.js";
-import type { WebhookCaller, WebhookTarget } from "../../core/webhook.js";
+import type { WebhookCaller } from "../../core/webhook.js";
 import type { AdmissionAttributes, AdmissionPlugin } from "../ports.js";
 import { isMadeOrChanged } from "./pod-write.js";
-
-export interface ImagePolicy {
-  readonly target: WebhookTarget;
-  readonly allowedMs: number;
-  readonly deniedMs: number;
-  readonly backoffMs: number;
-  readonly isOpenOnFailure: boolean;
-}
+import type { ImagePolicy } from "./rules.js";
 
 export type ImagePolicyRules = Omit<ImagePolicy, "target"> & { readonly kubeConfigFile: string };
 

@@ -5,11 +5,9 @@ import type { KubeObject } from "../../auth/ports.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "../ports.js";
 import { namespaceOf } from "./namespace-of.js";
 import { type Pod, podOf } from "./pod-write.js";
+import type { NodeSelectors } from "./rules.js";
 
 type Labels = Readonly<Record<string, string>>;
-
-/** By namespace: the labels that its pods may select by. `clusterDefaultNodeSelector`: for namespaces without an annotation. */
-export type NodeSelectors = Readonly<Record<string, string>>;
 
 const annotation = "scheduler.alpha.kubernetes.io/node-selector";
 

@@ -9,12 +9,6 @@ import { covers, mergedTolerations } from "../tolerations.js";
 import { namespaceOf } from "./namespace-of.js";
 import { isMadeOrChanged, podOf } from "./pod-write.js";
 
-/** For namespaces that say nothing themselves. */
-export interface TolerationRules {
-  readonly default?: readonly corev1.Toleration[];
-  readonly whitelist?: readonly corev1.Toleration[];
-}
-
 const annotations = {
   given: "scheduler.alpha.kubernetes.io/defaultTolerations",
   allowed: "scheduler.alpha.kubernetes.io/tolerationsWhitelist",

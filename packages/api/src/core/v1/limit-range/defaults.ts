@@ -1,5 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { roundResourceList } from "../pod-spec/defaults.js";
+import { roundResourceList } from "../resources/amounts.js";
 
 /** Containers that say nothing get at most `max`, and ask for what they may have. */
 export function setLimitRangeDefaults({ spec }: corev1.LimitRange): void {

@@ -10,7 +10,7 @@ import {
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { alwaysWarnings } from "../../../validation/warnings.js";
-import { roundResourceList } from "../pod-spec/defaults.js";
+import { roundResourceList } from "../resources/amounts.js";
 import { nodeWarnings, validateNode, validateNodeStatus, validateNodeUpdate } from "./validation.js";
 
 const gvk = { group: "", version: "v1", kind: "Node" } as const;

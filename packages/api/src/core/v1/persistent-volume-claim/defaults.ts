@@ -1,5 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { roundResourceList } from "../pod-spec/defaults.js";
+import { roundResourceList } from "../resources/amounts.js";
 
 export function setClaimDefaults(claim: corev1.PersistentVolumeClaim): void {
   claim.status ??= {};

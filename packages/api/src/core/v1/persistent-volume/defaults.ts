@@ -1,6 +1,6 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { roundResourceList } from "../pod-spec/defaults.js";
 import { setStorageSystemDefaults } from "../pod-spec/volume-defaults.js";
+import { roundResourceList } from "../resources/amounts.js";
 
 /** The defaults of the volume's source, which the inline volume of a VolumeAttachment gets too. */
 export function setVolumeSourceDefaults(spec: corev1.PersistentVolumeSpec | undefined): void {

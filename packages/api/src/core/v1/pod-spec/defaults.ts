@@ -3,8 +3,9 @@
 // F1. Idempotent: a second run changes nothing, so that `kubectl apply` finds nothing to do.
 // F2. Pods get more than templates (see ../pod/defaults.ts); nothing here is for pods only.
 
-import { Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { roundResourceList } from "../resources/amounts.js";
+import { defaultPullPolicy } from "./pull-policy.js";
 import { setVolumeDefaults } from "./volume-defaults.js";
 
 export function setPodTemplateDefaults(template: corev1.PodTemplateSpec | undefined): void {
@@ -66,35 +67,7 @@ function setHTTPGetDefaults(action: corev1.HTTPGetAction | undefined): void {
   action.scheme ||= "HTTP";
 }
 
-const hostPart = "[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?";
-const registry = `(?=[^/]*[.:A-Z])(?:${hostPart}(?:\\.${hostPart})*|\\[[a-fA-F0-9:]+\\])(?::\\d+)?`;
-const pathPart = "[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*";
-/** `[registry/]path[:tag][@digest]`. A name has at most 255 characters, and 64 hexadecimal digits are an image's ID. */
-const imageReference = new RegExp(
-  `^(?![a-f0-9]{64}$)(?![^:@]{256})(?:${registry}/)?${pathPart}(?:/${pathPart})*(?::\\w[\\w.-]{0,127})?(?:@[A-Za-z][\\w+.-]*:[0-9a-fA-F]{32,})?$`,
-);
-
-/** Images named `latest`, or not named at all, may change under the same name. */
-export function defaultPullPolicy(image: string | undefined): "Always" | "IfNotPresent" {
-  if (!image || !imageReference.test(image)) return "IfNotPresent";
-  const at = image.indexOf("@");
-  const reference = at < 0 ? image : image.slice(0, at);
-  const colon = reference.lastIndexOf(":");
-  const tag = colon > reference.lastIndexOf("/") ? reference.slice(colon + 1) : "";
-  if (tag === "") return at < 0 ? "Always" : "IfNotPresent";
-  return tag === "latest" ? "Always" : "IfNotPresent";
-}
-
 function roundResources(resources: corev1.ResourceRequirements | undefined): void {
   roundResourceList(resources?.limits);
   roundResourceList(resources?.requests);
-}
-
-/** Nothing finer than a thousandth is accounted for. */
-export function roundResourceList(list: Record<string, string> | undefined): void {
-  if (list === undefined) return;
-  for (const [resource, text] of Object.entries(list)) {
-    if (!/[nu.]|e-/i.test(text)) continue;
-    list[resource] = Quantity.parse(text).roundUp(-3).toString();
-  }
 }

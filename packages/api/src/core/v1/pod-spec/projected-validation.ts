@@ -2,7 +2,8 @@
 import { type FieldError, type FieldPath, forbidden, invalid, required } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkEach, checkLocalNonReservedPath, checkRequired } from "../../../validation/checks.js";
-import { validateDownwardFile, validateKeyToPath, validateMode } from "./volume-validation.js";
+import { validateFieldRef, validateResourceFieldRef } from "./env-validation.js";
+import { needs } from "./storage-systems.js";
 
 const tokenSecondsMin = 600;
 const tokenSecondsMax = 2 ** 32;
@@ -75,4 +76,35 @@ function validateTrustBundle(bundle: corev1.ClusterTrustBundleProjection, path: 
     ...checkRequired(bundle.path, path.child("path")),
     ...checkLocalNonReservedPath(bundle.path ?? "", path.child("path")),
   ];
+}
+
+const modeMessage = "must be a number between 0 and 0777 (octal), both inclusive";
+
+export function validateMode(mode: number | undefined, path: FieldPath): FieldError[] {
+  return mode === undefined || (mode >= 0 && mode <= 0o777) ? [] : [invalid(path, mode, modeMessage)];
+}
+
+export function validateKeyToPath(item: corev1.KeyToPath, path: FieldPath): FieldError[] {
+  return [
+    ...needs("key", "path")(item, path),
+    ...checkLocalNonReservedPath(item.path ?? "", path.child("path")),
+    ...validateMode(item.mode, path.child("mode")),
+  ];
+}
+
+const downwardFieldPaths = ["metadata.annotations", "metadata.labels", "metadata.name", "metadata.namespace", "metadata.uid"];
+
+/** Upstream gives these errors the path of the whole volume source. */
+export function validateDownwardFile(file: corev1.DownwardAPIVolumeFile, path: FieldPath): FieldError[] {
+  const errors = [...needs("path")(file, path), ...checkLocalNonReservedPath(file.path ?? "", path.child("path"))];
+  if (file.fieldRef !== undefined) {
+    errors.push(...validateFieldRef(file.fieldRef, path.child("fieldRef"), downwardFieldPaths));
+    if (file.resourceFieldRef !== undefined)
+      errors.push(invalid(path, "resource", "fieldRef and resourceFieldRef can not be specified simultaneously"));
+  } else if (file.resourceFieldRef !== undefined) {
+    errors.push(...validateResourceFieldRef(file.resourceFieldRef, path.child("resourceFieldRef"), { needsContainer: true }));
+  } else {
+    errors.push(required(path, "one of fieldRef and resourceFieldRef is required"));
+  }
+  return [...errors, ...validateMode(file.mode, path.child("mode"))];
 }

@@ -2,7 +2,7 @@
 
 import type { corev1 } from "@lenj/proto/k8s";
 import { setClaimSpecDefaults } from "../persistent-volume-claim/defaults.js";
-import { defaultPullPolicy } from "./defaults.js";
+import { defaultPullPolicy } from "./pull-policy.js";
 
 const modeOfFiles = 0o644;
 

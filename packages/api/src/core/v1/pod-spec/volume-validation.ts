@@ -16,18 +16,14 @@ import {
   checkDriverName,
   checkEach,
   checkLocalDescendingPath,
-  checkLocalNonReservedPath,
   checkOptionalOneOf,
   checkOptionalRule,
   checkRequiredRule,
   checkTemplateMetadata,
 } from "../../../validation/checks.js";
 import { validateClaimSpec } from "../persistent-volume-claim/validation.js";
-import { validateFieldRef, validateResourceFieldRef } from "./env-validation.js";
-import { validateProjected } from "./projected-validation.js";
+import { validateDownwardFile, validateKeyToPath, validateMode, validateProjected } from "./projected-validation.js";
 import { initiatorTooLong, isInitiatorTooLong, needs, type SourceChecks, storageSystems, validateOneSource } from "./storage-systems.js";
-
-const modeMessage = "must be a number between 0 and 0777 (octal), both inclusive";
 
 /** Errors, and the volumes that mounts may refer to. */
 export function validateVolumes(
@@ -121,35 +117,6 @@ function validateSource(volume: corev1.Volume, path: FieldPath, podName: string)
   for (const message of volume.ephemeral !== undefined && volume.name ? isDNS1123Subdomain(claimName) : [])
     errors.push(invalid(path.child("name"), volume.name, `PVC name ${JSON.stringify(claimName)}: ${message}`));
   return errors;
-}
-
-export function validateMode(mode: number | undefined, path: FieldPath): FieldError[] {
-  return mode === undefined || (mode >= 0 && mode <= 0o777) ? [] : [invalid(path, mode, modeMessage)];
-}
-
-export function validateKeyToPath(item: corev1.KeyToPath, path: FieldPath): FieldError[] {
-  return [
-    ...needs("key", "path")(item, path),
-    ...checkLocalNonReservedPath(item.path ?? "", path.child("path")),
-    ...validateMode(item.mode, path.child("mode")),
-  ];
-}
-
-const downwardFieldPaths = ["metadata.annotations", "metadata.labels", "metadata.name", "metadata.namespace", "metadata.uid"];
-
-/** Upstream gives these errors the path of the whole volume source. */
-export function validateDownwardFile(file: corev1.DownwardAPIVolumeFile, path: FieldPath): FieldError[] {
-  const errors = [...needs("path")(file, path), ...checkLocalNonReservedPath(file.path ?? "", path.child("path"))];
-  if (file.fieldRef !== undefined) {
-    errors.push(...validateFieldRef(file.fieldRef, path.child("fieldRef"), downwardFieldPaths));
-    if (file.resourceFieldRef !== undefined)
-      errors.push(invalid(path, "resource", "fieldRef and resourceFieldRef can not be specified simultaneously"));
-  } else if (file.resourceFieldRef !== undefined) {
-    errors.push(...validateResourceFieldRef(file.resourceFieldRef, path.child("resourceFieldRef"), { needsContainer: true }));
-  } else {
-    errors.push(required(path, "one of fieldRef and resourceFieldRef is required"));
-  }
-  return [...errors, ...validateMode(file.mode, path.child("mode"))];
 }
 
 function validateEphemeral(source: corev1.EphemeralVolumeSource, path: FieldPath): FieldError[] {

@@ -1,5 +1,6 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { roundResourceList, setPodSpecDefaults } from "../pod-spec/defaults.js";
+import { setPodSpecDefaults } from "../pod-spec/defaults.js";
+import { roundResourceList } from "../resources/amounts.js";
 import { containersNeed, isPodLevelResource } from "../resources/pod-amounts.js";
 import { isHugePages } from "../resources/resource-names.js";
 

@@ -12,7 +12,8 @@ import { setPodDefaults } from "./defaults.js";
 import { podStatusWarnings, validatePodStatusUpdate } from "./status-validation.js";
 import { ephemeralContainersStrategy, podGracePeriodSeconds, prepareNewPod, preparePodStatus, resizeStrategy } from "./strategy.js";
 import { podTable } from "./table.js";
-import { validatePod, validatePodUpdate } from "./validation.js";
+import { validatePodUpdate } from "./update-validation.js";
+import { validatePod } from "./validation.js";
 
 const gvk = { group: "", version: "v1", kind: "Pod" } as const;
 const options = (kind: string) => ({ group: "", version: "v1", kind });

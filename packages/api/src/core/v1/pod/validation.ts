@@ -7,8 +7,6 @@ import { validatePodAnnotations } from "../pod-spec/annotation-validation.js";
 import { validateImageText } from "../pod-spec/container-validation.js";
 import { validatePodSpec } from "../pod-spec/validation.js";
 
-export { validatePodUpdate } from "./update-validation.js";
-
 const specPath = FieldPath.of("spec");
 
 export function validatePod(pod: corev1.Pod): FieldError[] {

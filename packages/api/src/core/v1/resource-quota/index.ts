@@ -1,6 +1,6 @@
 import { age, column, coreUnknownFieldLabel, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { roundResourceList } from "../pod-spec/defaults.js";
+import { roundResourceList } from "../resources/amounts.js";
 import { quotaWarnings, validateQuota, validateQuotaStatus, validateQuotaUpdate } from "./validation.js";
 
 const gvk = { group: "", version: "v1", kind: "ResourceQuota" } as const;

@@ -5,7 +5,7 @@ import { podQOSClass } from "../pod/qos.js";
 import { type Amounts, addAmounts, parseAmounts, pickAmounts } from "../resources/amounts.js";
 import { sumContainers } from "../resources/pod-amounts.js";
 import { isHugePages, isNativeResource } from "../resources/resource-names.js";
-import type { QuotaRules } from "./usage.js";
+import type { QuotaRules } from "./rules.js";
 
 const one = Quantity.of(1);
 const noSpec: corev1.PodSpec = { containers: [] };

@@ -1,3 +1,4 @@
 export { type Amounts, addAmounts, formatAmounts, parseAmounts, pickAmounts } from "../resources/amounts.js";
 export { sumContainers } from "../resources/pod-amounts.js";
-export { isInQuota, type QuotaRules, type QuotaWrite, quotaRulesOf, usageInQuota } from "./usage.js";
+export type { QuotaRules, QuotaWrite } from "./rules.js";
+export { isInQuota, quotaRulesOf, usageInQuota } from "./usage.js";

@@ -6,26 +6,7 @@ import { type KubernetesObject, ownValue, Quantity } from "@lenj/apimachinery";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { type Amounts, addAmounts, maxAmounts, nothing, pickAmounts } from "../resources/amounts.js";
 import { podQuota } from "./pod-usage.js";
-
-export interface QuotaWrite<T> {
-  readonly operation: string;
-  readonly subresource: string;
-  readonly object: T | undefined;
-  readonly old: T | undefined;
-}
-
-/** How one resource is counted. */
-export interface QuotaRules<T = KubernetesObject> {
-  /** Whether a name in a quota's `hard` is about this resource. */
-  counts(name: string): boolean;
-  /** Whether this write may change what is used. */
-  isCharged(write: QuotaWrite<T>): boolean;
-  usage(object: T, nowMs: number): Amounts;
-  /** Absent: no scope ever matches. */
-  matchesScope?(selector: corev1.ScopedResourceSelectorRequirement, object: T): boolean;
-  /** What the object has to say, and does not, where a quota limits the resources of these names. */
-  missing?(hard: readonly string[], object: T): string | undefined;
-}
+import type { QuotaRules } from "./rules.js";
 
 interface GroupResource {
   readonly group: string;

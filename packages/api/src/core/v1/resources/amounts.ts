@@ -30,3 +30,12 @@ export function maxAmounts(a: Amounts, b: Amounts): Amounts {
 export function pickAmounts(amounts: Amounts, isWanted: (name: string) => boolean): Amounts {
   return new Map([...amounts].filter(([name]) => isWanted(name)));
 }
+
+/** Nothing finer than a thousandth is accounted for. */
+export function roundResourceList(list: Record<string, string> | undefined): void {
+  if (list === undefined) return;
+  for (const [resource, text] of Object.entries(list)) {
+    if (!/[nu.]|e-/i.test(text)) continue;
+    list[resource] = Quantity.parse(text).roundUp(-3).toString();
+  }
+}

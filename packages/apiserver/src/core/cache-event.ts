@@ -1,0 +1,23 @@
+// A change in the watch cache, and the selection that decides which watchers receive it.
+import type { KubernetesObject } from "@lenj/apimachinery";
+import type { CachedObject } from "./cached-object.js";
+
+export interface CacheEvent {
+  readonly revision: number;
+  readonly before: CachedObject | undefined;
+  /** The new state; for a deletion the last state with the deletion's revision. */
+  readonly after: CachedObject;
+  readonly deleted: boolean;
+}
+
+/** Which objects a reader is interested in. */
+export interface Selection {
+  /** "" or `<namespace>/`. */
+  readonly keyPrefix: string;
+  /** Set when only one object can match. */
+  readonly exactKey: string | undefined;
+  /** What every match has in the indexed field of its resource (a pod's node), where the selector says so. */
+  readonly index?: string | undefined;
+  /** Undefined: everything in the range. */
+  readonly matches: ((object: KubernetesObject) => boolean) | undefined;
+}

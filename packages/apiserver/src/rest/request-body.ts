@@ -1,0 +1,49 @@
+// Reads the body and the options of a REST request.
+import { type DeleteOptions, isJSONObject, newBadRequest, newUnsupportedMediaType, queryBoolean } from "@lenj/apimachinery";
+import { bodyEncoding } from "../core/media-type.js";
+import type { RequestBody } from "../handlers/body.js";
+import type { Call, WriteOptions } from "../handlers/call.js";
+import type { Machine } from "../handlers/machine.js";
+import { checkWriteOptions, rawWriteOptions, type WriteOptionsKind } from "../handlers/write-options.js";
+import type { Exchange } from "./exchange.js";
+
+/** Larger bodies are refused. Source: generic apiserver MaxRequestBodyBytes. */
+export const bodyLimitBytes = 3 * 1024 * 1024;
+
+export function writeOptions(exchange: Exchange, kind: WriteOptionsKind, call: Call): WriteOptions {
+  return checkWriteOptions(rawWriteOptions(exchange.query), kind, call.userAgent);
+}
+
+/** Throws StatusError UnsupportedMediaType for encodings that objects do not come in. */
+export async function readObjectBody(exchange: Exchange): Promise<RequestBody> {
+  const encoding = encodingOf(exchange);
+  return { bytes: await exchange.readBody(bodyLimitBytes), encoding };
+}
+
+function encodingOf(exchange: Exchange): RequestBody["encoding"] {
+  const encoding = bodyEncoding(exchange.header("content-type"));
+  if (encoding !== undefined) return encoding;
+  throw newUnsupportedMediaType(["application/json", "application/yaml", "application/vnd.kubernetes.protobuf"]);
+}
+
+/** From the body, or from the query where there is none. */
+export async function readDeleteOptions(machine: Machine, exchange: Exchange): Promise<DeleteOptions> {
+  const body = await exchange.readBody(bodyLimitBytes);
+  if (body.length > 0) {
+    const { object } = machine.codec.decode(body, encodingOf(exchange), { group: "", version: "v1", kind: "DeleteOptions" });
+    if (!isJSONObject(object)) throw newBadRequest("DeleteOptions must be an object");
+    return object as DeleteOptions;
+  }
+  const { query } = exchange;
+  const grace = query.get("gracePeriodSeconds");
+  if (grace !== null && !/^[+-]?\d+$/.test(grace))
+    throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(grace)}: invalid syntax`);
+  const policy = query.get("propagationPolicy");
+  const dryRun = query.getAll("dryRun").filter((value) => value !== "");
+  return {
+    ...(grace !== null && { gracePeriodSeconds: Number(grace) }),
+    ...(policy !== null && policy !== "" && { propagationPolicy: policy }),
+    ...(query.has("orphanDependents") && { orphanDependents: queryBoolean(query, "orphanDependents") }),
+    ...(dryRun.length > 0 && { dryRun }),
+  };
+}

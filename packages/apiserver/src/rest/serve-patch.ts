@@ -1,0 +1,69 @@
+// PATCH requests over REST, server-side apply included.
+import { type JSONValue, newBadRequest, newUnsupportedMediaType, queryBoolean } from "@lenj/apimachinery";
+import { findDuplicateKeys, isSchemaError, parseExactJSON } from "@lenj/apimachinery/schema";
+import { parseYAML } from "@lenj/apimachinery/yaml";
+import { mediaTypeOf } from "../core/media-type.js";
+import type { ResourceRequest } from "../handlers/machine.js";
+import { type PatchRequest, type PatchType, parsePatch, patchObject } from "../handlers/patch.js";
+import { checkWriteOptions, rawWriteOptions } from "../handlers/write-options.js";
+import type { Exchange } from "./exchange.js";
+import { bodyLimitBytes } from "./request-body.js";
+import { representationFor, sendState } from "./respond.js";
+
+export async function servePatch({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+  const { declaration } = call.endpoint;
+  const representation = representationFor(answer, declaration.gvk, true);
+  const { type, ...read } = await readPatch(exchange);
+  const raw = {
+    ...rawWriteOptions(exchange.query),
+    isApply: type === "apply",
+    force: queryBoolean(exchange.query, "force"),
+  };
+  const options = checkWriteOptions(raw, "PatchOptions", call.userAgent);
+  const { state, isNew } = await patchObject(machine, call, { type, ...read, options, force: raw.force ?? false });
+  await sendState(answer, isNew ? 201 : 200, declaration, state, representation);
+}
+
+const patchTypes: Readonly<Record<string, PatchType>> = {
+  "application/json-patch+json": "json",
+  "application/merge-patch+json": "merge",
+  "application/strategic-merge-patch+json": "strategic",
+  "application/apply-patch+yaml": "apply",
+};
+
+export type ReadPatch = Pick<PatchRequest, "type" | "patch" | "text" | "strictProblems">;
+
+export async function readPatch(exchange: Exchange): Promise<ReadPatch> {
+  const type = patchTypes[mediaTypeOf(exchange.header("content-type"))];
+  if (type === undefined) throw newUnsupportedMediaType(Object.keys(patchTypes));
+  const body = await exchange.readBody(bodyLimitBytes);
+  const text = body.toString("utf8");
+  if (type === "apply") return { type, text, ...parseConfiguration(body) };
+  return { type, text, patch: parsePatch(text) };
+}
+
+/** A configuration to apply: YAML, of which JSON is a part. Throws StatusError BadRequest. */
+export function parseConfiguration(body: Buffer): { patch: JSONValue; strictProblems: readonly string[] } {
+  // Most clients send JSON, which is read much faster as such.
+  const patch = body[0] === openingBrace ? plainJSON(body.toString("utf8")) : undefined;
+  if (patch !== undefined) return { patch, strictProblems: [] };
+  try {
+    const { value, duplicates } = parseYAML(body, { exactIntegers: true });
+    return { patch: value as JSONValue, strictProblems: duplicates };
+  } catch (error) {
+    throw newBadRequest(`error decoding YAML: ${(error as Error).message}`);
+  }
+}
+
+const openingBrace = 0x7b;
+
+/** Undefined for what is no JSON, or names a key twice. */
+function plainJSON(text: string): JSONValue | undefined {
+  try {
+    const value = parseExactJSON(text) as JSONValue;
+    return findDuplicateKeys(text).length === 0 ? value : undefined;
+  } catch (error) {
+    if (isSchemaError(error)) return undefined;
+    throw error;
+  }
+}

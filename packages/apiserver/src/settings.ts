@@ -1,0 +1,76 @@
+// What an API server is built from.
+import type { ResourceDeclaration } from "@lenj/apimachinery";
+import type { DescriptionTable, SchemaTable } from "@lenj/apimachinery/schema";
+import type { Clock, Logger, Random } from "@lenj/base";
+import type { HealthChecks } from "@lenj/component-base";
+import type { Registry } from "prom-client";
+import type { AdmissionDependencies, AdmissionPlugin, PluginRules } from "./admission/ports.js";
+import type { Auditor } from "./audit/auditor.js";
+import type { AuthModule, ObjectReader } from "./auth/ports.js";
+import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
+import type { IPRange } from "./core/ip-range.js";
+import type { PortRange } from "./core/port-bitmap.js";
+import type { ObjectStorage } from "./core/storage.js";
+import type { BuildFacts } from "./core/version.js";
+import type { WebhookCaller } from "./core/webhook.js";
+import type { ComponentCheck } from "./handlers/component-status.js";
+import type { AskKubelet } from "./metrics-api/usage-reader.js";
+import type { KubeletAccess } from "./proxy/subresource-proxies.js";
+import type { CacheReader } from "./resources/cache-reader.js";
+import type { StorageMediaType } from "./resources/schema-codec.js";
+
+export interface ServerContext {
+  readonly logger: Logger;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly metrics: Registry;
+  readonly health: HealthChecks;
+}
+
+/** What the api-server is built from. */
+export interface APIServerSettings {
+  readonly declarations: readonly ResourceDeclaration[];
+  readonly schemaTable: SchemaTable;
+  readonly loadDescriptions: () => Promise<DescriptionTable>;
+  readonly storage: ObjectStorage;
+  /** Ends with a slash. */
+  readonly keyRoot: string;
+  readonly storageMediaType: StorageMediaType;
+  readonly createAuth: (tools: { readonly reader: CacheReader }) => Promise<AuthModule>;
+  readonly admission: PluginRules &
+    Pick<AdmissionDependencies, "enabled" | "disabled" | "tolerationSeconds"> & {
+      /** In place of the built-in ones. */
+      readonly plugins?: readonly AdmissionPlugin[];
+    };
+  /** Default: nothing is written down. */
+  readonly auditor?: Auditor;
+  readonly allowAnonymous: boolean;
+  readonly alwaysAllowPaths: readonly string[];
+  readonly maxRequestsInFlight: number;
+  readonly maxMutatingRequestsInFlight: number;
+  /** Shares both limits among flows of requests, instead of refusing whoever comes late. */
+  readonly isFair?: boolean;
+  readonly requestTimeoutMs: number;
+  readonly advertiseAddress: string;
+  readonly build: BuildFacts;
+  readonly kubelets: KubeletAccess;
+  /** In place of the kubelets themselves, where nodes have none. */
+  readonly askKubelet?: AskKubelet;
+  /** Whose health `componentstatuses` tells, by name. */
+  readonly components?: ReadonlyMap<string, ComponentCheck>;
+  /** Default: none is called, which fails what asks for one. */
+  readonly createWebhooks?: (reader: ObjectReader) => WebhookCaller & { close(): void };
+  /** The certificate by which extension servers know this one. */
+  readonly proxyClient?: { readonly cert: string | undefined; readonly key: string | undefined };
+  /** What extension servers have to know to believe the same clients. */
+  readonly clusterAuthentication?: ClusterAuthentication;
+  /** The primary family first; at least one. */
+  readonly serviceRanges: readonly IPRange[];
+  readonly nodePortRange: PortRange;
+  readonly kubernetesServiceNodePort: number;
+  /** Compacts the store until aborted; undefined: nobody here does. */
+  readonly compact: ((signal: AbortSignal) => Promise<void>) | undefined;
+  readonly shutdownDelayMs: number;
+  /** How long resources that expire are kept. */
+  readonly eventTTLSeconds: number;
+}
