@@ -23,11 +23,11 @@ import { flowControlHook } from "./bootstrap/flow-control-objects.js";
 import { systemObjectHooks } from "./bootstrap/system-objects.js";
 import type { CacheFreshness } from "./core/feed.js";
 import { CustomResources, definitionExtension } from "./custom/definitions.js";
-import { kubeletSummaries } from "./drivers/kubelet-summary.js";
+import { kubeletSummaries } from "./drivers/outbound/kubelet-summary.js";
 import { actionHandlers } from "./handlers/actions.js";
 import { componentStatuses } from "./handlers/component-status.js";
 import { DirectWriter } from "./handlers/direct-writer.js";
-import type { Machine } from "./handlers/machine.js";
+import type { HandlerContext } from "./handlers/handler-context.js";
 import { ManagedFieldsTracker } from "./handlers/managed-fields.js";
 import { createNamespaceExtension } from "./handlers/namespaces.js";
 import { UsageReader } from "./metrics-api/usage-reader.js";
@@ -60,7 +60,9 @@ export type { APIServerSettings, ServerContext } from "./settings.js";
 
 /** An api-server that answers whoever calls its pipeline; nothing listens. */
 export interface APIServer {
-  readonly machine: Machine;
+  readonly handlerContext: HandlerContext;
+  /** @deprecated Use `handlerContext`. */
+  readonly machine: HandlerContext;
   /** The way of every request. */
   readonly pipeline: Pipeline;
   readonly rest: RESTFront;
@@ -118,7 +120,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     ...settings.admission,
   });
   const usage = new UsageReader(reader, settings.askKubelet ?? kubeletSummaries(reader, settings.kubelets), clock);
-  const machine: Machine = {
+  const handlerContext: HandlerContext = {
     clock,
     random,
     logger,
@@ -136,7 +138,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     ]),
     proxies: createProxies(reader, settings.kubelets),
   };
-  const writer = new DirectWriter(machine);
+  const writer = new DirectWriter(handlerContext);
   const ranges = new ServiceRanges(settings.serviceRanges, reader);
   const allocators: ServiceAllocators = {
     addresses: settings.serviceRanges.map(({ family }) => new AddressAllocator(family, { ranges, reader, writer, random })),
@@ -175,7 +177,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     connectTimeoutMs: extensionConnectTimeoutMs,
   });
   const rest = new RESTFront({
-    machine,
+    context: handlerContext,
     pipeline,
     aggregator,
     nonResource: createDocumentHandler({
@@ -220,7 +222,8 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     })());
   let closed: Promise<void> | undefined;
   return {
-    machine,
+    handlerContext,
+    machine: handlerContext,
     pipeline,
     rest,
     reader,

@@ -1,7 +1,7 @@
 import { type ApiError, isConflict, isForbidden, isInvalid, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { createInProcessClient } from "./in-process-client.js";
-import { startTestMachine, TestFront, type TestMachine } from "./testing/index.js";
+import { startTestAssembly, TestFront, type TestAssembly } from "./testing/index.js";
 
 const configMap = (name: string, data: Record<string, string>): corev1.ConfigMap => ({
   apiVersion: "v1",
@@ -11,14 +11,14 @@ const configMap = (name: string, data: Record<string, string>): corev1.ConfigMap
 });
 
 describe("a client in the api-server's own process", () => {
-  let test: TestMachine;
+  let test: TestAssembly;
   beforeEach(async () => {
-    test = await startTestMachine();
+    test = await startTestAssembly();
   });
   afterEach(() => test.close());
 
   const clientOf = (front = new TestFront(test)) =>
-    createInProcessClient({ machine: test.machine, pipeline: front.pipeline }, { name: "someone" });
+    createInProcessClient({ handlerContext: test.handlerContext, pipeline: front.pipeline }, { name: "someone" });
 
   it("creates, reads, changes, lists and deletes objects of its own", async () => {
     const client = clientOf();

@@ -13,7 +13,7 @@ import type { RpcCall, RpcServerStream } from "@lenj/grpc";
 import { ResourceServiceService } from "@lenj/proto/lenj";
 import type { APIServer } from "./assembly.js";
 import { aggregatedDiscovery } from "./core/discovery.js";
-import type { GrpcPeer } from "./drivers/call-credentials.js";
+import type { GrpcPeer } from "./drivers/grpc/credentials.js";
 import { createResourceService, type ResourceHandlers } from "./grpc/resource-service.js";
 import { CallFailure } from "./grpc/service-errors.js";
 
@@ -25,7 +25,7 @@ export interface InProcessUser {
 /** Messages of a watch or list that may wait for a slow reader. */
 const bufferedMessagesMax = 16;
 
-/** `user` is believed like the subject of a client certificate. */
+/** `user` is trusted like the subject of a client certificate. Reads `machine`, the name that existing callers pass. */
 export function createInProcessClient(server: Pick<APIServer, "machine" | "pipeline">, user: InProcessUser): ApiClient {
   return new ResourceServiceClient(new InProcessTransport(server, user), user.name);
 }

@@ -4,10 +4,10 @@
 // Not:   flags and files (see main.ts).
 
 import { createAPIServer } from "./assembly.js";
-import { GrpcServer } from "./drivers/grpc-server.js";
-import { listenHTTPS } from "./drivers/https-front.js";
+import { GrpcServer } from "./drivers/grpc/server.js";
+import { listenHTTPS } from "./drivers/http/https-front.js";
 import { createServices } from "./grpc/services.js";
-import type { Machine } from "./handlers/machine.js";
+import type { HandlerContext } from "./handlers/handler-context.js";
 import type { Pipeline } from "./request/pipeline.js";
 import type { APIServerSettings, ServerContext } from "./settings.js";
 
@@ -28,7 +28,7 @@ export interface ServerSettings extends APIServerSettings {
 export interface RunningServer {
   readonly port: number;
   readonly grpcPort: number | undefined;
-  readonly machine: Machine;
+  readonly handlerContext: HandlerContext;
   readonly pipeline: Pipeline;
   /** Resolves when the server cannot go on. */
   readonly failed: Promise<Error>;
@@ -40,7 +40,7 @@ export interface RunningServer {
 export async function startServer(settings: ServerSettings, context: ServerContext): Promise<RunningServer> {
   const { logger } = context;
   const assembled = await createAPIServer(settings, context);
-  const { machine, pipeline, rest } = assembled;
+  const { handlerContext, pipeline, rest } = assembled;
   const http = await listenHTTPS(rest, settings);
   const grpc: GrpcServer | undefined =
     settings.grpcPort === undefined
@@ -49,14 +49,14 @@ export async function startServer(settings: ServerSettings, context: ServerConte
           address: settings.address,
           port: settings.grpcPort,
           tls: settings.tls,
-          services: createServices(machine, pipeline, settings.declarations),
+          services: createServices(handlerContext, pipeline, settings.declarations),
           logger,
         });
   logger.info("Serving", { address: settings.address, port: http.port, grpcPort: grpc?.port });
   assembled.start(http.port);
   return {
     port: http.port,
-    machine,
+    handlerContext,
     pipeline,
     failed: assembled.failed,
     grpcPort: grpc?.port,

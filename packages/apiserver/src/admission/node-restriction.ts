@@ -3,9 +3,9 @@
 // Source: plugin/pkg/admission/noderestriction.
 import { newForbidden, newNotFound, semanticEqual } from "@lenj/apimachinery";
 import type { authenticationv1, corev1, resourcev1 } from "@lenj/proto/k8s";
-import { leaseNamespace, nodeOf } from "../auth/node-authorizer.js";
-import { mirrorAnnotation } from "../auth/node-graph.js";
-import { firstReferencedResource } from "../auth/pod-references.js";
+import { leaseNamespace, nodeOf } from "../auth/node/authorizer.js";
+import { mirrorAnnotation } from "../auth/node/graph.js";
+import { firstReferencedResource } from "../auth/node/pod-references.js";
 import type { Authorizer, KubeObject, ObjectReader } from "../auth/ports.js";
 import { checkNodeCSR } from "./node-csr.js";
 import { forbiddenLabels } from "./node-labels.js";

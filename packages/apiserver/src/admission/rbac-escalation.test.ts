@@ -1,6 +1,6 @@
 import type { rbacv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
-import { RBACAuthorizer } from "../auth/rbac-authorizer.js";
+import { RBACAuthorizer } from "../auth/rbac/authorizer.js";
 import { testWrite, type WriteFacts } from "../testing/admission-write.js";
 import { MemoryReader } from "../testing/memory-reader.js";
 import { rbacEscalation } from "./rbac-escalation.js";

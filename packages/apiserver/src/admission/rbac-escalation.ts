@@ -6,8 +6,8 @@
 import { newForbidden, newNotFound, semanticEqual } from "@lenj/apimachinery";
 import type { rbacv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
-import { RBACAuthorizer } from "../auth/rbac-authorizer.js";
-import { goList, missingRights } from "../auth/rbac-coverage.js";
+import { RBACAuthorizer } from "../auth/rbac/authorizer.js";
+import { goList, missingRights } from "../auth/rbac/coverage.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
 
 type Role = KubeObject & rbacv1.ClusterRole;

@@ -3,8 +3,8 @@
 import { newForbidden } from "@lenj/apimachinery";
 import { delay, type Random } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { mirrorAnnotation } from "../auth/node-graph.js";
-import { visitReferences } from "../auth/pod-references.js";
+import { mirrorAnnotation } from "../auth/node/graph.js";
+import { visitReferences } from "../auth/node/pod-references.js";
 import type { KubeObject } from "../auth/ports.js";
 import { checkSecrets } from "./mountable-secrets.js";
 import type { AdmissionDependencies, AdmissionPlugin, AdmissionTools } from "./ports.js";

@@ -8,7 +8,7 @@ import { formatTime, semanticEqual } from "@lenj/apimachinery";
 import { type Clock, delay, type Logger, startDeadline, type TaskGroup } from "@lenj/base";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ObjectReader, UserInfo } from "../auth/ports.js";
-import { ask, forwardedHeaders, type RelayTarget, relayRequest, relayUpgrade } from "../drivers/relay.js";
+import { ask, forwardedHeaders, type RelayTarget, relayRequest, relayUpgrade } from "../drivers/http/relay.js";
 import type { DirectWriter } from "../handlers/direct-writer.js";
 import { endpointOfService } from "../proxy/service-location.js";
 import type { RequestRecord } from "../request/record.js";

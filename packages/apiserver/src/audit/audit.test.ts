@@ -1,16 +1,16 @@
 import { builtinResources } from "@lenj/api";
 import { grpcClient, restClient } from "../testing/front-clients.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 import { createAuditor } from "./auditor.js";
 import { parseAuditPolicy } from "./policy.js";
 
-let test: TestMachine;
+let test: TestAssembly;
 let events: Record<string, never>[];
 
 beforeEach(async () => {
   events = [];
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
 });
 afterEach(() => test.close());
 

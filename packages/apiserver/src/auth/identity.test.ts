@@ -1,9 +1,9 @@
 import { formatTime } from "@lenj/apimachinery";
 import { ManualClock } from "@lenj/base/testing";
-import { privilegedGroupAuthorizer } from "./authorizers.js";
+import { privilegedGroupAuthorizer } from "./authorization/authorizers.js";
 import { certificateAuthenticator, firstOf, parseStaticTokens } from "./index.js";
 import type { AuthenticationResult, Authenticator, Authorizer, AuthorizerAttributes, KubeObject, ReviewRequest } from "./ports.js";
-import { reviewHandlers } from "./reviews.js";
+import { reviewHandlers } from "./reviews/handlers.js";
 
 const signal = new AbortController().signal;
 const headers = new Map<string, readonly string[]>();

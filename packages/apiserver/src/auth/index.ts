@@ -1,25 +1,25 @@
 // Authentication and authorization of the server, as one module.
 import { createHash } from "node:crypto";
 import type { Clock, Logger, Random } from "@lenj/base";
-import { fetchClaim, fetchIssuerKeys } from "../drivers/issuer-keys.js";
-import { readTextFile } from "../drivers/text-file.js";
-import { WebhookClient } from "../drivers/webhook-client.js";
-import { readTarget } from "../drivers/webhook-target.js";
+import { readTextFile } from "../drivers/files/text-file.js";
+import { fetchClaim, fetchIssuerKeys } from "../drivers/outbound/issuer-keys.js";
+import { WebhookClient } from "../drivers/outbound/webhook-client.js";
+import { readTarget } from "../drivers/outbound/webhook-target.js";
 import type { APIServerOptions } from "../options.js";
-import { createAuthorizer } from "./authorizers.js";
-import { namespacesHook, priorityClassesHook, rolesHook } from "./bootstrap.js";
-import { bootstrapTokenAuthenticator } from "./bootstrap-tokens.js";
-import { frontProxyAuthenticator } from "./front-proxy.js";
-import { LegacyTokenUse } from "./legacy-token-use.js";
+import { bootstrapTokenAuthenticator } from "./authentication/bootstrap-tokens.js";
+import { frontProxyAuthenticator } from "./authentication/front-proxy.js";
+import { createAuthorizer } from "./authorization/authorizers.js";
 import { oidcAuthenticator } from "./oidc/authenticator.js";
 import { compileClaims } from "./oidc/claims.js";
 import { type AuthenticationRules, issuerOfFlags, parseAuthenticationConfiguration } from "./oidc/configuration.js";
 import type { AuthenticationResult, Authenticator, AuthModule, ObjectReader, UserInfo, WellKnownDocument } from "./ports.js";
-import { reviewHandlers } from "./reviews.js";
-import { ServiceAccountAuthenticator } from "./service-account-tokens.js";
-import { formatJWKS, readTokenKeys, type TokenSettings } from "./token-keys.js";
-import { tokenRequestHandler } from "./token-requests.js";
-import { type ReviewWebhook, tokenWebhook } from "./webhooks.js";
+import { namespacesHook, priorityClassesHook, rolesHook } from "./rbac/bootstrap.js";
+import { reviewHandlers } from "./reviews/handlers.js";
+import { ServiceAccountAuthenticator } from "./service-accounts/authenticator.js";
+import { LegacyTokenUse } from "./service-accounts/legacy-token-use.js";
+import { formatJWKS, readTokenKeys, type TokenSettings } from "./service-accounts/token-keys.js";
+import { tokenRequestHandler } from "./service-accounts/token-requests.js";
+import { type ReviewWebhook, tokenWebhook } from "./webhooks/webhooks.js";
 
 /** Names the user by the verified client certificate: CN is the user, O the groups. Source: x509 request authenticator. */
 export const certificateAuthenticator: Authenticator = {

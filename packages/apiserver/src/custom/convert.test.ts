@@ -2,8 +2,8 @@
 import { builtinResources } from "@lenj/api";
 import { cloneJSON, type KubernetesObject } from "@lenj/apimachinery";
 import type { WebhookCaller } from "../core/webhook.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 type Endpoint = KubernetesObject & { spec: { hostPort?: string; host?: string; port?: string } };
 interface Review {
@@ -68,11 +68,11 @@ const v2 = (name: string, host: string): object => ({
 });
 
 let converter: Converter;
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
   converter = new Converter();
-  test = await startTestMachine({ declarations: builtinResources, webhooks: converter });
+  test = await startTestAssembly({ declarations: builtinResources, webhooks: converter });
   front = new TestFront(test);
   await front.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", { body: definition });
   while ((await front.request("GET", url("v2"))).code !== 200) await new Promise<void>((resolve) => setImmediate(resolve));

@@ -1,13 +1,13 @@
 // Custom resources as clients see them: the whole server without sockets.
 import { builtinResources } from "@lenj/api";
 import type { KubernetesObject } from "@lenj/apimachinery";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { type TestAnswer, TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
 });
 afterEach(() => test.close());
@@ -302,7 +302,7 @@ describe("a definition", () => {
   });
 
   it("is followed by every api-server on the store", async () => {
-    const other = await startTestMachine({ declarations: builtinResources, storage: test.storage });
+    const other = await startTestAssembly({ declarations: builtinResources, storage: test.storage });
     const otherFront = new TestFront(other);
     await define();
     await front.request("POST", base, { body: tab("one") });

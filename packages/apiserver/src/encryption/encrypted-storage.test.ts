@@ -1,8 +1,8 @@
 import { builtinResources } from "@lenj/api";
 import { silentLogger } from "@lenj/base";
 import { MemoryStorage } from "../testing/memory-storage.js";
+import { startTestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine } from "../testing/test-machine.js";
 import { parseEncryptionConfiguration } from "./configuration.js";
 import { EncryptedStorage } from "./encrypted-storage.js";
 
@@ -75,7 +75,7 @@ describe("a server whose secrets are encrypted", () => {
     const storage = new MemoryStorage();
     const own = encrypted(storage, configuration(`[${named("aesgcm", ["k1", 1])}]`));
     Object.defineProperty(own, "revision", { get: () => storage.revision });
-    const test = await startTestMachine({ declarations: builtinResources, storage: own as never });
+    const test = await startTestAssembly({ declarations: builtinResources, storage: own as never });
     const front = new TestFront(test);
     const path = "/api/v1/namespaces/ns/secrets";
     await front.request("POST", path, { body: { metadata: { name: "a" }, stringData: { a: "b" } } });

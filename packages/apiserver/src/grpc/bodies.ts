@@ -6,7 +6,7 @@ import type { CachedObject } from "../core/cached-object.js";
 import type { WatchItem } from "../core/watch-cache.js";
 import { decodeBody } from "../handlers/body.js";
 import type { Call, WriteOptions } from "../handlers/call.js";
-import type { Machine } from "../handlers/machine.js";
+import type { HandlerContext } from "../handlers/handler-context.js";
 import { stateJSON, stateMessage, stateProtobuf } from "../rest/encode.js";
 import { bookmarkObject } from "../rest/encode-watch.js";
 import { bodyLimitBytes } from "../rest/request-body.js";
@@ -15,39 +15,39 @@ import { bodyLimitBytes } from "../rest/request-body.js";
 export type Outcome = { readonly state: CachedObject } | { readonly document: object; readonly kind: GroupVersionKind };
 
 /** Kinds without a protobuf form come as JSON whatever was asked for; the answer says which. */
-export function contentTypeFor(machine: Machine, kind: GroupVersionKind, accept: ContentType): ContentType {
+export function contentTypeFor(context: HandlerContext, kind: GroupVersionKind, accept: ContentType): ContentType {
   const isBinary = accept === ContentType.CONTENT_TYPE_PROTOBUF || accept === ContentType.CONTENT_TYPE_MESSAGE;
-  return isBinary && machine.codec.hasProtobuf(kind) ? accept : ContentType.CONTENT_TYPE_JSON;
+  return isBinary && context.codec.hasProtobuf(kind) ? accept : ContentType.CONTENT_TYPE_JSON;
 }
 
-export function encodeState(machine: Machine, call: Call, state: CachedObject, contentType: ContentType): Buffer {
+export function encodeState(context: HandlerContext, call: Call, state: CachedObject, contentType: ContentType): Buffer {
   const { declaration } = call.endpoint;
-  if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBuffer(stateProtobuf(machine.codec, declaration, state));
-  if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBuffer(stateMessage(machine.codec, declaration, state));
+  if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBuffer(stateProtobuf(context.codec, declaration, state));
+  if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBuffer(stateMessage(context.codec, declaration, state));
   return stateJSON(declaration, state);
 }
 
-export function encodeItem(machine: Machine, call: Call, item: WatchItem, contentType: ContentType): Buffer {
-  if (item.type !== "BOOKMARK") return encodeState(machine, call, item.state, contentType);
+export function encodeItem(context: HandlerContext, call: Call, item: WatchItem, contentType: ContentType): Buffer {
+  if (item.type !== "BOOKMARK") return encodeState(context, call, item.state, contentType);
   const { declaration } = call.endpoint;
-  return encodeDocument(machine, bookmarkObject(declaration, item), declaration.gvk, contentType);
+  return encodeDocument(context, bookmarkObject(declaration, item), declaration.gvk, contentType);
 }
 
-export function encodeOutcome(machine: Machine, call: Call, outcome: Outcome, accept: ContentType): WireObject {
+export function encodeOutcome(context: HandlerContext, call: Call, outcome: Outcome, accept: ContentType): WireObject {
   const warnings = [...call.warnings.texts];
   call.audit.responseObject(() => ("state" in outcome ? outcome.state.object : outcome.document));
   if ("state" in outcome) {
-    const contentType = contentTypeFor(machine, call.endpoint.declaration.gvk, accept);
-    return { contentType, data: encodeState(machine, call, outcome.state, contentType), warnings };
+    const contentType = contentTypeFor(context, call.endpoint.declaration.gvk, accept);
+    return { contentType, data: encodeState(context, call, outcome.state, contentType), warnings };
   }
-  const contentType = contentTypeFor(machine, outcome.kind, accept);
-  return { contentType, data: encodeDocument(machine, outcome.document, outcome.kind, contentType), warnings };
+  const contentType = contentTypeFor(context, outcome.kind, accept);
+  return { contentType, data: encodeDocument(context, outcome.document, outcome.kind, contentType), warnings };
 }
 
-function encodeDocument(machine: Machine, document: object, kind: GroupVersionKind, contentType: ContentType): Buffer {
+function encodeDocument(context: HandlerContext, document: object, kind: GroupVersionKind, contentType: ContentType): Buffer {
   const object = document as KubernetesObject;
-  if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBuffer(machine.codec.encodeProtobuf(object, kind));
-  if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBuffer(machine.codec.encodeMessage(object, kind));
+  if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBuffer(context.codec.encodeProtobuf(object, kind));
+  if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBuffer(context.codec.encodeMessage(object, kind));
   return Buffer.from(stringifyExactJSON(document));
 }
 

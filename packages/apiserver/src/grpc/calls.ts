@@ -4,9 +4,9 @@ import type { RpcCall, RpcFields, RpcServerStream, ServerStreamHandler, UnaryHan
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ResourceRef } from "@lenj/proto/lenj";
 import { nameInFieldSelector, type RequestInfo } from "../core/request-info.js";
-import { callCredentials, peerAddressOf, userAgentOf } from "../drivers/call-credentials.js";
+import { callCredentials, peerAddressOf, userAgentOf } from "../drivers/grpc/credentials.js";
 import { type Call, callOf } from "../handlers/call.js";
-import type { Machine } from "../handlers/machine.js";
+import type { HandlerContext } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import type { Arrival, RequestRecord } from "../request/record.js";
 import { type Endpoint, endpointOf, findSubresource, type ServedResources } from "../resources/served-resources.js";
@@ -30,7 +30,7 @@ const warningKey = "lenj-warning-bin";
 
 export class CallServer {
   constructor(
-    readonly machine: Machine,
+    readonly context: HandlerContext,
     readonly pipeline: Pipeline,
   ) {}
 
@@ -95,7 +95,7 @@ export class CallServer {
   }
 
   #endpointOf(ref: ResourceRef, verb: Verb): Endpoint {
-    const resources = this.machine.resources();
+    const resources = this.context.resources();
     const service = `${ref.version}.${ref.group}`;
     if (isExtension(resources, service)) throw servedOverREST(service);
     const resource = resources.find(ref.group, ref.version, ref.resource);
@@ -111,7 +111,7 @@ export class CallServer {
   #failure(record: RequestRecord, error: unknown): CallFailure {
     const { arrival, auditID } = record;
     if (!arrival.signal.aborted && !isExpected(error))
-      this.machine.logger.error("Request failed", { auditID, method: arrival.method, path: arrival.info.path, error });
+      this.context.logger.error("Request failed", { auditID, method: arrival.method, path: arrival.info.path, error });
     const status = statusOf(error);
     record.answerBegins(arrival.signal.aborted ? 499 : status.code);
     return failureOf(status, fieldsOf(record));

@@ -4,14 +4,14 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { newGenericServerResponse } from "@lenj/apimachinery";
 import type { SwitchedConnection } from "@lenj/streaming";
-import { connectedPair } from "../drivers/connected-pair.js";
+import { connectedPair } from "../drivers/http/connected-pair.js";
 import type { Call } from "../handlers/call.js";
-import type { Machine, ResourceRequest } from "../handlers/machine.js";
+import type { HandlerContext, ResourceRequest } from "../handlers/handler-context.js";
 import { CallExchange } from "./call-exchange.js";
 
 /** Calls `use` with the kubelet's side as soon as it has switched. Rejects with StatusError. */
 export async function withPodConnection(
-  machine: Machine,
+  context: HandlerContext,
   call: Call,
   about: { readonly query: URLSearchParams; readonly protocol: string },
   use: (connection: SwitchedConnection) => Promise<void>,
@@ -29,8 +29,8 @@ export async function withPodConnection(
   const request = { method: "POST", headers: { upgrade: "SPDY/3.1" } } as unknown as IncomingMessage;
   exchange.upgrade = { request, socket: far, head: Buffer.alloc(0), announce: () => {} };
   try {
-    const handler = machine.proxies.get(`/pods/${name}`);
-    const relayed = handler?.({ machine, call, exchange } as unknown as ResourceRequest);
+    const handler = context.proxies.get(`/pods/${name}`);
+    const relayed = handler?.({ context, call, exchange } as unknown as ResourceRequest);
     // A refusal comes by this way alone: nothing is said on the connection then.
     await Promise.race([relayed?.then(() => new Promise<never>(() => {})), answered(near, name, call).then(use)]);
   } finally {

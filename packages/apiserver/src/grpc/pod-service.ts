@@ -13,7 +13,7 @@ import type {
   ResourceRef,
 } from "@lenj/proto/lenj";
 import { type CommandStatus, carryCommand, commandProtocol, portForwardProtocol, SPDYSession } from "@lenj/streaming";
-import type { Machine, ResourceRequest } from "../handlers/machine.js";
+import type { HandlerContext, ResourceRequest } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import { CallExchange } from "./call-exchange.js";
 import { CallServer, writeMessage } from "./calls.js";
@@ -28,8 +28,8 @@ export interface PodHandlers {
   readonly portForward: DuplexHandler<PortForwardRequest, PortForwardResponse>;
 }
 
-export function createPodService(machine: Machine, pipeline: Pipeline): PodHandlers {
-  const server = new CallServer(machine, pipeline);
+export function createPodService(context: HandlerContext, pipeline: Pipeline): PodHandlers {
+  const server = new CallServer(context, pipeline);
 
   const command = (stream: RpcDuplexStream<CommandRequest, CommandResponse>, subresource: "exec" | "attach"): void => {
     new Inputs(stream, ({ message }, inputs) => {
@@ -40,7 +40,7 @@ export function createPodService(machine: Machine, pipeline: Pipeline): PodHandl
         if (start.container !== "") query.set("container", start.container);
         for (const [name, isOn] of Object.entries({ stdin: start.stdin, stdout: true, stderr: !start.tty, tty: start.tty }))
           if (isOn) query.set(name, "true");
-        await withPodConnection(machine, call, { query, protocol: commandProtocol }, async (connection) => {
+        await withPodConnection(context, call, { query, protocol: commandProtocol }, async (connection) => {
           begin();
           const ended = new Promise<void>((resolve) => call.signal.addEventListener("abort", () => resolve(), { once: true }));
           const say = (value: CommandResponse): Promise<void> => writeMessage(stream, value, call.signal);
@@ -74,7 +74,7 @@ export function createPodService(machine: Machine, pipeline: Pipeline): PodHandl
           return writeMessage(stream, { data: bytes }, call.signal);
         };
         const exchange = new CallExchange(call, logQuery(request), {}, write);
-        await machine.proxies.get("/pods/log")?.({ machine, call, exchange } as unknown as ResourceRequest);
+        await context.proxies.get("/pods/log")?.({ context, call, exchange } as unknown as ResourceRequest);
         begin();
       });
     },
@@ -86,7 +86,7 @@ export function createPodService(machine: Machine, pipeline: Pipeline): PodHandl
           if (start === undefined) throw newBadRequest("the first message must have `start`");
           const port = String(start.port);
           const query = new URLSearchParams({ ports: port });
-          await withPodConnection(machine, call, { query, protocol: portForwardProtocol }, async ({ socket, head }) => {
+          await withPodConnection(context, call, { query, protocol: portForwardProtocol }, async ({ socket, head }) => {
             begin();
             const session = new SPDYSession(socket, { role: "client", head });
             const error = await session.open({ streamtype: "error", port, requestid: "0" });

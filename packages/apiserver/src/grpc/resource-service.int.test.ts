@@ -13,9 +13,9 @@ import {
   type Object as WireObject,
 } from "@lenj/proto/lenj";
 import type { Authorizer, AuthorizerAttributes } from "../auth/ports.js";
-import { GrpcServer } from "../drivers/grpc-server.js";
+import { GrpcServer } from "../drivers/grpc/server.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 import { createServices } from "./services.js";
 
 type Calls = typeof ResourceServiceService;
@@ -50,12 +50,12 @@ const authorizer: Authorizer = {
   },
 };
 
-let test: TestMachine;
+let test: TestAssembly;
 let server: GrpcServer;
 let client: Client;
 
 beforeAll(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   const nowMs = Date.now();
   const authority = await createAuthority({ commonName: "test-ca", validDays: 1, nowMs });
   const serving = await issueCertificate(authority, {
@@ -65,7 +65,7 @@ beforeAll(async () => {
     validDays: 1,
     nowMs,
   });
-  const services = createServices(test.machine, new TestFront(test, authorizer).pipeline, builtinResources);
+  const services = createServices(test.handlerContext, new TestFront(test, authorizer).pipeline, builtinResources);
   server = await GrpcServer.listen({
     address: "127.0.0.1",
     port: 0,
@@ -147,7 +147,7 @@ describe("lenj.api.v1.ResourceService", () => {
     await expect(create("a")).rejects.toMatchObject({ reason: "AlreadyExists", grpc: 6 });
     const binary = await get("a", ContentType.CONTENT_TYPE_PROTOBUF);
     expect([binary.contentType, binary.data.subarray(0, 4).toString("latin1")]).toEqual([ContentType.CONTENT_TYPE_PROTOBUF, "k8s\0"]);
-    const copy = test.machine.codec.encodeProtobuf({ metadata: { name: "b" } }, { group: "", version: "v1", kind: "ConfigMap" });
+    const copy = test.handlerContext.codec.encodeProtobuf({ metadata: { name: "b" } }, { group: "", version: "v1", kind: "ConfigMap" });
     await call("create", {
       ref: ref(),
       object: { contentType: ContentType.CONTENT_TYPE_PROTOBUF, data: Buffer.from(copy), warnings: [] },

@@ -25,8 +25,8 @@ import { type Call, groupResourceOf, type WriteOptions } from "../handlers/call.
 import { createObject } from "../handlers/create.js";
 import { deleteCollection, deleteObject } from "../handlers/delete.js";
 import { getObject } from "../handlers/get.js";
+import type { HandlerContext } from "../handlers/handler-context.js";
 import { listObjects } from "../handlers/list.js";
-import type { Machine } from "../handlers/machine.js";
 import { type PatchType, parsePatch, patchObject } from "../handlers/patch.js";
 import { getScale, patchScale, updateScale } from "../handlers/scale.js";
 import { replaceObject } from "../handlers/update.js";
@@ -54,25 +54,25 @@ export interface ResourceHandlers {
   readonly deleteCollection: UnaryHandler<DeleteCollectionRequest, WireObject>;
 }
 
-export function createResourceService(machine: Machine, pipeline: Pipeline): ResourceHandlers {
-  const server = new CallServer(machine, pipeline);
+export function createResourceService(context: HandlerContext, pipeline: Pipeline): ResourceHandlers {
+  const server = new CallServer(context, pipeline);
   const unary = <Req extends Addressing>(
     verb: Verb,
     run: (call: Call, request: Req) => Promise<Outcome>,
     accept: (request: Req) => ContentType,
   ): UnaryHandler<Req, WireObject> =>
-    server.unary<Req, WireObject>(verb, async (call, request) => encodeOutcome(machine, call, await run(call, request), accept(request)));
+    server.unary<Req, WireObject>(verb, async (call, request) => encodeOutcome(context, call, await run(call, request), accept(request)));
   const json = (): ContentType => ContentType.CONTENT_TYPE_JSON;
   const asSent = ({ object }: { object?: WireObject | undefined }): ContentType => object?.contentType ?? ContentType.CONTENT_TYPE_JSON;
   return {
     get: unary(
       "get",
-      (call, request) => get(machine, call, request.resourceVersion),
+      (call, request) => get(context, call, request.resourceVersion),
       ({ accept }) => accept,
     ),
     list: server.streaming("list", (call, request) =>
       list(
-        machine,
+        context,
         call,
         {
           ...selectionOf(request),
@@ -86,7 +86,7 @@ export function createResourceService(machine: Machine, pipeline: Pipeline): Res
     ),
     watch: server.streaming("watch", (call, request) =>
       watch(
-        machine,
+        context,
         call,
         {
           ...selectionOf(request),
@@ -101,25 +101,25 @@ export function createResourceService(machine: Machine, pipeline: Pipeline): Res
     ),
     create: unary<CreateRequest>(
       "create",
-      (call, { object, options }) => create(machine, call, object, optionsOf(options, "CreateOptions", call)),
+      (call, { object, options }) => create(context, call, object, optionsOf(options, "CreateOptions", call)),
       asSent,
     ),
     update: unary<UpdateRequest>(
       "update",
-      (call, { object, options }) => update(machine, call, object, optionsOf(options, "UpdateOptions", call)),
+      (call, { object, options }) => update(context, call, object, optionsOf(options, "UpdateOptions", call)),
       asSent,
     ),
     patch: unary(
       "patch",
       (call, { type, patch, options, force }) =>
-        applyPatch(machine, call, { type, bytes: patch, force, options: options ?? emptyWriteOptions }),
+        applyPatch(context, call, { type, bytes: patch, force, options: options ?? emptyWriteOptions }),
       ({ accept }) => accept,
     ),
-    delete: unary("delete", (call, request) => remove(machine, call, deleteOptionsOf(machine, request.options)), json),
+    delete: unary("delete", (call, request) => remove(context, call, deleteOptionsOf(context, request.options)), json),
     deleteCollection: unary(
       "deletecollection",
       async (call, request) => {
-        await deleteCollection(machine, call, selectionOf(request), deleteOptionsOf(machine, request.options));
+        await deleteCollection(context, call, selectionOf(request), deleteOptionsOf(context, request.options));
         return { document: { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success" }, kind: statusKind };
       },
       json,
@@ -130,29 +130,29 @@ export function createResourceService(machine: Machine, pipeline: Pipeline): Res
 const statusKind = { group: "", version: "v1", kind: "Status" } as const;
 const emptyWriteOptions: WireWriteOptions = { dryRun: false, fieldManager: "", fieldValidation: "" };
 
-async function get(machine: Machine, call: Call, resourceVersion: string): Promise<Outcome> {
+async function get(context: HandlerContext, call: Call, resourceVersion: string): Promise<Outcome> {
   const { subresource } = call.endpoint;
-  if (subresource?.scale !== undefined) return { document: await getScale(machine, call), kind: subresource.gvk };
+  if (subresource?.scale !== undefined) return { document: await getScale(context, call), kind: subresource.gvk };
   if (subresource !== undefined && subresource.strategy === undefined) throw newMethodNotSupported(groupResourceOf(call), "get");
-  return { state: await getObject(machine, call, resourceVersion) };
+  return { state: await getObject(context, call, resourceVersion) };
 }
 
-async function create(machine: Machine, call: Call, body: WireObject | undefined, options: WriteOptions): Promise<Outcome> {
+async function create(context: HandlerContext, call: Call, body: WireObject | undefined, options: WriteOptions): Promise<Outcome> {
   const { declaration, subresource } = call.endpoint;
   const kind = subresource?.gvk ?? declaration.gvk;
   const object = decodeObject(call, body, { kind, options });
-  if (subresource === undefined && declaration.storage !== undefined) return { state: await createObject(machine, call, object, options) };
-  const document = await actOn(machine, call, object, options);
+  if (subresource === undefined && declaration.storage !== undefined) return { state: await createObject(context, call, object, options) };
+  const document = await actOn(context, call, object, options);
   return { document, kind: (document as { kind?: string }).kind === "Status" ? statusKind : kind };
 }
 
-async function update(machine: Machine, call: Call, body: WireObject | undefined, options: WriteOptions): Promise<Outcome> {
+async function update(context: HandlerContext, call: Call, body: WireObject | undefined, options: WriteOptions): Promise<Outcome> {
   const { declaration, subresource } = call.endpoint;
   if (subresource?.scale !== undefined) {
     const scale = decodeObject(call, body, { kind: subresource.gvk, options });
-    return { document: await updateScale(machine, call, scale, options), kind: subresource.gvk };
+    return { document: await updateScale(context, call, scale, options), kind: subresource.gvk };
   }
-  const { state } = await replaceObject(machine, call, decodeObject(call, body, { kind: declaration.gvk, options }), options);
+  const { state } = await replaceObject(context, call, decodeObject(call, body, { kind: declaration.gvk, options }), options);
   return { state };
 }
 
@@ -164,7 +164,7 @@ const patchTypes: Readonly<Partial<Record<PatchRequest_Type, PatchType>>> = {
 };
 
 async function applyPatch(
-  machine: Machine,
+  context: HandlerContext,
   call: Call,
   wire: { type: PatchRequest_Type; bytes: Buffer; force: boolean; options: WireWriteOptions },
 ): Promise<Outcome> {
@@ -186,29 +186,29 @@ async function applyPatch(
     );
   const request = { type, ...read, text, options, force: wire.force };
   const { subresource } = call.endpoint;
-  if (subresource?.scale !== undefined) return { document: await patchScale(machine, call, request), kind: subresource.gvk };
-  return { state: (await patchObject(machine, call, request)).state };
+  if (subresource?.scale !== undefined) return { document: await patchScale(context, call, request), kind: subresource.gvk };
+  return { state: (await patchObject(context, call, request)).state };
 }
 
-async function remove(machine: Machine, call: Call, options: DeleteOptions): Promise<Outcome> {
-  const { state, isGone } = await deleteObject(machine, call, options);
+async function remove(context: HandlerContext, call: Call, options: DeleteOptions): Promise<Outcome> {
+  const { state, isGone } = await deleteObject(context, call, options);
   if (!isGone || call.endpoint.declaration.returnsDeletedObject) return { state };
   return { document: newDeleteSuccess(groupResourceOf(call), call.name, state.object.metadata?.uid ?? ""), kind: statusKind };
 }
 
 async function* list(
-  machine: Machine,
+  context: HandlerContext,
   call: Call,
   options: ListOptions,
   accept: ContentType,
 ): AsyncIterable<{ items: Buffer[]; contentType: ContentType; resourceVersion: string; continue: string; last: boolean }> {
-  const result = await listObjects(machine, call, options);
+  const result = await listObjects(context, call, options);
   const resourceVersion = String(result.revision);
-  const contentType = contentTypeFor(machine, call.endpoint.declaration.gvk, accept);
+  const contentType = contentTypeFor(context, call.endpoint.declaration.gvk, accept);
   let items: Buffer[] = [];
   let sizeBytes = 0;
   for (const state of result.states) {
-    const bytes = encodeState(machine, call, state, contentType);
+    const bytes = encodeState(context, call, state, contentType);
     if (items.length > 0 && sizeBytes + bytes.length > chunkBytes) {
       yield { items, contentType, resourceVersion, continue: "", last: false };
       items = [];
@@ -221,19 +221,19 @@ async function* list(
 }
 
 async function* watch(
-  machine: Machine,
+  context: HandlerContext,
   call: Call,
   options: ListOptions,
   accept: ContentType,
 ): AsyncIterable<{ type: WatchEvent_Type; contentType: ContentType; data: Buffer }> {
-  const contentType = contentTypeFor(machine, call.endpoint.declaration.gvk, accept);
+  const contentType = contentTypeFor(context, call.endpoint.declaration.gvk, accept);
   try {
-    for await (const item of watchObjects(machine, call, options))
-      yield { type: eventTypes[item.type], contentType, data: encodeItem(machine, call, item, contentType) };
+    for await (const item of watchObjects(context, call, options))
+      yield { type: eventTypes[item.type], contentType, data: encodeItem(context, call, item, contentType) };
   } catch (error) {
     if (call.signal.aborted) return;
     if (!isExpected(error))
-      machine.logger.error("Watch failed", { resource: call.endpoint.declaration.plural, auditID: call.auditID, error });
+      context.logger.error("Watch failed", { resource: call.endpoint.declaration.plural, auditID: call.auditID, error });
     yield { type: WatchEvent_Type.ERROR, contentType: ContentType.CONTENT_TYPE_JSON, data: Buffer.from(JSON.stringify(statusOf(error))) };
   }
 }
@@ -257,9 +257,9 @@ function optionsOf(options: WireWriteOptions | undefined, kind: "CreateOptions" 
   return checkWriteOptions(rawOptions(options ?? emptyWriteOptions), kind, call.userAgent);
 }
 
-function deleteOptionsOf(machine: Machine, bytes: Buffer): DeleteOptions {
+function deleteOptionsOf(context: HandlerContext, bytes: Buffer): DeleteOptions {
   if (bytes.length === 0) return {};
-  const { object } = machine.codec.decode(bytes, "json", { group: "", version: "v1", kind: "DeleteOptions" });
+  const { object } = context.codec.decode(bytes, "json", { group: "", version: "v1", kind: "DeleteOptions" });
   if (!isJSONObject(object)) throw newBadRequest("options must be an object");
   return object as DeleteOptions;
 }

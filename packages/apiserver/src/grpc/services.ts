@@ -2,7 +2,7 @@
 import type { ResourceDeclaration } from "@lenj/apimachinery";
 import type { RpcHandlers, RpcService } from "@lenj/grpc";
 import { PodServiceService, ResourceServiceService } from "@lenj/proto/lenj";
-import type { Machine } from "../handlers/machine.js";
+import type { HandlerContext } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import { createPodService } from "./pod-service.js";
 import { createResourceService } from "./resource-service.js";
@@ -10,8 +10,8 @@ import type { GrpcService } from "./service.js";
 import { createTypedServices } from "./typed-services.js";
 
 /** `declarations`: the built-in kinds, which have messages of their own. */
-export function createServices(machine: Machine, pipeline: Pipeline, declarations: readonly ResourceDeclaration[]): GrpcService[] {
-  const resources = createResourceService(machine, pipeline);
+export function createServices(context: HandlerContext, pipeline: Pipeline, declarations: readonly ResourceDeclaration[]): GrpcService[] {
+  const resources = createResourceService(context, pipeline);
   const serviceOf = (name: string, definition: object, handlers: object): GrpcService => ({
     name,
     definition: definition as RpcService,
@@ -19,7 +19,7 @@ export function createServices(machine: Machine, pipeline: Pipeline, declaration
   });
   return [
     serviceOf("lenj.api.v1.ResourceService", ResourceServiceService, resources),
-    serviceOf("lenj.api.v1.PodService", PodServiceService, createPodService(machine, pipeline)),
-    ...createTypedServices(declarations, machine.codec, resources),
+    serviceOf("lenj.api.v1.PodService", PodServiceService, createPodService(context, pipeline)),
+    ...createTypedServices(declarations, context.codec, resources),
   ];
 }

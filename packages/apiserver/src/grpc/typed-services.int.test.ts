@@ -7,9 +7,9 @@ import { builtinResources } from "@lenj/api";
 import { silentLogger } from "@lenj/base";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import { acceptCommand, exitStatus, servePortForward } from "@lenj/streaming";
-import { GrpcServer } from "../drivers/grpc-server.js";
+import { GrpcServer } from "../drivers/grpc/server.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 import { createServices } from "./services.js";
 
 const protos = new URL("../../../../proto", import.meta.url).pathname;
@@ -19,14 +19,14 @@ interface Calls {
   [method: string]: (request?: object, callback?: (error: ServiceError | null, answer: Message) => void) => Stream;
 }
 
-let test: TestMachine;
+let test: TestAssembly;
 let server: GrpcServer;
 let kubelet: Server;
 const clients = new Map<string, Calls>();
 
 beforeAll(async () => {
   const kubelets = { preferredAddressTypes: ["InternalIP"], cert: undefined, key: undefined, ca: undefined, connectTimeoutMs: 5_000 };
-  test = await startTestMachine({ declarations: builtinResources, kubelets });
+  test = await startTestAssembly({ declarations: builtinResources, kubelets });
   const nowMs = Date.now();
   const authority = await createAuthority({ commonName: "test-ca", validDays: 1, nowMs });
   const serving = await issueCertificate(authority, {
@@ -36,7 +36,7 @@ beforeAll(async () => {
     validDays: 1,
     nowMs,
   });
-  const services = createServices(test.machine, new TestFront(test).pipeline, builtinResources);
+  const services = createServices(test.handlerContext, new TestFront(test).pipeline, builtinResources);
   server = await GrpcServer.listen({
     address: "127.0.0.1",
     port: 0,

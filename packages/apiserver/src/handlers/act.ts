@@ -3,17 +3,17 @@ import { type KubernetesObject, newMethodNotSupported } from "@lenj/apimachinery
 import { admitWrite } from "./admit.js";
 import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
 import { writeOptionsDocument } from "./create.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 
 /** Admits the body and does what it asks for. Returns the document to answer with, code 201. Throws StatusError. */
-export async function actOn(machine: Machine, call: Call, body: KubernetesObject, options: WriteOptions): Promise<object> {
+export async function actOn(context: HandlerContext, call: Call, body: KubernetesObject, options: WriteOptions): Promise<object> {
   const { declaration, subresource } = call.endpoint;
   const key = `${declaration.gvk.group}/${declaration.plural}${subresource === undefined ? "" : `/${subresource.name}`}`;
-  const action = machine.actions.get(key);
-  const review = machine.reviews.get(key);
+  const action = context.actions.get(key);
+  const review = context.reviews.get(key);
   if (action === undefined && review === undefined) throw newMethodNotSupported(groupResourceOf(call), "create");
   const { dryRun } = options;
-  const admitted = await admitWrite(machine, call, {
+  const admitted = await admitWrite(context, call, {
     operation: "CREATE",
     object: body,
     oldObject: undefined,
@@ -21,11 +21,11 @@ export async function actOn(machine: Machine, call: Call, body: KubernetesObject
     options: writeOptionsDocument("CreateOptions", options),
   });
   await admitted.validate();
-  if (action !== undefined) return action(machine, call, body, options);
+  if (action !== undefined) return action(context, call, body, options);
   const { user, namespace, name, signal } = call;
   const answer = (await review?.({ user, namespace, name, object: body, dryRun, signal })) ?? {};
   // An answer that repeats the question also shows who asked it.
   if ((answer as { spec?: unknown }).spec !== (body as { spec?: unknown }).spec || !("spec" in body)) return answer;
-  await machine.managedFields.onCreate(body, { call, options });
+  await context.managedFields.onCreate(body, { call, options });
   return { ...answer, metadata: { ...body.metadata, ...(declaration.scope === "Namespaced" && { namespace }) } };
 }

@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@lenj/apimachinery";
 import type { AdmissionPlugin } from "../admission/ports.js";
-import { startTestMachine } from "../testing/test-machine.js";
+import { startTestAssembly } from "../testing/test-assembly.js";
 import { createObject } from "./create.js";
 import { replaceObject } from "./update.js";
 
@@ -19,8 +19,8 @@ describe("admitWrite()", () => {
       admit: ({ object, replaceObject: replace }) => replace({ ...object, data: { changed: "yes" }, unknown: 1 } as KubernetesObject),
       validate: ({ object }) => void seen.push(object),
     });
-    await using test = await startTestMachine({ plugins: [webhook] });
-    const { object } = await createObject(test.machine, test.call("configmaps"), configMap({ a: "1" }), options);
+    await using test = await startTestAssembly({ plugins: [webhook] });
+    const { object } = await createObject(test.handlerContext, test.call("configmaps"), configMap({ a: "1" }), options);
     expect(object).toMatchObject({ metadata: { name: "a" }, data: { changed: "yes" } });
     expect(object).not.toHaveProperty("unknown");
     expect(seen).toEqual([object]);
@@ -35,18 +35,18 @@ describe("admitWrite()", () => {
         requestReinvocation();
       },
     });
-    await using test = await startTestMachine({ plugins: [first, second] });
-    await createObject(test.machine, test.call("configmaps"), configMap({}), options);
+    await using test = await startTestAssembly({ plugins: [first, second] });
+    await createObject(test.handlerContext, test.call("configmaps"), configMap({}), options);
     expect(rounds).toEqual(["first false", "second false", "first true", "second true"]);
   });
 
   it("keeps an owner that was named twice once, and says so", async () => {
-    await using test = await startTestMachine();
+    await using test = await startTestAssembly();
     const owner = { apiVersion: "v1", kind: "Pod", name: "p", uid: "u-1" };
     const call = test.call("configmaps", { name: "a" });
-    await createObject(test.machine, test.call("configmaps"), configMap({}), options);
+    await createObject(test.handlerContext, test.call("configmaps"), configMap({}), options);
     const owned = { metadata: { name: "a", ownerReferences: [owner, { ...owner }] } };
-    const { state } = await replaceObject(test.machine, call, owned, options);
+    const { state } = await replaceObject(test.handlerContext, call, owned, options);
     expect(state.object.metadata?.ownerReferences).toEqual([owner]);
     expect(call.warnings.texts[0]).toContain("duplicate UID(s) observed: u-1");
   });

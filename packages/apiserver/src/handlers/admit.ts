@@ -12,7 +12,7 @@
 import type { GroupVersionKind, KubernetesObject } from "@lenj/apimachinery";
 import type { AdmissionAttributes, AdmissionOperation, MutatingAttributes } from "../admission/ports.js";
 import type { Call } from "./call.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 import { guardManagedFields } from "./managed-fields.js";
 import { dropRepeatedOwners } from "./owner-references.js";
 
@@ -34,20 +34,20 @@ export interface AdmittedWrite {
 }
 
 /** Runs the stages up to `settle`; `subject.object` changes in place. Throws StatusError for a rejection. */
-export async function admitWrite(machine: Machine, call: Call, subject: WriteSubject): Promise<AdmittedWrite> {
+export async function admitWrite(context: HandlerContext, call: Call, subject: WriteSubject): Promise<AdmittedWrite> {
   const { object, track } = subject;
   if (object !== undefined) await track?.(object);
   const owners = object?.metadata?.managedFields;
-  await mutate(machine, call, subject);
+  await mutate(context, call, subject);
   if (object !== undefined) guardManagedFields(object, owners, call.warnings);
   if (object !== undefined && track !== undefined) {
     dropRepeatedOwners(object, call.warnings, "after admission");
     call.endpoint.declaration.defaults(object);
   }
-  return { validate: (final = object) => machine.admission.validate(attributesOf(call, { ...subject, object: final })) };
+  return { validate: (final = object) => context.admission.validate(attributesOf(call, { ...subject, object: final })) };
 }
 
-async function mutate(machine: Machine, call: Call, subject: WriteSubject): Promise<void> {
+async function mutate(context: HandlerContext, call: Call, subject: WriteSubject): Promise<void> {
   let isWantedAgain = false;
   const attributes: MutatingAttributes = {
     ...attributesOf(call, subject),
@@ -61,8 +61,8 @@ async function mutate(machine: Machine, call: Call, subject: WriteSubject): Prom
       replaceContent(subject.object, object);
     },
   };
-  await machine.admission.admit(attributes);
-  if (isWantedAgain) await machine.admission.admit({ ...attributes, isReinvocation: true });
+  await context.admission.admit(attributes);
+  if (isWantedAgain) await context.admission.admit({ ...attributes, isReinvocation: true });
 }
 
 function attributesOf(call: Call, subject: WriteSubject): AdmissionAttributes {

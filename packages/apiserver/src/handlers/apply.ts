@@ -12,18 +12,18 @@ import { isSchemaError } from "@lenj/apimachinery/schema";
 import { apiVersionOf, checkName } from "./body.js";
 import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
 import { createObject } from "./create.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 import type { PatchRequest } from "./patch.js";
 import { type UpdateResult, updateObject } from "./update.js";
 
-export async function applyObject(machine: Machine, call: Call, request: PatchRequest): Promise<UpdateResult> {
+export async function applyObject(context: HandlerContext, call: Call, request: PatchRequest): Promise<UpdateResult> {
   const { options } = request;
   const { declaration, subresource } = call.endpoint;
   const config = checkedConfig(request, declaration.gvk);
-  const apply = (live: KubernetesObject | undefined): Promise<KubernetesObject> => appliedObject(machine, call, { live, config, request });
+  const apply = (live: KubernetesObject | undefined): Promise<KubernetesObject> => appliedObject(context, call, { live, config, request });
   for (;;) {
     try {
-      return await updateObject(machine, call, { options, hasManagedFields: true, makeNext: apply });
+      return await updateObject(context, call, { options, hasManagedFields: true, makeNext: apply });
     } catch (error) {
       const isAbsent = isStatusError(error, "NotFound") && error.status.details?.name === call.name;
       if (!isAbsent || subresource !== undefined) throw error;
@@ -34,7 +34,7 @@ export async function applyObject(machine: Machine, call: Call, request: PatchRe
     if (!options.dryRun) delete object.metadata?.resourceVersion;
     await call.authorize?.("create");
     try {
-      return { state: await createObject(machine, call, object, options, { hasManagedFields: true }), isNew: true };
+      return { state: await createObject(context, call, object, options, { hasManagedFields: true }), isNew: true };
     } catch (error) {
       // Someone else was quicker: apply on top of theirs.
       if (!isStatusError(error, "AlreadyExists")) throw error;
@@ -50,10 +50,14 @@ export interface Application {
 }
 
 /** The merged object in normal form, with its owners. Throws StatusError Conflict among others. */
-export async function appliedObject(machine: Machine, call: Call, { live, config, request }: Application): Promise<KubernetesObject> {
+export async function appliedObject(
+  context: HandlerContext,
+  call: Call,
+  { live, config, request }: Application,
+): Promise<KubernetesObject> {
   const { options, force } = request;
   const { gvk } = call.endpoint.declaration;
-  const merged = await machine.managedFields.apply(live, { call, options, config, force });
+  const merged = await context.managedFields.apply(live, { call, options, config, force });
   noteStrictProblems(call, options, request.strictProblems ?? []);
   let object: KubernetesObject;
   try {

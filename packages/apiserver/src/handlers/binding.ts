@@ -12,11 +12,11 @@ import {
 import type { corev1 } from "@lenj/proto/k8s";
 import { storeOf } from "../resources/served-resources.js";
 import type { Call, WriteOptions } from "./call.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 
 const subject = { group: "", resource: "pods/binding" } as const;
 
-export async function bindPod(machine: Machine, call: Call, body: KubernetesObject, options: WriteOptions): Promise<object> {
+export async function bindPod(context: HandlerContext, call: Call, body: KubernetesObject, options: WriteOptions): Promise<object> {
   const binding = body as corev1.Binding;
   if (binding.metadata?.name !== undefined && binding.metadata.name !== "" && binding.metadata.name !== call.name)
     throw newBadRequest("name in URL does not match name in Binding object");
@@ -34,7 +34,7 @@ export async function bindPod(machine: Machine, call: Call, body: KubernetesObje
       const { metadata = {}, spec, status = {}, ...rest } = current.object as corev1.Pod;
       // What stays as it is belongs to the cached pod, too.
       const pod = { ...rest, metadata: { ...metadata }, spec: { ...spec } as corev1.PodSpec, status: { ...status } };
-      const bound = bind(pod, binding, formatTime(machine.clock.wallMs()));
+      const bound = bind(pod, binding, formatTime(context.clock.wallMs()));
       return options.dryRun ? { keep: true } : { write: bound };
     },
     call.signal,

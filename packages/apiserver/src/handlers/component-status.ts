@@ -2,7 +2,7 @@
 // Source: pkg/registry/core/componentstatus.
 import type { KubernetesObject } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { ComputedSource } from "./machine.js";
+import type { ComputedSource } from "./handler-context.js";
 
 export interface ComponentHealth {
   readonly isHealthy: boolean;

@@ -19,7 +19,7 @@ import { storeOf } from "../resources/served-resources.js";
 import { type AdmittedWrite, admitWrite } from "./admit.js";
 import { type Call, contextOf, groupResourceOf, type WriteOptions } from "./call.js";
 import { nothingToFinish } from "./extension.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 import { dropRepeatedOwners } from "./owner-references.js";
 
 /** Tries of a generated name before the client is told. Source: store.go maxNameGenerationCreateAttempts. */
@@ -35,20 +35,20 @@ export interface CreateSettings {
  * stored, with revision 0.
  */
 export async function createObject(
-  machine: Machine,
+  context: HandlerContext,
   call: Call,
   object: KubernetesObject,
   options: WriteOptions,
   settled: CreateSettings = {},
 ): Promise<CachedObject> {
   const { declaration } = call.endpoint;
-  const context = contextOf(call, machine, options.dryRun);
+  const requestContext = contextOf(call, context, options.dryRun);
   const meta = metadataOf(object);
   wipeSystemMetadata(meta);
-  ensureNamespace(meta, declaration, context);
+  ensureNamespace(meta, declaration, requestContext);
   if (declaration.scope === "Namespaced" && call.namespace === "") throw newBadRequest("an empty namespace may not be set during creation");
   if (!meta.resourceVersion) delete meta.resourceVersion;
-  const admitted = await admitWrite(machine, call, {
+  const admitted = await admitWrite(context, call, {
     operation: "CREATE",
     object,
     oldObject: undefined,
@@ -57,7 +57,7 @@ export async function createObject(
     track: async () => {
       if (settled.hasManagedFields === true) return;
       dropRepeatedOwners(object, call.warnings, "as sent");
-      await machine.managedFields.onCreate(object, { call, options });
+      await context.managedFields.onCreate(object, { call, options });
     },
   });
   const isGenerated = !meta.name && Boolean(meta.generateName);
@@ -65,9 +65,9 @@ export async function createObject(
   for (let attempt = 1; ; attempt += 1) {
     // Another name for the same admitted object.
     const candidate = attempt === 1 ? object : cloneJSON(untouched);
-    initializeNewObject(candidate, context);
+    initializeNewObject(candidate, requestContext);
     try {
-      return await createOnce(call, candidate, { admitted, context });
+      return await createOnce(call, candidate, { admitted, requestContext });
     } catch (error) {
       if (!isGenerated || !isStatusError(error, "AlreadyExists")) throw error;
       if (attempt >= generatedNameAttempts) throw newGenerateNameConflict(groupResourceOf(call), candidate.metadata?.name ?? "");
@@ -78,18 +78,18 @@ export async function createObject(
 async function createOnce(
   call: Call,
   object: KubernetesObject,
-  { admitted, context }: { admitted: AdmittedWrite; context: RequestContext },
+  { admitted, requestContext }: { admitted: AdmittedWrite; requestContext: RequestContext },
 ): Promise<CachedObject> {
   const { declaration, resource } = call.endpoint;
-  const finish = (await resource.extension?.beginCreate?.(object, call, context.dryRun)) ?? nothingToFinish;
+  const finish = (await resource.extension?.beginCreate?.(object, call, requestContext.dryRun)) ?? nothingToFinish;
   let isCommitted = false;
   try {
-    for (const warning of beforeCreate(declaration, object, context)) call.warnings.add(warning);
+    for (const warning of beforeCreate(declaration, object, requestContext)) call.warnings.add(warning);
     await admitted.validate(object);
     const store = storeOf(resource);
     const key = store.keyOf(call.namespace, object.metadata?.name ?? "");
     const stored = asReadBack(call, object);
-    if (context.dryRun) {
+    if (requestContext.dryRun) {
       if ((await store.get(key, call.signal)) !== undefined) throw newAlreadyExists(groupResourceOf(call), object.metadata?.name ?? "");
       return new CachedObject(key, 0, resource.codec.settle(stored, declaration.gvk, true));
     }

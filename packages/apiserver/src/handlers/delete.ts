@@ -6,8 +6,8 @@ import type { Change } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { admitWrite } from "./admit.js";
 import { type Call, contextOf } from "./call.js";
+import type { HandlerContext } from "./handler-context.js";
 import { listObjects } from "./list.js";
-import type { Machine } from "./machine.js";
 
 export interface DeleteResult {
   /** The last state for objects that are gone, else the state that waits for its end. */
@@ -18,7 +18,7 @@ export interface DeleteResult {
 /** Objects of a collection that are deleted at the same time. */
 const collectionWorkers = 4;
 
-export async function deleteObject(machine: Machine, call: Call, options: DeleteOptions): Promise<DeleteResult> {
+export async function deleteObject(context: HandlerContext, call: Call, options: DeleteOptions): Promise<DeleteResult> {
   const errors = validateDeleteOptions(options);
   if (errors.length > 0) throw newInvalid({ group: "meta.k8s.io", kind: "DeleteOptions" }, "", errors);
   const { declaration, resource } = call.endpoint;
@@ -30,9 +30,10 @@ export async function deleteObject(machine: Machine, call: Call, options: Delete
     store.keyOf(call.namespace, call.name),
     async (current): Promise<Change> => {
       const object = cloneJSON(current.object);
-      const context = contextOf(call, machine, dryRun);
-      const outcome = extension?.beforeDelete?.(object, options, context) ?? beforeDelete(declaration, object, options, context);
-      const admitted = await admitWrite(machine, call, {
+      const requestContext = contextOf(call, context, dryRun);
+      const outcome =
+        extension?.beforeDelete?.(object, options, requestContext) ?? beforeDelete(declaration, object, options, requestContext);
+      const admitted = await admitWrite(context, call, {
         operation: "DELETE",
         object: undefined,
         oldObject: current.object,
@@ -53,14 +54,19 @@ export async function deleteObject(machine: Machine, call: Call, options: Delete
 }
 
 /** Deletes everything that `select` finds; returns what was found. Objects that are gone meanwhile are no failure. */
-export async function deleteCollection(machine: Machine, call: Call, select: ListOptions, options: DeleteOptions): Promise<ListResult> {
-  const found = await listObjects(machine, call, select);
+export async function deleteCollection(
+  context: HandlerContext,
+  call: Call,
+  select: ListOptions,
+  options: DeleteOptions,
+): Promise<ListResult> {
+  const found = await listObjects(context, call, select);
   const waiting = [...found.states];
   const work = async (): Promise<void> => {
     for (let state = waiting.shift(); state !== undefined; state = waiting.shift()) {
       call.signal.throwIfAborted();
       try {
-        await deleteObject(machine, { ...call, namespace: state.namespace, name: state.name }, options);
+        await deleteObject(context, { ...call, namespace: state.namespace, name: state.name }, options);
       } catch (error) {
         if (!isStatusError(error, "NotFound")) throw error;
       }

@@ -9,7 +9,7 @@ import { type Endpoint, endpointOf, findSubresource, type ServedResource } from 
 import type { Call } from "./call.js";
 import { createObject } from "./create.js";
 import { deleteCollection, deleteObject } from "./delete.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 import { replaceObject } from "./update.js";
 
 const self: UserInfo = { username: "system:apiserver", groups: ["system:masters", "system:authenticated"] };
@@ -19,15 +19,15 @@ const neverAborted = new AbortController().signal;
 setMaxListeners(0, neverAborted);
 
 export class DirectWriter implements ObjectWriter {
-  readonly #machine: Machine;
+  readonly #context: HandlerContext;
 
-  constructor(machine: Machine) {
-    this.#machine = machine;
+  constructor(context: HandlerContext) {
+    this.#context = context;
   }
 
   async create<T extends KubeObject>(resource: GroupResource, namespace: string | undefined, object: T, signal?: AbortSignal): Promise<T> {
     const call = this.#call(resource, { namespace, name: "", signal });
-    const state = await createObject(this.#machine, call, this.#normal(call, object), options);
+    const state = await createObject(this.#context, call, this.#normal(call, object), options);
     return cloneJSON(state.object) as T;
   }
 
@@ -40,17 +40,17 @@ export class DirectWriter implements ObjectWriter {
     subresource = "",
   ): Promise<T> {
     const call = this.#call(resource, { namespace, name: object.metadata?.name ?? "", signal, subresource });
-    const { state } = await replaceObject(this.#machine, call, this.#normal(call, object), options);
+    const { state } = await replaceObject(this.#context, call, this.#normal(call, object), options);
     return cloneJSON(state.object) as T;
   }
 
   async delete(resource: GroupResource, namespace: string | undefined, name: string, signal?: AbortSignal): Promise<void> {
-    await deleteObject(this.#machine, this.#call(resource, { namespace, name, signal }), {});
+    await deleteObject(this.#context, this.#call(resource, { namespace, name, signal }), {});
   }
 
   /** All objects there are, in all namespaces; those with finalizers are left to end. */
   async deleteAll(resource: ServedResource, signal?: AbortSignal): Promise<void> {
-    await deleteCollection(this.#machine, callTo(endpointOf(resource), { signal }), emptyListOptions, {});
+    await deleteCollection(this.#context, callTo(endpointOf(resource), { signal }), emptyListOptions, {});
   }
 
   #normal(call: Call, object: KubeObject): KubernetesObject {
@@ -61,7 +61,7 @@ export class DirectWriter implements ObjectWriter {
     resource: GroupResource,
     about: { namespace: string | undefined; name: string; signal: AbortSignal | undefined; subresource?: string },
   ): Call {
-    const served = this.#machine.resources().preferred(resource.group, resource.resource);
+    const served = this.#context.resources().preferred(resource.group, resource.resource);
     if (served === undefined) throw newNotFound(resource, about.name);
     return callTo(endpointOf(served, findSubresource(served.declaration, about.subresource ?? "")), about);
   }

@@ -20,24 +20,24 @@ import { endpointOf, storeOf } from "../resources/served-resources.js";
 import type { Call, WriteOptions } from "./call.js";
 import { deleteObject } from "./delete.js";
 import { getObject } from "./get.js";
+import { type HandlerContext, storeOfResource } from "./handler-context.js";
 import { freshnessTimeoutMs, tooLargeResourceVersion } from "./list.js";
-import { type Machine, storeOfResource } from "./machine.js";
 
 /** Pods named in a budget's status that are not gone yet. More means that their deletion is stuck. */
 const disruptedPodsMax = 2_000;
 const DISRUPTION_ALLOWED = "DisruptionAllowed";
 
-export async function evictPod(machine: Machine, call: Call, body: KubernetesObject, options: WriteOptions): Promise<object> {
+export async function evictPod(context: HandlerContext, call: Call, body: KubernetesObject, options: WriteOptions): Promise<object> {
   const eviction = body as policyv1.Eviction;
   if (eviction.metadata?.name !== undefined && eviction.metadata.name !== call.name)
     throw newBadRequest("name in URL does not match name in Eviction object");
   const parent: Call = { ...call, endpoint: endpointOf(call.endpoint.resource) };
-  const pod = (await getObject(machine, parent)).object as corev1.Pod;
+  const pod = (await getObject(context, parent)).object as corev1.Pod;
   const dryRun = options.dryRun || (eviction.deleteOptions?.dryRun ?? []).length > 0;
   const deleteOptions: DeleteOptions = { ...(eviction.deleteOptions as DeleteOptions | undefined), ...(dryRun && { dryRun: ["All"] }) };
-  if (!isExempt(pod)) await takeDisruption(machine, pod, dryRun, call.signal);
-  if (!dryRun) await markDisrupted(machine, parent);
-  await deleteObject(machine, parent, deleteOptions);
+  if (!isExempt(pod)) await takeDisruption(context, pod, dryRun, call.signal);
+  if (!dryRun) await markDisrupted(context, parent);
+  await deleteObject(context, parent, deleteOptions);
   return newSuccess(201);
 }
 
@@ -46,8 +46,8 @@ function isExempt({ metadata, status }: corev1.Pod): boolean {
   return status?.phase === "Succeeded" || status?.phase === "Failed" || status?.phase === "Pending" || Boolean(metadata?.deletionTimestamp);
 }
 
-async function takeDisruption(machine: Machine, pod: corev1.Pod, dryRun: boolean, signal: AbortSignal): Promise<void> {
-  const store = storeOfResource(machine, "policy", "poddisruptionbudgets");
+async function takeDisruption(context: HandlerContext, pod: corev1.Pod, dryRun: boolean, signal: AbortSignal): Promise<void> {
+  const store = storeOfResource(context, "policy", "poddisruptionbudgets");
   // A server that has just started knows of no budget yet, which is not to say that there is none.
   const revision = await store.storage.currentRevision({ signal });
   if (!(await store.freshness.waitFor(revision, { timeoutMs: freshnessTimeoutMs, signal }))) throw tooLargeResourceVersion(store, revision);
@@ -61,7 +61,7 @@ async function takeDisruption(machine: Machine, pod: corev1.Pod, dryRun: boolean
     throw newPlainError("This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.");
   const budget = budgets[0];
   if (budget === undefined || isUnhealthyAndFree(pod, budget.object as policyv1.PodDisruptionBudget)) return;
-  await reserve(store, { machine, key: budget.key, pod, dryRun, signal });
+  await reserve(store, { context, key: budget.key, pod, dryRun, signal });
 }
 
 /** A pod that is not ready takes nothing away from those that are. Source: unhealthyPodEvictionPolicy, KEP-3017. */
@@ -75,7 +75,7 @@ function isUnhealthyAndFree(pod: corev1.Pod, budget: policyv1.PodDisruptionBudge
 
 async function reserve(
   store: ObjectStore,
-  about: { machine: Machine; key: string; pod: corev1.Pod; dryRun: boolean; signal: AbortSignal },
+  about: { context: HandlerContext; key: string; pod: corev1.Pod; dryRun: boolean; signal: AbortSignal },
 ): Promise<void> {
   try {
     await store.update(
@@ -85,8 +85,8 @@ async function reserve(
         checkBudget(budget);
         const status = budget.status as policyv1.PodDisruptionBudgetStatus;
         status.disruptionsAllowed = (status.disruptionsAllowed ?? 0) - 1;
-        if (status.disruptionsAllowed === 0) noteUsedUp(status, formatTime(about.machine.clock.wallMs()));
-        status.disruptedPods = { ...status.disruptedPods, [about.pod.metadata?.name ?? ""]: formatTime(about.machine.clock.wallMs()) };
+        if (status.disruptionsAllowed === 0) noteUsedUp(status, formatTime(about.context.clock.wallMs()));
+        status.disruptedPods = { ...status.disruptedPods, [about.pod.metadata?.name ?? ""]: formatTime(about.context.clock.wallMs()) };
         return about.dryRun ? { keep: true } : { write: budget };
       },
       about.signal,
@@ -132,7 +132,7 @@ function blocked(causes: { reason: string; message: string }[], retryAfterSecond
 }
 
 /** Says in the pod's status why it goes, for its owner. */
-async function markDisrupted(machine: Machine, call: Call): Promise<void> {
+async function markDisrupted(context: HandlerContext, call: Call): Promise<void> {
   const store = storeOf(call.endpoint.resource);
   await store.update(
     store.keyOf(call.namespace, call.name),
@@ -147,7 +147,7 @@ async function markDisrupted(machine: Machine, call: Call): Promise<void> {
           status: "True",
           reason: "EvictionByEvictionAPI",
           message: "Eviction API: evicting",
-          lastTransitionTime: formatTime(machine.clock.wallMs()),
+          lastTransitionTime: formatTime(context.clock.wallMs()),
         },
       ];
       return { write: pod };

@@ -5,15 +5,15 @@ import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { type Call, groupResourceOf } from "./call.js";
 import { getComputed } from "./computed.js";
+import type { HandlerContext } from "./handler-context.js";
 import { freshnessTimeoutMs, tooLargeResourceVersion } from "./list.js";
-import type { Machine } from "./machine.js";
 
 /**
  * The object named by the call. Without resourceVersion as the store has it now (linearizable); with "0" as the cache has it;
  * with N from the cache once it has N. Throws NotFound.
  */
-export async function getObject(machine: Machine, call: Call, resourceVersion = ""): Promise<CachedObject> {
-  if (call.endpoint.declaration.storage === undefined) return getComputed(machine, call);
+export async function getObject(context: HandlerContext, call: Call, resourceVersion = ""): Promise<CachedObject> {
+  if (call.endpoint.declaration.storage === undefined) return getComputed(context, call);
   const store = storeOf(call.endpoint.resource);
   const key = store.keyOf(call.namespace, call.name);
   const found = store.cache.isReady ? await getFromCache(store, key, call, resourceVersion) : await store.get(key, call.signal);

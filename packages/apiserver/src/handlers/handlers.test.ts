@@ -1,6 +1,6 @@
 import { isStatusError, type KubernetesObject, type StatusReason } from "@lenj/apimachinery";
 import { emptyListOptions, type ListOptions } from "../core/list-options.js";
-import { startTestMachine, type TestMachine } from "../testing/index.js";
+import { startTestAssembly, type TestAssembly } from "../testing/index.js";
 import { createObject } from "./create.js";
 import { deleteCollection, deleteObject } from "./delete.js";
 import { getObject } from "./get.js";
@@ -13,15 +13,15 @@ const options = { dryRun: false, fieldManager: "test", fieldValidation: "Strict"
 
 type ConfigMap = KubernetesObject & { data?: Record<string, string> };
 
-let test: TestMachine;
+let test: TestAssembly;
 beforeEach(async () => {
-  test = await startTestMachine();
+  test = await startTestAssembly();
 });
 afterEach(() => test.close());
 
 async function create(name: string, extra: Partial<ConfigMap> = {}): Promise<ConfigMap> {
   const state = await createObject(
-    test.machine,
+    test.handlerContext,
     test.call("configmaps"),
     { ...extra, metadata: { name, ...extra.metadata } } as ConfigMap,
     options,
@@ -31,7 +31,7 @@ async function create(name: string, extra: Partial<ConfigMap> = {}): Promise<Con
 }
 
 async function list(about: Partial<ListOptions>): Promise<{ names: string[]; continue: string; remaining: number | undefined }> {
-  const result = await listObjects(test.machine, test.call("configmaps"), { ...emptyListOptions, ...about });
+  const result = await listObjects(test.handlerContext, test.call("configmaps"), { ...emptyListOptions, ...about });
   return { names: result.states.map(({ name }) => name), continue: result.continue, remaining: result.remainingItemCount };
 }
 
@@ -62,12 +62,12 @@ describe("createObject()", () => {
   });
 
   it("makes names from generateName", async () => {
-    const state = await createObject(test.machine, test.call("configmaps"), { metadata: { generateName: "a-" } }, options);
+    const state = await createObject(test.handlerContext, test.call("configmaps"), { metadata: { generateName: "a-" } }, options);
     expect(state.name).toMatch(/^a-[bcdfghjklmnpqrstvwxz2456789]{5}$/);
   });
 
   it("stores nothing in a dry run", async () => {
-    await createObject(test.machine, test.call("configmaps"), { metadata: { name: "a" } }, { ...options, dryRun: true });
+    await createObject(test.handlerContext, test.call("configmaps"), { metadata: { name: "a" } }, { ...options, dryRun: true });
     expect(test.storage.revision).toBe(1);
   });
 });
@@ -76,8 +76,8 @@ describe("replaceObject()", () => {
   it("refuses a stale resourceVersion and takes an absent one as the present", async () => {
     const first = await create("a");
     const call = test.call("configmaps", { name: "a" });
-    await replaceObject(test.machine, call, { metadata: { name: "a" }, data: { x: "1" } } as ConfigMap, options);
-    const stale = await refusal(() => replaceObject(test.machine, call, { ...first, data: { x: "2" } } as ConfigMap, options));
+    await replaceObject(test.handlerContext, call, { metadata: { name: "a" }, data: { x: "1" } } as ConfigMap, options);
+    const stale = await refusal(() => replaceObject(test.handlerContext, call, { ...first, data: { x: "2" } } as ConfigMap, options));
     expect(stale).toEqual({
       reason: "Conflict",
       message:
@@ -87,7 +87,7 @@ describe("replaceObject()", () => {
 
   it("O3 does not write what changes nothing", async () => {
     const object = await create("a", { data: { x: "1" } });
-    const { state } = await replaceObject(test.machine, test.call("configmaps", { name: "a" }), object, options);
+    const { state } = await replaceObject(test.handlerContext, test.call("configmaps", { name: "a" }), object, options);
     expect([state.revision, test.storage.revision]).toEqual([2, 2]);
   });
 
@@ -95,22 +95,22 @@ describe("replaceObject()", () => {
     const first = await create("a");
     const call = test.call("configmaps", { name: "a" });
     // The cache has not seen this write yet when the next one starts.
-    const { state } = await replaceObject(test.machine, call, { ...first, data: { x: "1" } } as ConfigMap, options);
-    const { state: next } = await replaceObject(test.machine, call, { ...state.object, data: { x: "2" } } as ConfigMap, options);
+    const { state } = await replaceObject(test.handlerContext, call, { ...first, data: { x: "1" } } as ConfigMap, options);
+    const { state: next } = await replaceObject(test.handlerContext, call, { ...state.object, data: { x: "2" } } as ConfigMap, options);
     expect((next.object as ConfigMap).data).toEqual({ x: "2" });
   });
 
   it("insists on a resourceVersion where the kind does, and creates where the kind may", async () => {
     const call = test.call("leases", { name: "l" });
-    const { isNew } = await replaceObject(test.machine, call, { metadata: { name: "l" } }, options);
+    const { isNew } = await replaceObject(test.handlerContext, call, { metadata: { name: "l" } }, options);
     await test.caughtUp();
-    const missing = await refusal(() => replaceObject(test.machine, call, { metadata: { name: "l" } }, options));
+    const missing = await refusal(() => replaceObject(test.handlerContext, call, { metadata: { name: "l" } }, options));
     expect([isNew, missing.message]).toEqual([
       true,
       'Lease.coordination.k8s.io "l" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
     ]);
     expect(
-      (await refusal(() => replaceObject(test.machine, test.call("configmaps", { name: "no" }), { metadata: { name: "no" } }, options)))
+      (await refusal(() => replaceObject(test.handlerContext, test.call("configmaps", { name: "no" }), { metadata: { name: "no" } }, options)))
         .reason,
     ).toBe("NotFound");
   });
@@ -119,10 +119,10 @@ describe("replaceObject()", () => {
     await create("a", { data: {} });
     const call = test.call("configmaps", { name: "a" });
     const writers = Array.from({ length: 20 }, (_, n) =>
-      patchObject(test.machine, call, { type: "merge", patch: { data: { [`k${n}`]: "v" } }, text: "", force: false, options }),
+      patchObject(test.handlerContext, call, { type: "merge", patch: { data: { [`k${n}`]: "v" } }, text: "", force: false, options }),
     );
     await Promise.all(writers);
-    expect(Object.keys(((await getObject(test.machine, call)).object as ConfigMap).data ?? {}).length).toBe(20);
+    expect(Object.keys(((await getObject(test.handlerContext, call)).object as ConfigMap).data ?? {}).length).toBe(20);
   });
 });
 
@@ -132,7 +132,7 @@ describe("patchObject()", () => {
     const call = test.call("configmaps", { name: "a" });
     const apply = async (type: "json" | "merge" | "strategic", patch: never): Promise<unknown> =>
       (
-        (await patchObject(test.machine, call, { type, patch, text: JSON.stringify(patch), force: false, options })).state
+        (await patchObject(test.handlerContext, call, { type, patch, text: JSON.stringify(patch), force: false, options })).state
           .object as ConfigMap
       ).data;
     expect(await apply("json", [{ op: "replace", path: "/data/x", value: "3" }] as never)).toEqual({ x: "3", y: "2" });
@@ -144,7 +144,7 @@ describe("patchObject()", () => {
     await create("a");
     const call = test.call("configmaps", { name: "a" });
     const { message } = await refusal(() =>
-      patchObject(test.machine, call, { type: "merge", patch: { foo: 1 }, text: '{"foo":1}', force: false, options }),
+      patchObject(test.handlerContext, call, { type: "merge", patch: { foo: 1 }, text: '{"foo":1}', force: false, options }),
     );
     expect(message).toContain('strict decoding error: unknown field "foo"');
   });
@@ -154,18 +154,18 @@ describe("deleteObject()", () => {
   it("removes, and waits for finalizers where there are some", async () => {
     await create("a");
     await create("b", { metadata: { finalizers: ["example.com/x"] } });
-    expect((await deleteObject(test.machine, test.call("configmaps", { name: "a" }), {})).isGone).toBe(true);
-    const waiting = await deleteObject(test.machine, test.call("configmaps", { name: "b" }), {});
+    expect((await deleteObject(test.handlerContext, test.call("configmaps", { name: "a" }), {})).isGone).toBe(true);
+    const waiting = await deleteObject(test.handlerContext, test.call("configmaps", { name: "b" }), {});
     expect([waiting.isGone, waiting.state.object.metadata?.deletionTimestamp]).toEqual([false, "2026-01-01T00:00:00Z"]);
     const { finalizers: _finalizers, ...metadata } = waiting.state.object.metadata ?? {};
-    await replaceObject(test.machine, test.call("configmaps", { name: "b" }), { ...waiting.state.object, metadata }, options);
-    expect((await refusal(() => getObject(test.machine, test.call("configmaps", { name: "b" })))).reason).toBe("NotFound");
+    await replaceObject(test.handlerContext, test.call("configmaps", { name: "b" }), { ...waiting.state.object, metadata }, options);
+    expect((await refusal(() => getObject(test.handlerContext, test.call("configmaps", { name: "b" })))).reason).toBe("NotFound");
   });
 
   it("deletes what a selector finds", async () => {
     await create("a", { metadata: { labels: { app: "x" } } });
     await create("b");
-    await deleteCollection(test.machine, test.call("configmaps"), { ...emptyListOptions, labelSelector: "app=x" }, {});
+    await deleteCollection(test.handlerContext, test.call("configmaps"), { ...emptyListOptions, labelSelector: "app=x" }, {});
     expect((await list({})).names).toEqual(["b"]);
   });
 });
@@ -224,7 +224,7 @@ describe("watchObjects()", () => {
     await create("a");
     const abort = new AbortController();
     const seen: string[] = [];
-    const items = watchObjects(test.machine, test.call("configmaps", { signal: abort.signal }), {
+    const items = watchObjects(test.handlerContext, test.call("configmaps", { signal: abort.signal }), {
       ...emptyListOptions,
       watch: true,
       sendInitialEvents: true,
@@ -240,7 +240,7 @@ describe("watchObjects()", () => {
   });
 
   it("ends at its timeout after a bookmark", async () => {
-    const items = watchObjects(test.machine, test.call("configmaps"), {
+    const items = watchObjects(test.handlerContext, test.call("configmaps"), {
       ...emptyListOptions,
       watch: true,
       resourceVersion: "1",

@@ -10,7 +10,7 @@ import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import type { Call } from "./call.js";
 import { listComputed } from "./computed.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 import { selectionOf } from "./selection.js";
 
 /** How long a read waits for the caches to catch up. Source: cacher blockTimeout. */
@@ -21,9 +21,9 @@ const storePageSize = 500;
 const continueExpired =
   "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.";
 
-export async function listObjects(machine: Machine, call: Call, options: ListOptions): Promise<ListResult> {
+export async function listObjects(context: HandlerContext, call: Call, options: ListOptions): Promise<ListResult> {
   validateListOptions(options);
-  if (call.endpoint.declaration.storage === undefined) return listComputed(machine, call, options);
+  if (call.endpoint.declaration.storage === undefined) return listComputed(context, call, options);
   const store = storeOf(call.endpoint.resource);
   const selection = selectionOf(call, options, store);
   const plan = planList(options);

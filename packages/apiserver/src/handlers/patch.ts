@@ -19,7 +19,7 @@ import { findDuplicateKeys, parseExactJSON } from "@lenj/apimachinery/schema";
 import { applyObject } from "./apply.js";
 import { apiVersionOf, normalizePatched } from "./body.js";
 import type { Call, WriteOptions } from "./call.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 import { type UpdateResult, updateObject } from "./update.js";
 
 export type PatchType = "json" | "merge" | "strategic" | "apply";
@@ -48,10 +48,10 @@ export function parsePatch(text: string): JSONValue {
   }
 }
 
-export async function patchObject(machine: Machine, call: Call, request: PatchRequest): Promise<UpdateResult> {
+export async function patchObject(context: HandlerContext, call: Call, request: PatchRequest): Promise<UpdateResult> {
   call.audit.requestObject(() => request.patch);
-  if (request.type === "apply") return applyObject(machine, call, request);
-  return updateObject(machine, call, {
+  if (request.type === "apply") return applyObject(context, call, request);
+  return updateObject(context, call, {
     options: request.options,
     makeNext: (old) => patched(call, old, request),
   });

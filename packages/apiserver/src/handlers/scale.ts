@@ -27,7 +27,7 @@ import { appliedObject, checkedConfig } from "./apply.js";
 import { apiVersionOf, checkName } from "./body.js";
 import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
 import { getObject } from "./get.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 import type { PatchRequest } from "./patch.js";
 import { updateObject } from "./update.js";
 
@@ -43,28 +43,28 @@ export const scaleTable: TableDefinition = defineTable<Scale & KubernetesObject>
   age,
 ]) as TableDefinition;
 
-export async function getScale(machine: Machine, call: Call): Promise<Scale> {
-  return scaleOf(call, await getObject(machine, call));
+export async function getScale(context: HandlerContext, call: Call): Promise<Scale> {
+  return scaleOf(call, await getObject(context, call));
 }
 
-export async function updateScale(machine: Machine, call: Call, scale: KubernetesObject, options: WriteOptions): Promise<Scale> {
+export async function updateScale(context: HandlerContext, call: Call, scale: KubernetesObject, options: WriteOptions): Promise<Scale> {
   checkName(scale, call);
-  return writeScale(machine, call, { options, next: () => scale as Scale });
+  return writeScale(context, call, { options, next: () => scale as Scale });
 }
 
-export async function patchScale(machine: Machine, call: Call, request: PatchRequest): Promise<Scale> {
-  if (request.type === "apply") return applyScale(machine, call, request);
-  return writeScale(machine, call, {
+export async function patchScale(context: HandlerContext, call: Call, request: PatchRequest): Promise<Scale> {
+  if (request.type === "apply") return applyScale(context, call, request);
+  return writeScale(context, call, {
     options: request.options,
     next: (current) => {
-      const patched = applyTo(machine, current as unknown as JSONObject, request);
-      return machine.codec.normalize(patched, scaleKind).object as Scale;
+      const patched = applyTo(context, current as unknown as JSONObject, request);
+      return context.codec.normalize(patched, scaleKind).object as Scale;
     },
   });
 }
 
 /** The number of replicas applied as part of the workload, which knows its owner by the name of this endpoint. */
-async function applyScale(machine: Machine, call: Call, request: PatchRequest): Promise<Scale> {
+async function applyScale(context: HandlerContext, call: Call, request: PatchRequest): Promise<Scale> {
   const { metadata, spec } = checkedConfig(request, scaleKind) as Scale;
   const { gvk } = call.endpoint.declaration;
   const config: KubernetesObject & { spec?: object } = { apiVersion: apiVersionOf(gvk), kind: gvk.kind, ...(metadata && { metadata }) };
@@ -73,11 +73,11 @@ async function applyScale(machine: Machine, call: Call, request: PatchRequest): 
     config.spec = {};
     pathsOf(call).setReplicas(config, spec.replicas);
   }
-  const { state } = await updateObject(machine, call, {
+  const { state } = await updateObject(context, call, {
     options: request.options,
     strategy: call.endpoint.declaration.strategy,
     hasManagedFields: true,
-    makeNext: (live) => appliedObject(machine, call, { live, config, request }),
+    makeNext: (live) => appliedObject(context, call, { live, config, request }),
   });
   return scaleOf(call, state);
 }
@@ -94,9 +94,9 @@ interface ScaleWrite {
   readonly next: (current: Scale) => Scale;
 }
 
-async function writeScale(machine: Machine, call: Call, write: ScaleWrite): Promise<Scale> {
+async function writeScale(context: HandlerContext, call: Call, write: ScaleWrite): Promise<Scale> {
   const { declaration } = call.endpoint;
-  const { state } = await updateObject(machine, call, {
+  const { state } = await updateObject(context, call, {
     options: write.options,
     // The workload's own rules guard the write: a scale may change nothing but the number.
     strategy: declaration.strategy,
@@ -114,11 +114,11 @@ async function writeScale(machine: Machine, call: Call, write: ScaleWrite): Prom
   return scaleOf(call, state);
 }
 
-function applyTo(machine: Machine, scale: JSONObject, request: PatchRequest): KubernetesObject {
+function applyTo(context: HandlerContext, scale: JSONObject, request: PatchRequest): KubernetesObject {
   try {
     if (request.type === "json") return applyJSONPatch(scale, request.patch) as KubernetesObject;
     if (!isJSONObject(request.patch)) throw newBadRequest("the patch is not an object");
-    const schema = machine.codec.patchSchema(scaleKind);
+    const schema = context.codec.patchSchema(scaleKind);
     if (request.type === "merge" || schema === undefined) return applyMergePatch(scale, request.patch) as KubernetesObject;
     return applyStrategicMergePatch(scale, request.patch, schema) as KubernetesObject;
   } catch (error) {

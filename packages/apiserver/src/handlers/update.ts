@@ -22,7 +22,7 @@ import { checkName } from "./body.js";
 import { type Call, contextOf, groupResourceOf, type WriteOptions } from "./call.js";
 import { createObject, writeOptionsDocument } from "./create.js";
 import { type FinishWrite, nothingToFinish } from "./extension.js";
-import type { Machine } from "./machine.js";
+import type { HandlerContext } from "./handler-context.js";
 import { keepTimesOfNoChange } from "./managed-fields.js";
 import { dropRepeatedOwners } from "./owner-references.js";
 
@@ -47,17 +47,17 @@ export interface UpdateRequest {
 }
 
 /** PUT of `body` (served form, normal form). */
-export function replaceObject(machine: Machine, call: Call, body: KubernetesObject, options: WriteOptions): Promise<UpdateResult> {
+export function replaceObject(context: HandlerContext, call: Call, body: KubernetesObject, options: WriteOptions): Promise<UpdateResult> {
   checkName(body, call);
   dropRepeatedOwners(body, call.warnings, "as sent");
-  return updateObject(machine, call, {
+  return updateObject(context, call, {
     options,
     makeNext: () => cloneJSON(body),
     mayCreate: call.endpoint.declaration.allowCreateOnUpdate && call.endpoint.subresource === undefined,
   });
 }
 
-export async function updateObject(machine: Machine, call: Call, request: UpdateRequest): Promise<UpdateResult> {
+export async function updateObject(context: HandlerContext, call: Call, request: UpdateRequest): Promise<UpdateResult> {
   const { extension } = call.endpoint.resource;
   const store = storeOf(call.endpoint.resource);
   const key = store.keyOf(call.namespace, call.name);
@@ -74,7 +74,7 @@ export async function updateObject(machine: Machine, call: Call, request: Update
       key,
       async (current): Promise<Change> => {
         await settle(false);
-        const prepared = await prepareUpdate(machine, call, request, current);
+        const prepared = await prepareUpdate(context, call, request, current);
         finish = prepared.finish;
         planned = prepared.object;
         if (request.options.dryRun) return { keep: true };
@@ -92,14 +92,14 @@ export async function updateObject(machine: Machine, call: Call, request: Update
     return { state, isNew: false };
   } catch (error) {
     if (request.mayCreate === true && isStatusError(error, "NotFound") && planned === undefined)
-      return createInstead(machine, call, request);
+      return createInstead(context, call, request);
     throw error;
   } finally {
     await settle(isCommitted);
   }
 }
 
-async function createInstead(machine: Machine, call: Call, request: UpdateRequest): Promise<UpdateResult> {
+async function createInstead(context: HandlerContext, call: Call, request: UpdateRequest): Promise<UpdateResult> {
   const object = await request.makeNext({});
   const meta = metadataOf(object);
   // A resourceVersion says that the client knew an object which is gone.
@@ -107,11 +107,11 @@ async function createInstead(machine: Machine, call: Call, request: UpdateReques
   delete meta.resourceVersion;
   if (meta.uid) throw newConflict(groupResourceOf(call), call.name, uidPreconditionText(meta.uid, ""));
   await call.authorize?.("create");
-  return { state: await createObject(machine, call, object, request.options), isNew: true };
+  return { state: await createObject(context, call, object, request.options), isNew: true };
 }
 
 async function prepareUpdate(
-  machine: Machine,
+  context: HandlerContext,
   call: Call,
   request: UpdateRequest,
   current: CachedObject,
@@ -121,7 +121,7 @@ async function prepareUpdate(
   const old = cloneJSON(current.object);
   const object = await request.makeNext(cloneJSON(old));
   checkVersionAndIdentity(call, object, old);
-  const admitted = await admitWrite(machine, call, {
+  const admitted = await admitWrite(context, call, {
     operation: "UPDATE",
     object,
     oldObject: old,
@@ -129,14 +129,14 @@ async function prepareUpdate(
     kind: declaration.gvk,
     options: writeOptionsDocument("UpdateOptions", options),
     track: async () => {
-      if (request.hasManagedFields !== true) await machine.managedFields.onUpdate(object, old, { call, options });
+      if (request.hasManagedFields !== true) await context.managedFields.onUpdate(object, old, { call, options });
     },
   });
   const strategy = request.strategy ?? subresource?.strategy ?? declaration.strategy;
   const extension = subresource === undefined ? resource.extension : undefined;
   const finish = (await extension?.beginUpdate?.(object, old, call, options.dryRun)) ?? nothingToFinish;
   try {
-    for (const warning of beforeUpdate(declaration, strategy, { object, old, context: contextOf(call, machine, options.dryRun) }))
+    for (const warning of beforeUpdate(declaration, strategy, { object, old, requestContext: contextOf(call, context, options.dryRun) }))
       call.warnings.add(warning);
     keepTimesOfNoChange(object, old);
     await admitted.validate();

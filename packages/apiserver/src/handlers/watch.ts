@@ -6,8 +6,8 @@ import { type Watcher, WatcherEnded, type WatchItem } from "../core/watch-cache.
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import type { Call } from "./call.js";
+import type { HandlerContext } from "./handler-context.js";
 import { freshnessTimeoutMs, tooLargeResourceVersion } from "./list.js";
-import type { Machine } from "./machine.js";
 import { selectionOf } from "./selection.js";
 
 /** Watches without a timeout of their own end after this and up to twice this, so that they spread over api-servers. Source: --min-request-timeout. */
@@ -21,13 +21,18 @@ const bookmarkBeforeEndMs = 2_000;
  * (to be sent as an ERROR event). Ends by timeout, when `call.signal` is aborted, or when the cache lost its history.
  * `taker` is offered each event while the loop over the others waits: what it takes at once costs no turn of its own.
  */
-export function watchObjects(machine: Machine, call: Call, options: ListOptions, taker?: Watcher["taker"]): AsyncIterable<WatchItem> {
+export function watchObjects(
+  context: HandlerContext,
+  call: Call,
+  options: ListOptions,
+  taker?: Watcher["taker"],
+): AsyncIterable<WatchItem> {
   validateListOptions(options);
   const store = storeOf(call.endpoint.resource);
   const selection = selectionOf(call, options, store);
   const isInitialWanted = options.sendInitialEvents ?? (options.resourceVersion === "" || options.resourceVersion === "0");
   const after = options.resourceVersion === "" ? undefined : requireRevision(options.resourceVersion);
-  return stream(machine, call, {
+  return stream(context, call, {
     store,
     options,
     isInitialWanted,
@@ -47,8 +52,8 @@ interface WatchPlan {
   readonly open: (from: number | "initial") => Watcher;
 }
 
-async function* stream(machine: Machine, call: Call, plan: WatchPlan): AsyncIterable<WatchItem> {
-  const { clock, random } = machine;
+async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): AsyncIterable<WatchItem> {
+  const { clock, random } = context;
   const timeoutMs =
     plan.options.timeoutSeconds !== undefined && plan.options.timeoutSeconds > 0
       ? plan.options.timeoutSeconds * 1_000

@@ -6,7 +6,7 @@ import type { KubernetesObject } from "@lenj/apimachinery";
 import { type Clock, startDeadline } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
-import type { ComputedSource } from "../handlers/machine.js";
+import type { ComputedSource } from "../handlers/handler-context.js";
 import { nodeMetricsOf, podMetricsOf, type UsageSummary } from "./usage.js";
 
 /** Asks the kubelet of a node. */

@@ -4,12 +4,12 @@ import { newBadRequest, newGenericServerResponse } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
 import { isGlobalUnicast } from "../core/ip-range.js";
-import { forwardedHeaders, type RelayTarget, relayRequest, relayUpgrade } from "../drivers/relay.js";
-import { resolveHost } from "../drivers/resolve-host.js";
-import { bearerProtocolPrefix } from "../drivers/web-socket-answer.js";
+import { forwardedHeaders, type RelayTarget, relayRequest, relayUpgrade } from "../drivers/http/relay.js";
+import { bearerProtocolPrefix } from "../drivers/http/web-socket-response.js";
+import { resolveHost } from "../drivers/outbound/resolve-host.js";
 import { admitWrite } from "../handlers/admit.js";
 import { getObject } from "../handlers/get.js";
-import type { ResourceRequest } from "../handlers/machine.js";
+import type { ResourceRequest } from "../handlers/handler-context.js";
 import { endpointOf } from "../resources/served-resources.js";
 import { connectOptions } from "./connect-options.js";
 import { execPath, hostOf, kubeletOf, logPath, portForwardPath } from "./kubelet-location.js";
@@ -106,20 +106,20 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess): Re
   ]);
 }
 
-async function readPod({ machine, call }: ResourceRequest): Promise<corev1.Pod> {
+async function readPod({ context, call }: ResourceRequest): Promise<corev1.Pod> {
   const endpoint = endpointOf(call.endpoint.resource);
-  return (await getObject(machine, { ...call, endpoint })).object as corev1.Pod;
+  return (await getObject(context, { ...call, endpoint })).object as corev1.Pod;
 }
 
 async function relay(resource: ResourceRequest, target: RelayTarget): Promise<void> {
-  const { machine, call, exchange } = resource;
+  const { context, call, exchange } = resource;
   const { subresource, declaration } = call.endpoint;
   const proxied = subresource?.name === "proxy" ? pathOf(resource) : undefined;
   const asked = new URLSearchParams(exchange.query);
   if (proxied !== undefined) asked.set("path", proxied.rest);
   const object = connectOptions(subresource?.gvk ?? declaration.gvk, asked);
   const connection = { operation: "CONNECT", object, oldObject: undefined, dryRun: false } as const;
-  await (await admitWrite(machine, call, connection)).validate();
+  await (await admitWrite(context, call, connection)).validate();
   if (exchange.upgrade === undefined)
     return relayRequest(exchange, target, { signal: call.signal, ...(proxied !== undefined && { pagePrefix: proxied.prefix }) });
   const headers = forwardedHeaders(exchange.headers(), exchange.remoteAddress);

@@ -5,7 +5,7 @@
 // Source: k8s.io/apiserver pkg/endpoints/filters/impersonation; KEP-5284.
 import { isDNS1123Subdomain, isStatusError, newBadRequest } from "@lenj/apimachinery";
 import type { AuthorizerAttributes, RequestHeaders, UserInfo } from "../auth/ports.js";
-import { accountGroups, parseAccountUser } from "../auth/service-account-names.js";
+import { accountGroups, parseAccountUser } from "../auth/service-accounts/names.js";
 import { forbidden } from "./forbidden.js";
 import { extraKeyProblem } from "./impersonated-extra.js";
 

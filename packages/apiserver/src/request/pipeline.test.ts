@@ -6,8 +6,8 @@ import { createAuditor } from "../audit/auditor.js";
 import { parseAuditPolicy } from "../audit/policy.js";
 import type { AuthenticationResult, Authorizer, AuthorizerAttributes, Credentials } from "../auth/ports.js";
 import { type FrontClient, type FrontRequest, grpcClient, restClient } from "../testing/front-clients.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 import { Overloaded } from "./flow-control.js";
 import type { PipelineOptions } from "./pipeline.js";
 import type { RequestRecord } from "./record.js";
@@ -27,7 +27,7 @@ const authenticate = ({ headers }: Credentials): AuthenticationResult => {
 };
 const asAlice = { authorization: "Bearer alice" };
 
-let test: TestMachine;
+let test: TestAssembly;
 let asked: AuthorizerAttributes[];
 let allows: (attributes: AuthorizerAttributes) => boolean;
 const authorizer: Authorizer = {
@@ -49,7 +49,7 @@ const gate: AdmissionPlugin = {
 };
 
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources, plugins: [gate] });
+  test = await startTestAssembly({ declarations: builtinResources, plugins: [gate] });
   asked = [];
   allows = () => true;
 });

@@ -5,7 +5,7 @@ import { gzip } from "node:zlib";
 import { OpenAPIDocuments } from "@lenj/apimachinery/openapi";
 import type { DescriptionTable, SchemaRegistry } from "@lenj/apimachinery/schema";
 import { KeyedLock } from "@lenj/base";
-import { inTurns } from "../drivers/slices.js";
+import { inTurns } from "../drivers/http/slices.js";
 import type { OpenAPISource, SwaggerEncoding } from "../rest/openapi-routes.js";
 import type { ServedResources } from "./served-resources.js";
 

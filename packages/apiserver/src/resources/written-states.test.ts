@@ -1,6 +1,6 @@
 import { builtinResources } from "@lenj/api";
+import { startTestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine } from "../testing/test-machine.js";
 import { storeOf } from "./served-resources.js";
 import { WrittenStates } from "./written-states.js";
 
@@ -8,11 +8,11 @@ const path = "/apis/apps/v1/namespaces/default/deployments";
 const template = { metadata: { labels: { app: "web" } }, spec: { containers: [{ name: "c", image: "web:1" }] } };
 
 it("gives the cache what a read of the store would give, for creates and updates", async () => {
-  await using test = await startTestMachine({ declarations: builtinResources });
+  await using test = await startTestAssembly({ declarations: builtinResources });
   const front = new TestFront(test);
   const read = async (): Promise<object> => {
     const { record } = await test.storage.get("/registry/deployments/default/web");
-    const stored = test.machine.codec.decodeStored(record?.value as Uint8Array);
+    const stored = test.handlerContext.codec.decodeStored(record?.value as Uint8Array);
     return { ...stored, metadata: { ...stored.metadata, resourceVersion: String(record?.revision) } };
   };
   const spec = { selector: { matchLabels: { app: "web" } }, template };

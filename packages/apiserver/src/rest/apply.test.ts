@@ -2,8 +2,8 @@
 
 import { builtinResources } from "@lenj/api";
 import type { KubernetesObject, ManagedFieldsEntry } from "@lenj/apimachinery";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 const deployments = "/apis/apps/v1/namespaces/default/deployments";
 const configMaps = "/api/v1/namespaces/default/configmaps";
@@ -18,10 +18,10 @@ interface Workload extends KubernetesObject {
   readonly status?: { readonly replicas?: number };
 }
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
 });
 afterEach(() => test.close());

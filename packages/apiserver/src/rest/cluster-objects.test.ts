@@ -2,15 +2,15 @@
 import { builtinResources } from "@lenj/api";
 import { apiServicesHook } from "../bootstrap/api-services.js";
 import { clusterAuthenticationHook } from "../bootstrap/cluster-authentication.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 const { signal } = new AbortController();
 beforeEach(async () => {
   const health = { isHealthy: true, message: "ok", error: "" };
-  test = await startTestMachine({
+  test = await startTestAssembly({
     declarations: builtinResources,
     components: new Map([
       ["scheduler", () => Promise.resolve({ isHealthy: false, message: "refused", error: "" })],
@@ -51,7 +51,7 @@ it("apiservices has each group and version, and none that is gone", async () => 
   };
   expect((await front.request("POST", "/apis/apiregistration.k8s.io/v1/apiservices", { body: stale })).code).toBe(201);
   await test.caughtUp();
-  const hook = apiServicesHook(() => test.machine.resources().groups);
+  const hook = apiServicesHook(() => test.handlerContext.resources().groups);
   await hook.run({ reader: test.reader, writer: test.writer, signal });
   await test.caughtUp();
   const { items } = await get("/apis/apiregistration.k8s.io/v1/apiservices");
@@ -72,11 +72,11 @@ it("leaves the APIService of metrics.k8s.io to metrics-server, also where an ear
   const codeAfterStart = async (existing?: object): Promise<number> => {
     if (existing !== undefined) expect((await front.request("POST", path, { body: { metadata, spec: existing } })).code).toBe(201);
     await test.caughtUp();
-    await apiServicesHook(() => test.machine.resources().groups).run({ reader: test.reader, writer: test.writer, signal });
+    await apiServicesHook(() => test.handlerContext.resources().groups).run({ reader: test.reader, writer: test.writer, signal });
     await test.caughtUp();
     return (await front.request("GET", `${path}/${name}`)).code;
   };
-  expect(test.machine.resources().groups.map((group) => group.name)).toContain("metrics.k8s.io");
+  expect(test.handlerContext.resources().groups.map((group) => group.name)).toContain("metrics.k8s.io");
   expect(await codeAfterStart()).toBe(404);
   expect(await codeAfterStart(spec)).toBe(404);
   // Taken over by `kubectl apply` or `helm install --take-ownership`, which leave the label in place.

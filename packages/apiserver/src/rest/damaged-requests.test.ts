@@ -4,8 +4,8 @@ import { builtinResources } from "@lenj/api";
 import { samples } from "@lenj/api/testing";
 import { formatYAML } from "@lenj/apimachinery/yaml";
 import { SeededRandom } from "@lenj/base";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 const path = "/apis/apps/v1/namespaces/default/deployments";
 const kind = { group: "apps", version: "v1", kind: "Deployment" };
@@ -46,17 +46,17 @@ function damaged(bytes: Uint8Array, random: SeededRandom): Buffer {
 }
 
 describe("a damaged request is no trouble for the server", () => {
-  let test: TestMachine;
+  let test: TestAssembly;
   let front: TestFront;
   let bodies: Record<string, [method: string, url: string, body: Uint8Array]>;
   beforeAll(async () => {
-    test = await startTestMachine({ declarations: builtinResources });
+    test = await startTestAssembly({ declarations: builtinResources });
     front = new TestFront(test);
     const text = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
     bodies = {
       "application/json": ["POST", path, text(object)],
       "application/yaml": ["POST", path, Buffer.from(formatYAML(object))],
-      "application/vnd.kubernetes.protobuf": ["POST", path, test.machine.codec.encodeProtobuf(object, kind)],
+      "application/vnd.kubernetes.protobuf": ["POST", path, test.handlerContext.codec.encodeProtobuf(object, kind)],
       "application/json-patch+json": ["PATCH", `${path}/a`, text(operations)],
       "application/merge-patch+json": ["PATCH", `${path}/a`, text(change)],
       "application/strategic-merge-patch+json": ["PATCH", `${path}/a`, text(change)],

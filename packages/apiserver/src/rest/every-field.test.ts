@@ -5,19 +5,19 @@ import { formatAPIVersion, type ResourceDeclaration } from "@lenj/apimachinery";
 import type { Schema, StructSchema } from "@lenj/apimachinery/schema";
 import { type LogFields, SeededRandom, silentLogger } from "@lenj/base";
 import { randomObject } from "../testing/random-object.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { type TestAnswer, TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 type Path = readonly (string | number)[];
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 /** Where requests failed that must not. */
 const failures: string[] = [];
 const placeOf = (error: unknown): string => (error as Error).stack?.split("\n").slice(0, 3).join(" ") ?? String(error);
 beforeAll(async () => {
   const logger = { ...silentLogger, error: (_message: string, fields?: LogFields): unknown => failures.push(placeOf(fields?.["error"])) };
-  test = await startTestMachine({ declarations: builtinResources, logger });
+  test = await startTestAssembly({ declarations: builtinResources, logger });
   front = new TestFront(test);
 });
 afterAll(() => test.close());
@@ -119,11 +119,11 @@ it.each(written.map((declaration) => [`${declaration.gvk.kind}.${declaration.gvk
 
 /** Puts an object with nearly all fields into the store, past validation. */
 async function storeFilled(declaration: ResourceDeclaration, schema: StructSchema): Promise<boolean> {
-  const store = test.machine.resources().byKind(declaration.gvk)?.store;
+  const store = test.handlerContext.resources().byKind(declaration.gvk)?.store;
   if (store === undefined) return false;
   const namespace = declaration.scope === "Namespaced" ? "default" : "";
   const metadata = { name: "a", uid: "u", creationTimestamp: "2026-01-01T00:00:00Z", ...(namespace !== "" && { namespace }) };
-  const { object } = test.machine.codec.normalize({ ...randomObject(schema, new SeededRandom(2)), metadata }, declaration.gvk);
+  const { object } = test.handlerContext.codec.normalize({ ...randomObject(schema, new SeededRandom(2)), metadata }, declaration.gvk);
   await store.create(store.keyOf(namespace, "a"), object).catch(() => undefined);
   await test.caughtUp();
   return true;

@@ -3,16 +3,16 @@ import { builtinResources } from "@lenj/api";
 import { type Sample, samples } from "@lenj/api/testing";
 import { formatAPIVersion, type KubernetesObject, type ResourceDeclaration } from "@lenj/apimachinery";
 import { decodeProtobuf } from "@lenj/apimachinery/schema";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { type TestAnswer, TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 const protobuf = "application/vnd.kubernetes.protobuf";
 const merge = { "content-type": "application/merge-patch+json" };
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeAll(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
 });
 afterAll(() => test.close());

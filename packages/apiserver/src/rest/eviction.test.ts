@@ -1,17 +1,17 @@
 // Evictions ask the pod's disruption budget, in the words that `kubectl drain` shows.
 import { builtinResources } from "@lenj/api";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 const pods = "/api/v1/namespaces/default/pods";
 const budgets = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
 const labels = { app: "web" };
 
 describe("pods/eviction", () => {
-  let test: TestMachine;
+  let test: TestAssembly;
   let front: TestFront;
   beforeEach(async () => {
-    test = await startTestMachine({ declarations: builtinResources });
+    test = await startTestAssembly({ declarations: builtinResources });
     front = new TestFront(test);
     for (const name of ["a", "b"]) {
       await write("POST", pods, { metadata: { name, labels }, spec: { containers: [{ name: "c", image: "i" }], nodeName: "n" } });

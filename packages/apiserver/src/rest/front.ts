@@ -5,7 +5,7 @@ import type { Aggregator } from "../aggregation/aggregator.js";
 import type { Credentials } from "../auth/ports.js";
 import { parseRequestInfo } from "../core/request-info.js";
 import { callOf } from "../handlers/call.js";
-import type { Machine } from "../handlers/machine.js";
+import type { HandlerContext } from "../handlers/handler-context.js";
 import { Overloaded } from "../request/flow-control.js";
 import type { Pipeline } from "../request/pipeline.js";
 import type { Arrival, RequestRecord } from "../request/record.js";
@@ -19,7 +19,7 @@ import { formatWarnings } from "./warning-header.js";
 export type NonResourceHandler = (exchange: Exchange, answer: Answer) => Promise<boolean>;
 
 export interface RESTFrontOptions {
-  readonly machine: Machine;
+  readonly context: HandlerContext;
   readonly pipeline: Pipeline;
   readonly nonResource: NonResourceHandler;
   /** Other servers, which answer some groups. */
@@ -30,11 +30,11 @@ export class RESTFront {
   constructor(readonly options: RESTFrontOptions) {}
 
   async serve(exchange: Exchange): Promise<void> {
-    const { machine, pipeline } = this.options;
+    const { context, pipeline } = this.options;
     const answerOf = (record: RequestRecord): Answer => ({
       exchange,
-      codec: machine.codec,
-      nowMs: () => machine.clock.wallMs(),
+      codec: context.codec,
+      nowMs: () => context.clock.wallMs(),
       audit: record.audit,
     });
     await pipeline.serve(arrivalOf(exchange), {
@@ -54,7 +54,7 @@ export class RESTFront {
     if (exchange.isGone ?? exchange.signal.aborted) return;
     if (!isExpected(error)) {
       const { auditID } = record;
-      this.options.machine.logger.error("Request failed", { auditID, method: exchange.method, path: exchange.path, error });
+      this.options.context.logger.error("Request failed", { auditID, method: exchange.method, path: exchange.path, error });
     }
     if (exchange.hasStarted) return;
     const status = statusOf(error);
@@ -68,7 +68,7 @@ export class RESTFront {
   }
 
   async #dispatch(answer: Answer, record: RequestRecord, signal: AbortSignal): Promise<void> {
-    const { machine } = this.options;
+    const { context } = this.options;
     const { exchange } = answer;
     const request = record.arrival.info;
     if (await this.options.aggregator.serve(exchange, record, signal)) return;
@@ -79,7 +79,7 @@ export class RESTFront {
     // Of the old forms only reading watches is left; what was allowed for a watch must do nothing else.
     if (request.isVerbInPath === true && (request.verb !== "watch" || request.subresource !== "")) throw unknownPath();
     if (request.isVerbInPath === true && exchange.method !== "GET") throw methodNotAllowed();
-    const resources = machine.resources();
+    const resources = context.resources();
     const resource = resources.find(request.apiGroup, request.apiVersion, request.resource);
     if (resource === undefined) {
       if (!resources.hasGroupVersion(request.apiGroup, request.apiVersion)) return sendText(exchange, 404, "404 page not found\n");
@@ -101,7 +101,7 @@ export class RESTFront {
     if (request.verb === "" && request.subresource !== "proxy")
       throw newMethodNotSupported({ group: request.apiGroup, resource: request.resource }, exchange.method.toLowerCase());
     const call = callOf(record, { endpoint: endpointOf(resource, subresource), namespace: request.namespace, name, signal });
-    await serveResource({ machine, call, request, exchange, answer });
+    await serveResource({ context, call, request, exchange, answer });
   }
 }
 

@@ -1,12 +1,12 @@
 // Integers beyond 2^53 and deep nesting, through every way of writing.
 import { builtinResources } from "@lenj/api";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { type TestAnswer, TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
 });
 afterEach(() => test.close());

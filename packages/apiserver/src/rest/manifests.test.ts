@@ -1,13 +1,13 @@
 // Manifests that people write, and what Kubernetes does with them. The generated cases are in packages/compat-tests.
 import { builtinResources } from "@lenj/api";
 import { storeOf } from "../resources/served-resources.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { type TestAnswer, TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
 });
 afterEach(() => test.close());

@@ -2,9 +2,9 @@
 import { builtinResources } from "@lenj/api";
 import { nodeRestriction } from "../admission/node-restriction.js";
 import type { AdmissionPlugin, MutatingAttributes } from "../admission/ports.js";
-import { NodeAuthorizer } from "../auth/node-authorizer.js";
+import { NodeAuthorizer } from "../auth/node/authorizer.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 const pods = "/api/v1/namespaces/default/pods";
 const pod = (name: string, nodeName: string): object => ({
@@ -13,14 +13,14 @@ const pod = (name: string, nodeName: string): object => ({
 });
 const evict = (name: string): object => ({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name } });
 
-let test: TestMachine;
+let test: TestAssembly;
 let node: TestFront;
 let authorizer: NodeAuthorizer;
 
 beforeEach(async () => {
   let restriction: AdmissionPlugin | undefined;
   const late = { name: "NodeRestriction", handles: () => true, admit: (write: MutatingAttributes) => restriction?.admit?.(write) };
-  test = await startTestMachine({ declarations: builtinResources, plugins: [late] });
+  test = await startTestAssembly({ declarations: builtinResources, plugins: [late] });
   const { reader } = test;
   restriction = nodeRestriction({ reader, enabled: [], disabled: [], tolerationSeconds: { notReady: 300, unreachable: 300 } });
   authorizer = new NodeAuthorizer(reader);

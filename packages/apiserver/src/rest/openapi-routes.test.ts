@@ -1,12 +1,12 @@
 import { gunzipSync } from "node:zlib";
 import { builtinResources } from "@lenj/api";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeAll(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
 });
 afterAll(() => test.close());

@@ -1,17 +1,17 @@
 // Forms of an answer: what a client asks for by its Accept header, on endpoints that answer with other kinds than their resource's.
 import { builtinResources } from "@lenj/api";
 import { decodeProtobuf } from "@lenj/apimachinery/schema";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 const protobuf = "application/vnd.kubernetes.protobuf";
 const table = "application/json;as=Table;v=v1;g=meta.k8s.io";
 const deployments = "/apis/apps/v1/namespaces/default/deployments";
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
   const template = { metadata: { labels: { app: "web" } }, spec: { containers: [{ name: "c", image: "i" }] } };
   const body = { metadata: { name: "web" }, spec: { replicas: 2, selector: { matchLabels: { app: "web" } }, template } };
@@ -34,11 +34,14 @@ describe("a client that speaks protobuf", () => {
   it("reads and writes scales", async () => {
     const { object } = await asProtobuf("GET", `${deployments}/web/scale`);
     expect(object).toMatchObject({ kind: "Scale", apiVersion: "autoscaling/v1", spec: { replicas: 2 }, status: { selector: "app=web" } });
-    const wanted = test.machine.codec.encodeProtobuf({ metadata: { name: "web", namespace: "default" }, spec: { replicas: 5 } } as object, {
-      group: "autoscaling",
-      version: "v1",
-      kind: "Scale",
-    });
+    const wanted = test.handlerContext.codec.encodeProtobuf(
+      { metadata: { name: "web", namespace: "default" }, spec: { replicas: 5 } } as object,
+      {
+        group: "autoscaling",
+        version: "v1",
+        kind: "Scale",
+      },
+    );
     expect((await asProtobuf("PUT", `${deployments}/web/scale`, wanted)).object).toMatchObject({ spec: { replicas: 5 } });
   });
 

@@ -3,7 +3,7 @@ import { type DeleteOptions, isJSONObject, newBadRequest, newUnsupportedMediaTyp
 import { bodyEncoding } from "../core/media-type.js";
 import type { RequestBody } from "../handlers/body.js";
 import type { Call, WriteOptions } from "../handlers/call.js";
-import type { Machine } from "../handlers/machine.js";
+import type { HandlerContext } from "../handlers/handler-context.js";
 import { checkWriteOptions, rawWriteOptions, type WriteOptionsKind } from "../handlers/write-options.js";
 import type { Exchange } from "./exchange.js";
 
@@ -27,10 +27,10 @@ function encodingOf(exchange: Exchange): RequestBody["encoding"] {
 }
 
 /** From the body, or from the query where there is none. */
-export async function readDeleteOptions(machine: Machine, exchange: Exchange): Promise<DeleteOptions> {
+export async function readDeleteOptions(context: HandlerContext, exchange: Exchange): Promise<DeleteOptions> {
   const body = await exchange.readBody(bodyLimitBytes);
   if (body.length > 0) {
-    const { object } = machine.codec.decode(body, encodingOf(exchange), { group: "", version: "v1", kind: "DeleteOptions" });
+    const { object } = context.codec.decode(body, encodingOf(exchange), { group: "", version: "v1", kind: "DeleteOptions" });
     if (!isJSONObject(object)) throw newBadRequest("DeleteOptions must be an object");
     return object as DeleteOptions;
   }

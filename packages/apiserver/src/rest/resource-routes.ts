@@ -7,8 +7,8 @@ import { type Call, groupResourceOf } from "../handlers/call.js";
 import { createObject } from "../handlers/create.js";
 import { deleteCollection, deleteObject } from "../handlers/delete.js";
 import { getObject } from "../handlers/get.js";
+import type { ResourceRequest } from "../handlers/handler-context.js";
 import { listObjects } from "../handlers/list.js";
-import type { ResourceRequest } from "../handlers/machine.js";
 import { replaceObject } from "../handlers/update.js";
 import { readDeleteOptions, readObjectBody, writeOptions } from "./request-body.js";
 import { representationFor, sendDocument, sendList, sendState } from "./respond.js";
@@ -48,42 +48,42 @@ function requireVerb(declaration: ResourceDeclaration, verb: Verb, call: Call): 
   if (!declaration.verbs.includes(verb)) throw newMethodNotSupported(groupResourceOf(call), verb);
 }
 
-async function serveGet({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+async function serveGet({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  await sendState(answer, 200, declaration, await getObject(machine, call, exchange.query.get("resourceVersion") ?? ""), representation);
+  await sendState(answer, 200, declaration, await getObject(context, call, exchange.query.get("resourceVersion") ?? ""), representation);
 }
 
-async function serveList({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+async function serveList({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  await sendList(answer, declaration, await listObjects(machine, call, parseListOptions(exchange.query)), representation);
+  await sendList(answer, declaration, await listObjects(context, call, parseListOptions(exchange.query)), representation);
 }
 
-async function serveCreate({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+async function serveCreate({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   // What is answered and not kept has neither columns nor metadata of its own.
   const representation = representationFor(answer, declaration.gvk, declaration.storage !== undefined);
   const options = writeOptions(exchange, "CreateOptions", call);
   const object = decodeBody(call, await readObjectBody(exchange), declaration.gvk, options);
-  if (declaration.storage === undefined) return sendDocument(answer, 201, await actOn(machine, call, object, options), representation);
-  await sendState(answer, 201, declaration, await createObject(machine, call, object, options), representation);
+  if (declaration.storage === undefined) return sendDocument(answer, 201, await actOn(context, call, object, options), representation);
+  await sendState(answer, 201, declaration, await createObject(context, call, object, options), representation);
 }
 
-async function serveUpdate({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+async function serveUpdate({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
   const options = writeOptions(exchange, "UpdateOptions", call);
   const object = decodeBody(call, await readObjectBody(exchange), declaration.gvk, options);
-  const { state, isNew } = await replaceObject(machine, call, object, options);
+  const { state, isNew } = await replaceObject(context, call, object, options);
   await sendState(answer, isNew ? 201 : 200, declaration, state, representation);
 }
 
-async function serveDelete({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+async function serveDelete({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  const options = await readDeleteOptions(machine, exchange);
-  const { state, isGone } = await deleteObject(machine, call, options);
+  const options = await readDeleteOptions(context, exchange);
+  const { state, isGone } = await deleteObject(context, call, options);
   if (!isGone || declaration.returnsDeletedObject)
     return sendState(answer, options.orphanDependents === false ? 202 : 200, declaration, state, representation);
   const status = newDeleteSuccess(groupResourceOf(call), call.name, state.object.metadata?.uid ?? "");
@@ -92,10 +92,10 @@ async function serveDelete({ machine, call, exchange, answer }: ResourceRequest)
   await sendDocument(answer, options.orphanDependents === false ? 202 : 200, document, representation);
 }
 
-async function serveDeleteCollection({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+async function serveDeleteCollection({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  const options = await readDeleteOptions(machine, exchange);
+  const options = await readDeleteOptions(context, exchange);
   const select = { ...parseListOptions(exchange.query), watch: false };
-  await sendList(answer, declaration, await deleteCollection(machine, call, select, options), representation);
+  await sendList(answer, declaration, await deleteCollection(context, call, select, options), representation);
 }

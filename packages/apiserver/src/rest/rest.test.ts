@@ -1,7 +1,7 @@
 // What clients are promised over REST, clause by clause, on the built-in kinds.
 import { builtinResources } from "@lenj/api";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront, type TestWatch } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 const configMaps = "/api/v1/namespaces/default/configmaps";
 const deployments = "/apis/apps/v1/namespaces/default/deployments";
@@ -31,10 +31,10 @@ interface Answered {
   readonly items: Answered[];
 }
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
 });
 afterEach(() => test.close());
@@ -64,7 +64,7 @@ describe("bodies and answers", () => {
     expect([fetched.headers["content-type"], fetched.bytes.subarray(0, 4).toString("latin1")]).toEqual([protobuf, "k8s\0"]);
     await front.request("DELETE", `${configMaps}/json`);
     const kind = { group: "", version: "v1", kind: "ConfigMap" };
-    const fresh = Buffer.from(test.machine.codec.encodeProtobuf(configMap("binary"), kind));
+    const fresh = Buffer.from(test.handlerContext.codec.encodeProtobuf(configMap("binary"), kind));
     expect((await front.request("POST", configMaps, { headers: { "content-type": protobuf }, body: fresh })).code).toBe(201);
     const read = async (name: string): Promise<unknown> =>
       ((await front.request("GET", `${configMaps}/${name}`)).document as Answered).data;

@@ -3,14 +3,14 @@ import { type JSONValue, newBadRequest, newUnsupportedMediaType, queryBoolean } 
 import { findDuplicateKeys, isSchemaError, parseExactJSON } from "@lenj/apimachinery/schema";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { mediaTypeOf } from "../core/media-type.js";
-import type { ResourceRequest } from "../handlers/machine.js";
+import type { ResourceRequest } from "../handlers/handler-context.js";
 import { type PatchRequest, type PatchType, parsePatch, patchObject } from "../handlers/patch.js";
 import { checkWriteOptions, rawWriteOptions } from "../handlers/write-options.js";
 import type { Exchange } from "./exchange.js";
 import { bodyLimitBytes } from "./request-body.js";
 import { representationFor, sendState } from "./respond.js";
 
-export async function servePatch({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+export async function servePatch({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
   const { type, ...read } = await readPatch(exchange);
@@ -20,7 +20,7 @@ export async function servePatch({ machine, call, exchange, answer }: ResourceRe
     force: queryBoolean(exchange.query, "force"),
   };
   const options = checkWriteOptions(raw, "PatchOptions", call.userAgent);
-  const { state, isNew } = await patchObject(machine, call, { type, ...read, options, force: raw.force ?? false });
+  const { state, isNew } = await patchObject(context, call, { type, ...read, options, force: raw.force ?? false });
   await sendState(answer, isNew ? 201 : 200, declaration, state, representation);
 }
 

@@ -1,12 +1,12 @@
 import { parseListOptions } from "../core/list-options.js";
 import type { WatchItem } from "../core/watch-cache.js";
-import type { ResourceRequest } from "../handlers/machine.js";
+import type { ResourceRequest } from "../handlers/handler-context.js";
 import { watchObjects } from "../handlers/watch.js";
 import { createWatchEncoder } from "./encode-watch.js";
 import { isExpected, representationFor, statusOf } from "./respond.js";
 
 /** Streams a watch. Headers go out at once, so that clients know that the watch stands before anything happens. */
-export async function serveWatch({ machine, call, exchange, answer }: ResourceRequest): Promise<void> {
+export async function serveWatch({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
   const includeObject = exchange.query.get("includeObject");
@@ -15,7 +15,7 @@ export async function serveWatch({ machine, call, exchange, answer }: ResourceRe
     // There is no stream of YAML documents.
     representation: representation.encoding === "yaml" ? { ...representation, encoding: "json" } : representation,
     includeObject: includeObject === "None" || includeObject === "Object" ? includeObject : "Metadata",
-    codec: machine.codec,
+    codec: context.codec,
     nowMs: answer.nowMs,
   });
   const take = (item: WatchItem): boolean => {
@@ -28,7 +28,7 @@ export async function serveWatch({ machine, call, exchange, answer }: ResourceRe
       return false;
     }
   };
-  const items = watchObjects(machine, call, { ...parseListOptions(exchange.query), watch: true }, take);
+  const items = watchObjects(context, call, { ...parseListOptions(exchange.query), watch: true }, take);
   const stream = exchange.startStream(200, { "content-type": encoder.contentType });
   const write = (event: Uint8Array): Promise<void> => stream.write(stream.keepsMessages ? event.subarray(encoder.lengthBytes) : event);
   try {
@@ -39,7 +39,7 @@ export async function serveWatch({ machine, call, exchange, answer }: ResourceRe
       stream.end();
       return;
     }
-    if (!isExpected(error)) machine.logger.error("Watch failed", { resource: declaration.plural, auditID: call.auditID, error });
+    if (!isExpected(error)) context.logger.error("Watch failed", { resource: declaration.plural, auditID: call.auditID, error });
     await write(encoder.error(statusOf(error))).catch(() => {
       // The client is gone, so nobody is there to be told.
     });

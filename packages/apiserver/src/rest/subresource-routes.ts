@@ -4,7 +4,7 @@ import { actOn } from "../handlers/act.js";
 import { decodeBody } from "../handlers/body.js";
 import { groupResourceOf } from "../handlers/call.js";
 import { getObject } from "../handlers/get.js";
-import type { ResourceRequest } from "../handlers/machine.js";
+import type { ResourceRequest } from "../handlers/handler-context.js";
 import { getScale, patchScale, type Scale, scaleTable, updateScale } from "../handlers/scale.js";
 import { replaceObject } from "../handlers/update.js";
 import { checkWriteOptions, rawWriteOptions } from "../handlers/write-options.js";
@@ -15,7 +15,7 @@ import { readPatch, servePatch } from "./serve-patch.js";
 export async function serveSubresource(resource: ResourceRequest): Promise<void> {
   const { call, request } = resource;
   const subresource = call.endpoint.subresource as Subresource;
-  const proxy = resource.machine.proxies.get(
+  const proxy = resource.context.proxies.get(
     `${call.endpoint.declaration.gvk.group}/${call.endpoint.declaration.plural}/${subresource.name}`,
   );
   if (proxy !== undefined) return proxy(resource);
@@ -27,28 +27,28 @@ export async function serveSubresource(resource: ResourceRequest): Promise<void>
 
 /** Endpoints that read and write the whole object under rules of their own. */
 async function serveParent(resource: ResourceRequest): Promise<void> {
-  const { machine, call, request, exchange, answer } = resource;
+  const { context, call, request, exchange, answer } = resource;
   const { declaration } = call.endpoint;
   if (request.verb === "patch") return servePatch(resource);
   const representation = representationFor(answer, declaration.gvk, true);
   if (request.verb === "get")
-    return sendState(answer, 200, declaration, await getObject(machine, call, exchange.query.get("resourceVersion") ?? ""), representation);
+    return sendState(answer, 200, declaration, await getObject(context, call, exchange.query.get("resourceVersion") ?? ""), representation);
   const options = writeOptions(exchange, "UpdateOptions", call);
   const object = decodeBody(call, await readObjectBody(exchange), declaration.gvk, options);
-  const { state } = await replaceObject(machine, call, object, options);
+  const { state } = await replaceObject(context, call, object, options);
   await sendState(answer, 200, declaration, state, representation);
 }
 
-async function serveScale({ machine, call, request, exchange, answer }: ResourceRequest): Promise<void> {
+async function serveScale({ context, call, request, exchange, answer }: ResourceRequest): Promise<void> {
   const kind = (call.endpoint.subresource as Subresource).gvk;
   const representation = representationFor(answer, kind, true);
   const send = (scale: Scale): Promise<void> =>
     sendObject(answer, 200, { gvk: kind, table: scaleTable }, scale as KubernetesObject, representation);
-  if (request.verb === "get") return send(await getScale(machine, call));
+  if (request.verb === "get") return send(await getScale(context, call));
   if (request.verb === "update") {
     const options = writeOptions(exchange, "UpdateOptions", call);
     const scale = decodeBody(call, await readObjectBody(exchange), kind, options);
-    return send(await updateScale(machine, call, scale, options));
+    return send(await updateScale(context, call, scale, options));
   }
   const { type, ...read } = await readPatch(exchange);
   const raw = {
@@ -57,14 +57,14 @@ async function serveScale({ machine, call, request, exchange, answer }: Resource
     force: queryBoolean(exchange.query, "force"),
   };
   const options = checkWriteOptions(raw, "PatchOptions", call.userAgent);
-  await send(await patchScale(machine, call, { type, ...read, options, force: raw.force ?? false }));
+  await send(await patchScale(context, call, { type, ...read, options, force: raw.force ?? false }));
 }
 
 /** POSTs that do something to the object rather than write it. */
-async function serveAction({ machine, call, request, exchange, answer }: ResourceRequest, subresource: Subresource): Promise<void> {
+async function serveAction({ context, call, request, exchange, answer }: ResourceRequest, subresource: Subresource): Promise<void> {
   if (request.verb !== "create") throw newMethodNotSupported(groupResourceOf(call), request.verb);
   const representation = representationFor(answer, subresource.gvk, false);
   const options = writeOptions(exchange, "CreateOptions", call);
   const object = decodeBody(call, await readObjectBody(exchange), subresource.gvk, options);
-  await sendDocument(answer, 201, await actOn(machine, call, object, options), representation);
+  await sendDocument(answer, 201, await actOn(context, call, object, options), representation);
 }

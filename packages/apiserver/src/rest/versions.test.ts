@@ -1,12 +1,12 @@
 // Resources that are served in two versions: one set of objects, whichever version a client speaks.
 import { builtinResources } from "@lenj/api";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: builtinResources });
   front = new TestFront(test);
 });
 afterEach(() => test.close());

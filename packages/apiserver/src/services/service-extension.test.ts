@@ -1,17 +1,17 @@
 // Fields of one meaning, written by clients that know one of them, both, or change one.
 import { builtinResources } from "@lenj/api";
 import { parseIPRange } from "../core/ip-range.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../testing/test-machine.js";
 
 const services = "/api/v1/namespaces/default/services";
 const merge = { "content-type": "application/merge-patch+json" };
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 beforeEach(async () => {
   const serviceRanges = ["10.96.0.0/16", "fd00::/112"].map((text) => parseIPRange(text));
-  test = await startTestMachine({ declarations: builtinResources, serviceRanges });
+  test = await startTestAssembly({ declarations: builtinResources, serviceRanges });
   front = new TestFront(test);
 });
 afterEach(() => test.close());

@@ -2,11 +2,11 @@
 import type { KubernetesObject } from "@lenj/apimachinery";
 import type { RpcCall, RpcFields } from "@lenj/grpc";
 import { ContentType } from "@lenj/proto/lenj";
-import type { GrpcPeer } from "../drivers/call-credentials.js";
+import type { GrpcPeer } from "../drivers/grpc/credentials.js";
 import { createResourceService } from "../grpc/resource-service.js";
 import type { CallFailure } from "../grpc/service-errors.js";
+import type { TestAssembly } from "./test-assembly.js";
 import type { TestFront, TestRequest } from "./test-front.js";
-import type { TestMachine } from "./test-machine.js";
 
 /** One object, or the resource where no name is given. */
 export interface FrontRequest {
@@ -33,13 +33,13 @@ const methods = { get: "GET", create: "POST", update: "PUT", delete: "DELETE" } 
 const status = { group: "", version: "v1", kind: "Status" };
 const protobuf = "application/vnd.kubernetes.protobuf";
 
-export function restClient(test: TestMachine, front: TestFront, encoding: "json" | "protobuf"): FrontClient {
-  const { codec } = test.machine;
+export function restClient(test: TestAssembly, front: TestFront, encoding: "json" | "protobuf"): FrontClient {
+  const { codec } = test.handlerContext;
   return async ({ verb, of, namespace = "default", name, object, headers = {} }) => {
     const path = `/${of.split("/").length === 2 ? "api" : "apis"}/${of.replace(/[^/]+$/, `namespaces/${namespace}/$&`)}${name === undefined ? "" : `/${name}`}`;
     const isBinary = encoding === "protobuf";
     const [resource = "", version = "", group = ""] = of.split("/").reverse();
-    const kind = test.machine.resources().find(group, version, resource)?.declaration.gvk ?? status;
+    const kind = test.handlerContext.resources().find(group, version, resource)?.declaration.gvk ?? status;
     const answer = await front.request(methods[verb], path, {
       headers: { ...(isBinary && { accept: protobuf, "content-type": protobuf }), ...headers },
       ...(object !== undefined && { body: isBinary ? codec.encodeProtobuf(object, kind) : object }),
@@ -68,8 +68,8 @@ const textsOf = (fields: RpcFields, wanted: string): string[] =>
 const headersOf = (fields: RpcFields): Record<string, string> =>
   Object.fromEntries(fields.map(([name, value]) => [name, value.toString()]));
 
-export function grpcClient(test: TestMachine, front: TestFront): FrontClient {
-  const service = createResourceService(test.machine, front.pipeline) as unknown as Readonly<Record<string, Handler>>;
+export function grpcClient(test: TestAssembly, front: TestFront): FrontClient {
+  const service = createResourceService(test.handlerContext, front.pipeline) as unknown as Readonly<Record<string, Handler>>;
   return async ({ verb, of, namespace = "default", name = "", object, headers = {} }) => {
     const parts = of.split("/");
     const [group, version, resource] = parts.length === 3 ? parts : ["", ...parts];

@@ -1,10 +1,11 @@
-export { GuardedWriter } from "../drivers/guarded-write.js";
+export { GuardedWriter } from "../drivers/store/guarded-write.js";
 export { type TestWrite, testWrite, type WriteFacts } from "./admission-write.js";
 export { testDeclarations } from "./declarations.js";
+export { startTestMachine, type TestMachine, type TestMachineOptions } from "./deprecated.js";
 export { MemoryReader } from "./memory-reader.js";
 export { MemoryStorage } from "./memory-storage.js";
 export { randomObject } from "./random-object.js";
 export { openAuth, openSettings } from "./settings.js";
+export { startTestAssembly, type TestAssembly, type TestAssemblyOptions } from "./test-assembly.js";
 export { type TestAnswer, TestFront, type TestRequest, type TestWatch } from "./test-front.js";
-export { startTestMachine, type TestMachine, type TestMachineOptions } from "./test-machine.js";
 export { TestServer, type TestServerOptions } from "./test-server.js";

@@ -1,7 +1,8 @@
 // Rights as every new cluster has them, without a store that holds them: for tests of who may do what.
-import { clusterRoleBindings, clusterRoles, roleBindings, roles } from "../auth/bootstrap-policy/index.js";
+
 import type { Authorizer, KubeObject } from "../auth/ports.js";
-import { RBACAuthorizer } from "../auth/rbac-authorizer.js";
+import { RBACAuthorizer } from "../auth/rbac/authorizer.js";
+import { clusterRoleBindings, clusterRoles, roleBindings, roles } from "../auth/rbac/bootstrap-policy/index.js";
 import { MemoryReader } from "./memory-reader.js";
 
 let authorizer: Authorizer | undefined;

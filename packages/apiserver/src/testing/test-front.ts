@@ -6,7 +6,7 @@ import { Pipeline, type PipelineOptions } from "../request/pipeline.js";
 import { createRequestMetrics } from "../request/request-metrics.js";
 import type { Exchange } from "../rest/exchange.js";
 import { RESTFront } from "../rest/front.js";
-import type { TestMachine } from "./test-machine.js";
+import type { TestAssembly } from "./test-assembly.js";
 
 export interface TestRequest {
   /** Lower-case names. */
@@ -38,7 +38,7 @@ export class TestFront {
   readonly #rest: RESTFront;
 
   /** `stages` replaces parts of the way that requests take. */
-  constructor(test: TestMachine, authorizer: Authorizer = allowAll, user: UserInfo = tester, stages: Partial<PipelineOptions> = {}) {
+  constructor(test: TestAssembly, authorizer: Authorizer = allowAll, user: UserInfo = tester, stages: Partial<PipelineOptions> = {}) {
     this.pipeline = new Pipeline({
       ...test.pipeline.options,
       authenticator: { authenticate: () => ({ outcome: "authenticated", user }) },

@@ -13,7 +13,7 @@ import type { AuthorizationResult, Authorizer } from "../auth/ports.js";
 import { createInProcessClient, type InProcessUser } from "../in-process-client.js";
 import type { ServedResource } from "../resources/served-resources.js";
 import { policyAuthorizer } from "./policy-authorizer.js";
-import { startTestMachine, type TestMachine } from "./test-machine.js";
+import { startTestAssembly, type TestAssembly } from "./test-assembly.js";
 
 export interface TestServerOptions extends Pick<FaultyClientOptions, "onCall"> {
   readonly clock?: ManualClock;
@@ -21,11 +21,11 @@ export interface TestServerOptions extends Pick<FaultyClientOptions, "onCall"> {
 }
 
 export class TestServer extends FaultyClient {
-  readonly #test: TestMachine;
+  readonly #test: TestAssembly;
   readonly #random = new SeededRandom(3);
 
   private constructor(
-    test: TestMachine,
+    test: TestAssembly,
     /** What users asked for and have no right to, in words. */
     readonly refusals: readonly string[],
     options: FaultyClientOptions,
@@ -45,7 +45,7 @@ export class TestServer extends FaultyClient {
         return answer;
       },
     };
-    const test = await startTestMachine({ declarations: builtinResources, clock, authorizer, ...(logger !== undefined && { logger }) });
+    const test = await startTestAssembly({ declarations: builtinResources, clock, authorizer, ...(logger !== undefined && { logger }) });
     return new TestServer(test, refusals, { clock, ...(onCall !== undefined && { onCall }) });
   }
 
@@ -86,7 +86,7 @@ export class TestServer extends FaultyClient {
   }
 
   #served({ group, version, resource }: GroupVersionResource): ServedResource {
-    const served = this.#test.machine.resources().find(group, version, resource);
+    const served = this.#test.handlerContext.resources().find(group, version, resource);
     if (served?.store === undefined) throw new Error(`Cannot seed ${resource} of ${apiVersionOf({ group, version })}: they are not kept`);
     return served;
   }

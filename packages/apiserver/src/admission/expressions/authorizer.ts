@@ -1,7 +1,7 @@
 // The variable `authorizer`: what expressions may ask about rights.
 import { type AuthorizerDecision, type AuthorizerQuestion, authorizerValue } from "@lenj/apimachinery/cel";
 import type { AuthorizationResult, Authorizer, UserInfo } from "../../auth/ports.js";
-import { accountGroups, formatAccountUser } from "../../auth/service-account-names.js";
+import { accountGroups, formatAccountUser } from "../../auth/service-accounts/names.js";
 
 /** Thrown out of an evaluation whose question is not answered yet. */
 class Unanswered extends Error {

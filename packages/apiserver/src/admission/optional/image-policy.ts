@@ -6,8 +6,8 @@
 import { newForbidden } from "@lenj/apimachinery";
 import type { Clock } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { ExpiringAnswers } from "../../auth/expiring-answers.js";
-import { callAgain, webhookBackoffMs } from "../../auth/webhook-retry.js";
+import { ExpiringAnswers } from "../../auth/webhooks/response-cache.js";
+import { callAgain, webhookBackoffMs } from "../../auth/webhooks/retry.js";
 import type { WebhookCaller } from "../../core/webhook.js";
 import type { AdmissionAttributes, AdmissionPlugin } from "../ports.js";
 import { isMadeOrChanged } from "./pod-write.js";

@@ -1,13 +1,13 @@
 import { builtinResources } from "@lenj/api";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
+import { startTestAssembly, type TestAssembly } from "../../testing/test-assembly.js";
 import { TestFront } from "../../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../../testing/test-machine.js";
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 
 beforeEach(async () => {
-  test = await startTestMachine({ declarations: builtinResources, plugins: "those of a server" });
+  test = await startTestAssembly({ declarations: builtinResources, plugins: "those of a server" });
   front = new TestFront(test);
   await post("/api/v1/namespaces", { metadata: { name: "default" } });
 });

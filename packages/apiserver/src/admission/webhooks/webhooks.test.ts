@@ -2,8 +2,8 @@ import { builtinResources } from "@lenj/api";
 import type { KubernetesObject } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { WebhookTarget } from "../../core/webhook.js";
+import { startTestAssembly, type TestAssembly } from "../../testing/test-assembly.js";
 import { TestFront } from "../../testing/test-front.js";
-import { startTestMachine, type TestMachine } from "../../testing/test-machine.js";
 
 interface Request {
   readonly uid: string;
@@ -21,7 +21,7 @@ const patch = (...operations: object[]): object => ({
   patch: Buffer.from(JSON.stringify(operations)).toString("base64"),
 });
 
-let test: TestMachine;
+let test: TestAssembly;
 let front: TestFront;
 let hooks: Record<string, Hook>;
 let asked: string[];
@@ -35,7 +35,7 @@ beforeEach(async () => {
     asked.push(`${name} ${request.operation} ${request.object?.metadata?.name ?? ""}`);
     return { apiVersion, kind, response: { uid: request.uid, ...(await (hooks[name] as Hook)(request)) } };
   };
-  test = await startTestMachine({ declarations: builtinResources, plugins: "those of a server", webhooks: { call } });
+  test = await startTestAssembly({ declarations: builtinResources, plugins: "those of a server", webhooks: { call } });
   front = new TestFront(test);
   await front.request("POST", "/api/v1/namespaces", { body: { metadata: { name: "default", labels: { team: "a" } } } });
   await test.caughtUp();

@@ -1,7 +1,7 @@
 // Which flow a request belongs to. Pure. Source: k8s.io/apiserver pkg/util/flowcontrol/rule.go.
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
 import type { AuthorizerAttributes, KubeObject, UserInfo } from "../../auth/ports.js";
-import { parseAccountUser } from "../../auth/service-account-names.js";
+import { parseAccountUser } from "../../auth/service-accounts/names.js";
 
 export type FlowSchema = KubeObject & flowcontrolv1.FlowSchema;
 

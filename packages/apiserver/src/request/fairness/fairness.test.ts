@@ -5,8 +5,8 @@ import { Registry } from "prom-client";
 import type { AuthorizerAttributes, KubeObject } from "../../auth/ports.js";
 import { flowControlHook } from "../../bootstrap/flow-control-objects.js";
 import { MemoryReader } from "../../testing/memory-reader.js";
+import { startTestAssembly } from "../../testing/test-assembly.js";
 import { TestFront } from "../../testing/test-front.js";
-import { startTestMachine } from "../../testing/test-machine.js";
 import type { RequestRecord } from "../record.js";
 import { reportDangling } from "./dangling.js";
 import { fairFlowControl } from "./fair-flow-control.js";
@@ -153,7 +153,7 @@ describe("reportDangling()", () => {
 
 describe("flow control of a new cluster", () => {
   it("has schemas and levels that valid objects describe, and says in each answer which were taken", async () => {
-    const test = await startTestMachine({ declarations: builtinResources });
+    const test = await startTestAssembly({ declarations: builtinResources });
     await flowControlHook.run({ reader: test.reader, writer: test.writer, signal });
     await test.caughtUp();
     const control = fairFlowControl({ reader: test.reader, clock: test.clock, seatsMax: 600, waitMsMax: 15_000 });

@@ -1,0 +1,161 @@
+// Everybody who is asked whether a request may be made, in order: the first who has an opinion decides.
+//
+// A1. The order comes from the flags or from a configuration file. That may change while the server runs; one that is wrong changes nothing.
+// Source: k8s.io/apiserver pkg/authorization/union, pkg/kubeapiserver/authorizer.
+import type { Clock, Logger } from "@lenj/base";
+import type { WebhookCaller } from "../../core/webhook.js";
+import { readTextFile } from "../../drivers/files/text-file.js";
+import { watchFile } from "../../drivers/files/watched-file.js";
+import { readTarget } from "../../drivers/outbound/webhook-target.js";
+import type { APIServerOptions } from "../../options.js";
+import { NodeAuthorizer } from "../node/authorizer.js";
+import type { Authorizer, ObjectReader, SubjectRules } from "../ports.js";
+import { joinProblems } from "../problems.js";
+import { RBACAuthorizer } from "../rbac/authorizer.js";
+import { accessWebhook } from "../webhooks/webhooks.js";
+import { type AuthorizerEntry, parseAuthorizationConfiguration } from "./configuration.js";
+
+/** Group system:masters may do everything. Source: PrivilegedGroups authorizer. */
+export const privilegedGroupAuthorizer: Authorizer = {
+  authorize({ user }) {
+    return user.groups.includes("system:masters") ? { decision: "allow", reason: "" } : { decision: "noOpinion", reason: "" };
+  },
+};
+
+export interface AuthorizerTools {
+  readonly reader: ObjectReader;
+  readonly caller: WebhookCaller;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+type AuthorizerOptions = Pick<
+  APIServerOptions,
+  | "authorizationConfig"
+  | "authorizationMode"
+  | "authorizationWebhookConfigFile"
+  | "authorizationWebhookVersion"
+  | "authorizationWebhookCacheAuthorizedTtl"
+  | "authorizationWebhookCacheUnauthorizedTtl"
+>;
+
+export interface AuthorizerParts {
+  readonly authorizer: Authorizer;
+  /** Roles count, so the usual ones have to be there. */
+  readonly hasRoles: boolean;
+  readonly close: () => void;
+}
+
+/** Throws Error that names the file or flag that is wrong. */
+export async function createAuthorizer(options: AuthorizerOptions, tools: AuthorizerTools): Promise<AuthorizerParts> {
+  const { authorizationConfig: file } = options;
+  const text = readTextFile(file);
+  const entries = text === undefined ? entriesOfFlags(options) : readConfiguration(text, file);
+  const builtin = new Map<string, Authorizer & { close(): void }>();
+  let links = await linksOf(entries, builtin, tools);
+  const stopWatching =
+    text === undefined
+      ? () => {}
+      : watchFile(
+          file,
+          (changed) => {
+            void linksOf(readConfiguration(changed, file), builtin, tools).then(
+              (next) => (links = next),
+              (error: unknown) => tools.logger.error("Cannot use the changed configuration, keeping the former", { file, error }),
+            );
+          },
+          tools.logger,
+        );
+  return {
+    authorizer: unionOf(() => links),
+    hasRoles: entries.some(({ type }) => type === "RBAC"),
+    close: () => {
+      stopWatching();
+      for (const authorizer of builtin.values()) authorizer.close();
+    },
+  };
+}
+
+function readConfiguration(text: string, file: string): readonly AuthorizerEntry[] {
+  try {
+    return parseAuthorizationConfiguration(text);
+  } catch (cause) {
+    throw new Error(`Cannot use ${file}: ${(cause as Error).message}`, { cause });
+  }
+}
+
+function entriesOfFlags(options: AuthorizerOptions): AuthorizerEntry[] {
+  return options.authorizationMode.map((type) => {
+    if (type !== "Webhook") return { type };
+    const webhook = {
+      kubeconfigFile: options.authorizationWebhookConfigFile,
+      version: options.authorizationWebhookVersion as "v1",
+      timeoutMs: 30_000,
+      allowedMs: options.authorizationWebhookCacheAuthorizedTtl,
+      refusedMs: options.authorizationWebhookCacheUnauthorizedTtl,
+      isStrict: false,
+      conditions: [],
+    };
+    return { type, webhook };
+  });
+}
+
+/** `builtin` keeps those that index the cluster's objects: they outlive a change of the order. */
+async function linksOf(
+  entries: readonly AuthorizerEntry[],
+  builtin: Map<string, Authorizer & { close(): void }>,
+  { reader, ...tools }: AuthorizerTools,
+): Promise<readonly Authorizer[]> {
+  const links: Authorizer[] = [privilegedGroupAuthorizer];
+  for (const { type, webhook } of entries) {
+    if (webhook !== undefined) {
+      const { version, kubeconfigFile } = webhook;
+      links.push(accessWebhook({ ...tools, target: await readTarget(kubeconfigFile), version }, webhook));
+    } else if (type === "AlwaysAllow") links.push({ authorize: () => ({ decision: "allow", reason: "" }) });
+    else if (type === "AlwaysDeny") links.push({ authorize: () => ({ decision: "deny", reason: "Everything is forbidden." }) });
+    else if (type === "Node" || type === "RBAC") {
+      const known = builtin.get(type) ?? (type === "Node" ? new NodeAuthorizer(reader) : new RBACAuthorizer(reader));
+      builtin.set(type, known);
+      links.push(known);
+    } else throw new Error(`Unknown --authorization-mode ${JSON.stringify(type)}: must be AlwaysAllow, AlwaysDeny, Node, RBAC or Webhook`);
+  }
+  return links;
+}
+
+function unionOf(links: () => readonly Authorizer[]): Authorizer {
+  return {
+    authorize: async (attributes, signal) => {
+      const reasons: string[] = [];
+      const problems: string[] = [];
+      for (const authorizer of links()) {
+        const result = await authorizer.authorize(attributes, signal);
+        if (result.decision !== "noOpinion") return result;
+        if (result.reason !== "") reasons.push(result.reason);
+        if (result.problem !== undefined) problems.push(result.problem);
+      }
+      return { decision: "noOpinion", reason: reasons.join("\n"), ...(problems.length > 0 && { problem: joinProblems(problems) }) };
+    },
+    rulesFor: (user, namespace) => {
+      const rules = joinRules(links().flatMap((authorizer) => authorizer.rulesFor?.(user, namespace) ?? []));
+      // RBAC lists the rights of system:masters by its cluster-admin binding. They have them without it, too.
+      const isListed = rules.nonResourceRules.some(({ verbs, nonResourceURLs }) => verbs.includes("*") && nonResourceURLs?.includes("*"));
+      if (isListed || !user.groups.includes("system:masters")) return rules;
+      return {
+        resourceRules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
+        nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["*"] }],
+        incomplete: false,
+      };
+    },
+  };
+}
+
+/** What any of the authorizers knows. Without one that knows rules the list is not complete. */
+function joinRules(parts: readonly SubjectRules[]): SubjectRules {
+  const problems = parts.flatMap(({ evaluationError }) => evaluationError ?? []);
+  return {
+    resourceRules: parts.flatMap(({ resourceRules }) => resourceRules),
+    nonResourceRules: parts.flatMap(({ nonResourceRules }) => nonResourceRules),
+    incomplete: parts.length === 0 || parts.some(({ incomplete }) => incomplete),
+    ...(problems.length === 0 ? {} : { evaluationError: joinProblems(problems) }),
+  };
+}

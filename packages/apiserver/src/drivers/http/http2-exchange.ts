@@ -1,0 +1,253 @@
+// One request and answer of HTTP/2.
+//
+// E1. The signal aborts when the client goes away before the answer is complete, or when the time is over.
+import { Readable } from "node:stream";
+import { createGzip } from "node:zlib";
+import { newRequestEntityTooLarge } from "@lenj/apimachinery";
+import { unsentBytesMax, type WebStream } from "@lenj/grpc";
+import type { ClientCertificate, RequestHeaders } from "../../auth/ports.js";
+import type { Exchange, ResponseStream } from "../../rest/exchange.js";
+import { slicesOf } from "./slices.js";
+
+/** Whoever is at the other end of a connection. */
+export interface WebPeer {
+  readonly address: string;
+  readonly certificate: ClientCertificate | undefined;
+}
+
+/** Headers that belong to one connection of HTTP/1.1 and do not exist here. */
+const connectionHeaders = new Set(["connection", "transfer-encoding", "keep-alive", "upgrade"]);
+
+const noListener = (): void => {};
+
+export class WebExchange implements Exchange {
+  readonly path: string;
+  readonly query: URLSearchParams;
+  readonly rawQuery: string;
+  readonly #stream: WebStream;
+  readonly #peer: WebPeer;
+  readonly #abort = new AbortController();
+  readonly #answerFields: [name: string, value: string][] = [];
+  #headerValues: RequestHeaders | undefined;
+  #beforeAnswer: (code: number) => void = noListener;
+  #hasStarted = false;
+  #isGone = false;
+  /** As the signal says it; asking that costs more than sending an event does. */
+  #isAborted = false;
+  #onRoom: (() => void) | undefined;
+
+  constructor(stream: WebStream, peer: WebPeer) {
+    this.#stream = stream;
+    this.#peer = peer;
+    const url = stream.head.path;
+    const mark = url.indexOf("?");
+    this.path = mark < 0 ? url : url.slice(0, mark);
+    this.rawQuery = mark < 0 ? "" : url.slice(mark);
+    this.query = new URLSearchParams(this.rawQuery);
+    stream.onDrain = () => this.#onRoom?.();
+    stream.onClose = (isComplete) => {
+      if (!isComplete) {
+        this.#isGone = true;
+        this.expire(new Error("Client closed the request"));
+      }
+      this.#onRoom?.();
+    };
+  }
+
+  get method(): string {
+    return this.#stream.head.method;
+  }
+
+  get remoteAddress(): string {
+    return this.#peer.address;
+  }
+
+  get clientCertificate(): ClientCertificate | undefined {
+    return this.#peer.certificate;
+  }
+
+  get signal(): AbortSignal {
+    return this.#abort.signal;
+  }
+
+  expire(reason: Error): void {
+    this.#isAborted = true;
+    this.#abort.abort(reason);
+  }
+
+  get isGone(): boolean {
+    return this.#isGone;
+  }
+
+  get hasStarted(): boolean {
+    return this.#hasStarted;
+  }
+
+  header(name: string): string | undefined {
+    const { authority, fields } = this.#stream.head;
+    if (name === ":authority") return authority;
+    let found: string | undefined;
+    for (let at = 0; at < fields.length; at += 2) {
+      if (fields[at] !== name) continue;
+      found = found === undefined ? fields[at + 1] : `${found}, ${fields[at + 1]}`;
+    }
+    return found;
+  }
+
+  headers(): Readonly<Record<string, string | string[] | undefined>> {
+    const all: Record<string, string | string[]> = {};
+    // A cookie may come in parts (RFC 9113, section 8.2.3).
+    for (const [name, values] of this.headerValues) all[name] = values.join(name === "cookie" ? "; " : ", ");
+    return all;
+  }
+
+  get headerValues(): RequestHeaders {
+    this.#headerValues ??= valuesOf(this.#stream.head.fields);
+    return this.#headerValues;
+  }
+
+  readBody(limitBytes: number): Promise<Buffer> {
+    const stream = this.#stream;
+    if ((stream.head.contentLength ?? 0) > limitBytes) return Promise.reject(tooLarge(limitBytes));
+    if (stream.isRemoteClosed) return Promise.resolve(stream.takeBody());
+    return this.#gatherBody(limitBytes);
+  }
+
+  async #gatherBody(limitBytes: number): Promise<Buffer> {
+    const pieces: Buffer[] = [];
+    let sizeBytes = 0;
+    for await (const piece of this.#bodyPieces()) {
+      sizeBytes += piece.length;
+      if (sizeBytes > limitBytes) throw tooLarge(limitBytes);
+      pieces.push(piece);
+    }
+    return pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
+  }
+
+  async *#bodyPieces(): AsyncGenerator<Buffer> {
+    const stream = this.#stream;
+    if (this.header("expect")?.toLowerCase() === "100-continue") stream.continue();
+    stream.awaitBody();
+    for (;;) {
+      this.signal.throwIfAborted();
+      const isLast = stream.isRemoteClosed;
+      const piece = stream.takeBody();
+      if (piece.length > 0) yield piece;
+      if (isLast) return;
+      if (piece.length > 0) continue;
+      await new Promise<void>((resolve) => {
+        stream.onBody = resolve;
+      });
+    }
+  }
+
+  bodyStream(): NodeJS.ReadableStream {
+    return Readable.from(this.#bodyPieces(), { objectMode: false }).on("error", () => {
+      // The client has gone, which the signal tells.
+    });
+  }
+
+  beforeAnswer(listener: (code: number) => void): void {
+    this.#beforeAnswer = listener;
+  }
+
+  setHeader(name: string, value: string | readonly string[]): void {
+    if (this.#hasStarted) return;
+    const known = this.#answerFields.findIndex((field) => field[0] === name);
+    if (known >= 0) this.#answerFields.splice(known, 1);
+    for (const one of typeof value === "string" ? [value] : value) this.#answerFields.push([name, one]);
+  }
+
+  send(code: number, headers: Readonly<Record<string, string>>, body: Uint8Array | readonly Uint8Array[] | string): Promise<void> {
+    if (this.#isGone) return Promise.resolve();
+    const bytes = typeof body === "string" ? Buffer.from(body) : body instanceof Uint8Array ? bufferOf(body) : joined(body);
+    const hasBody = code !== 304 && code !== 204;
+    this.#start(code, hasBody ? { ...headers, "content-length": String(bytes.length) } : headers);
+    if (this.method === "HEAD" || !hasBody) this.#stream.end();
+    else this.#stream.end(bytes);
+    return Promise.resolve();
+  }
+
+  async sendPieces(
+    code: number,
+    headers: Readonly<Record<string, string>>,
+    pieces: Iterable<Uint8Array>,
+    isCompressed: boolean,
+  ): Promise<void> {
+    if (this.#isGone) return;
+    this.#start(code, headers);
+    if (this.method === "HEAD") return this.#stream.end();
+    const slices = slicesOf(pieces, isCompressed ? undefined : unsentBytesMax);
+    const sent = isCompressed ? Readable.from(slices, { objectMode: false }).pipe(createGzip({ level: 1 })) : slices;
+    for await (const slice of sent as AsyncIterable<Uint8Array>) {
+      await this.#write(slice);
+      if (this.#isGone) return;
+    }
+    this.#stream.end();
+  }
+
+  startStream(code: number, headers: Readonly<Record<string, string>>): ResponseStream {
+    this.#start(code, headers);
+    return {
+      write: (chunk) => {
+        if (this.#isAborted) this.signal.throwIfAborted();
+        return this.#write(chunk);
+      },
+      hasRoom: () => !this.#stream.isOver && !this.#stream.needsDrain,
+      end: () => this.#stream.end(),
+      destroy: () => this.abort(),
+    };
+  }
+
+  /** Breaks the answer off. */
+  abort(): void {
+    this.#stream.reset();
+  }
+
+  /** Resolves when there is room for more, or nobody to get it. */
+  #write(chunk: Uint8Array): Promise<void> {
+    if (this.#stream.write(bufferOf(chunk))) return written;
+    return new Promise((resolve) => {
+      this.#onRoom = resolve;
+    });
+  }
+
+  #start(code: number, headers: Readonly<Record<string, string>>): void {
+    this.#beforeAnswer(code);
+    for (const name of Object.keys(headers)) if (!connectionHeaders.has(name)) this.setHeader(name, headers[name] as string);
+    this.setHeader("date", httpDate());
+    this.#hasStarted = true;
+    this.#stream.respond(code, this.#answerFields);
+  }
+}
+
+const written = Promise.resolve();
+
+const tooLarge = (limitBytes: number): Error => newRequestEntityTooLarge(`limit is ${limitBytes}`);
+
+const bufferOf = (bytes: Uint8Array): Buffer =>
+  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+const joined = (pieces: readonly Uint8Array[]): Buffer => (pieces.length === 1 ? bufferOf(pieces[0] as Uint8Array) : Buffer.concat(pieces));
+
+/** Names and values in turn. */
+function valuesOf(fields: readonly string[]): RequestHeaders {
+  const values = new Map<string, string[]>();
+  for (let at = 0; at < fields.length; at += 2) {
+    const [name, value] = [fields[at] as string, fields[at + 1] as string];
+    const known = values.get(name);
+    if (known === undefined) values.set(name, [value]);
+    else known.push(value);
+  }
+  return values;
+}
+
+let dateSecond = 0;
+let dateText = "";
+
+/** The date as HTTP writes it, made once a second. */
+function httpDate(): string {
+  const second = Math.floor(Date.now() / 1_000);
+  if (second !== dateSecond) [dateSecond, dateText] = [second, new Date(second * 1_000).toUTCString()];
+  return dateText;
+}

@@ -1,0 +1,204 @@
+// Passes one request on to another server and its answer back: plain requests, and connections that are upgraded to another protocol.
+//
+// Owns:  the connection to the other server for as long as the request lasts.
+// P1. An upgraded connection is relayed as bytes both ways: WebSocket, SPDY and SPDY in WebSocket look the same from here.
+// P2. When either side ends, the other ends; nothing is kept.
+// Source: k8s.io/apimachinery pkg/util/proxy/upgradeaware.go.
+import { type ClientRequest, request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
+import { request as httpsRequest } from "node:https";
+import type { Readable } from "node:stream";
+import { newServiceUnavailable } from "@lenj/apimachinery";
+import { relayUpgrade as relayConnection } from "@lenj/streaming";
+import { isReadablePage, withRewrittenLinks } from "../../proxy/page-links.js";
+import { rewriteLink } from "../../proxy/proxied-path.js";
+import type { Exchange, UpgradeRequest } from "../../rest/exchange.js";
+
+export interface RelayTarget {
+  readonly scheme: "http" | "https";
+  readonly host: string;
+  readonly port: number;
+  /** With the query. */
+  readonly path: string;
+  readonly tls?:
+    | {
+        readonly cert?: string | undefined;
+        readonly key?: string | undefined;
+        readonly ca?: string | undefined;
+        readonly isVerified: boolean;
+        /** Whom the certificate has to name, where that is not the host. */
+        readonly servername?: string | undefined;
+      }
+    | undefined;
+  readonly connectTimeoutMs: number;
+}
+
+/** Headers about this hop or about who the client is; they do not travel. */
+const hopHeaders = new Set([
+  "connection",
+  "keep-alive",
+  "proxy-authenticate",
+  "proxy-authorization",
+  "te",
+  "trailer",
+  "transfer-encoding",
+  "upgrade",
+  "http2-settings",
+  "authorization",
+  "host",
+]);
+
+export function forwardedHeaders(
+  headers: Readonly<Record<string, string | string[] | undefined>>,
+  remoteAddress: string,
+  isDropped: (name: string) => boolean = () => false,
+): Record<string, string | string[]> {
+  const kept: Record<string, string | string[]> = {};
+  for (const [name, value] of Object.entries(headers)) {
+    if (value === undefined || hopHeaders.has(name) || name.startsWith(":") || name.startsWith("impersonate-") || isDropped(name)) continue;
+    kept[name] = value;
+  }
+  const before = kept["x-forwarded-for"];
+  if (remoteAddress !== "") kept["x-forwarded-for"] = before === undefined ? remoteAddress : `${String(before)}, ${remoteAddress}`;
+  return kept;
+}
+
+export interface RelayOptions {
+  readonly signal: AbortSignal;
+  /** Makes an error of an answer that tells one; without it such an answer is passed on like any other. */
+  readonly refusal?: (code: number, body: string) => Error;
+  /** The answer is a page for people: its links have to lead through this server. The prefix they need. */
+  readonly pagePrefix?: string;
+  /** Headers of the client that do not travel, beside those of the hop. */
+  readonly dropped?: (name: string) => boolean;
+  /** Sent in place of the client's own of these names. */
+  readonly headers?: Readonly<Record<string, string | string[]>>;
+}
+
+/** A request whose answer is passed on as it comes, each piece at once. */
+export async function relayRequest(exchange: Exchange, target: RelayTarget, options: RelayOptions): Promise<void> {
+  const { signal, refusal, pagePrefix } = options;
+  const sent = { ...forwardedHeaders(exchange.headers(), exchange.remoteAddress, options.dropped), ...options.headers };
+  const ownHost = exchange.header("host") ?? exchange.header(":authority");
+  if (pagePrefix !== undefined) {
+    sent["x-forwarded-uri"] = `${pagePrefix}${target.path.replace(/\?.*$/s, "")}`;
+    // Servers that name themselves in links do it as the client knows them.
+    if (ownHost !== undefined) sent["host"] = ownHost;
+  }
+  const request = open(target, { method: exchange.method, headers: sent, signal });
+  exchange.bodyStream().pipe(request);
+  const response = await answered(request, target);
+  if (refusal !== undefined && (response.statusCode ?? 500) >= 400) throw refusal(response.statusCode ?? 500, await readText(response));
+  const headers: Record<string, string> = {};
+  for (const [name, value] of Object.entries(response.headers)) {
+    if (value === undefined || hopHeaders.has(name)) continue;
+    // What pages elsewhere may do with this server's answers is for this server to say.
+    if (pagePrefix !== undefined && name.startsWith("access-control-")) continue;
+    headers[name] = Array.isArray(value) ? value.join(", ") : value;
+  }
+  let body: Readable = response;
+  if (pagePrefix !== undefined) {
+    const page = { prefix: pagePrefix, hosts: [`${target.host}:${target.port}`, target.host, ...(ownHost === undefined ? [] : [ownHost])] };
+    if (headers["location"] !== undefined) headers["location"] = rewriteLink(headers["location"], page);
+    if (exchange.method !== "HEAD" && isReadablePage(response)) {
+      delete headers["content-length"];
+      body = withRewrittenLinks(response, (link) => rewriteLink(link, page));
+    }
+  }
+  const stream = exchange.startStream(response.statusCode ?? 502, headers);
+  try {
+    for await (const chunk of body as AsyncIterable<Buffer | string>)
+      await stream.write(typeof chunk === "string" ? Buffer.from(chunk) : chunk);
+    stream.end();
+  } catch (error) {
+    request.destroy();
+    if (!signal.aborted) stream.destroy();
+    throw error;
+  }
+}
+
+/** A question of this server's own; the answer's body is at most a few megabytes. */
+export async function ask(
+  target: RelayTarget,
+  options: { readonly headers: Record<string, string | string[]>; readonly signal: AbortSignal },
+): Promise<{ readonly code: number; readonly text: string }> {
+  const request = open(target, { method: "GET", ...options });
+  request.end();
+  const response = await answered(request, target);
+  return { code: response.statusCode ?? 500, text: await readText(response, askedBytesMax) };
+}
+
+const askedBytesMax = 8 * 1024 * 1024;
+
+/** Relays an upgrade. Resolves when both sides ended. Rejects with StatusError while the client can still be told. */
+export async function relayUpgrade(client: UpgradeRequest, target: RelayTarget, headers: Record<string, string | string[]>): Promise<void> {
+  const request = open(target, {
+    method: client.request.method ?? "GET",
+    headers: { ...headers, connection: "Upgrade", upgrade: client.request.headers.upgrade ?? "" },
+  });
+  const onAnswer = (response: IncomingMessage): void => client.announce(response.statusCode ?? 502);
+  request.once("upgrade", onAnswer).once("response", onAnswer);
+  try {
+    await relayConnection(client, request);
+  } catch (error) {
+    throw unreachable(target, error as Error);
+  }
+}
+
+/** Error texts are short; more is cut off. */
+const refusalBytesMax = 64 * 1024;
+
+async function readText(response: IncomingMessage, bytesMax = refusalBytesMax): Promise<string> {
+  const chunks: Buffer[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    chunks.push(chunk);
+    sizeBytes += chunk.length;
+    if (sizeBytes > bytesMax) break;
+  }
+  return Buffer.concat(chunks).toString("utf8").slice(0, bytesMax);
+}
+
+function open(
+  target: RelayTarget,
+  options: { method: string; headers: Record<string, string | string[]>; signal?: AbortSignal },
+): ClientRequest {
+  const { tls } = target;
+  const common: RequestOptions = {
+    host: target.host,
+    port: target.port,
+    path: target.path,
+    method: options.method,
+    headers: options.headers,
+    ...(options.signal !== undefined && { signal: options.signal }),
+    agent: false,
+  };
+  const request =
+    target.scheme === "http"
+      ? httpRequest(common)
+      : httpsRequest({
+          ...common,
+          rejectUnauthorized: tls?.isVerified === true,
+          ...(tls?.ca !== undefined && { ca: tls.ca }),
+          ...(tls?.servername !== undefined && { servername: tls.servername }),
+          ...(tls?.cert !== undefined && tls.key !== undefined && { cert: tls.cert, key: tls.key }),
+        });
+  request.on("error", () => {
+    // Reported to whoever awaits the answer.
+  });
+  const onConnect = (): void => clearTimeout(timer);
+  const timer = setTimeout(() => request.destroy(new Error("i/o timeout")), target.connectTimeoutMs);
+  request.once("socket", (socket) => socket.once(target.scheme === "http" ? "connect" : "secureConnect", onConnect));
+  request.once("close", onConnect);
+  return request;
+}
+
+function answered(request: ClientRequest, target: RelayTarget): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    request.once("response", resolve);
+    request.once("error", (error: Error) => reject(unreachable(target, error)));
+  });
+}
+
+function unreachable({ host, port }: RelayTarget, error: Error): Error {
+  return newServiceUnavailable(`error trying to reach service: dial tcp ${host}:${port}: ${error.message}`);
+}

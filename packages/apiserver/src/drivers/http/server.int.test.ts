@@ -1,0 +1,104 @@
+// Both versions of HTTP on one port, by the runtime's own clients.
+import { type ClientHttp2Session, connect } from "node:http2";
+import { request } from "node:https";
+import { createAuthority, issueCertificate, type KeyedCertificate } from "@lenj/component-base/pki";
+import type { Exchange } from "../../rest/exchange.js";
+import { HTTPServer } from "./server.js";
+
+const nowMs = Date.now();
+let authority: KeyedCertificate;
+let client: KeyedCertificate;
+let http: HTTPServer;
+let session: ClientHttp2Session;
+/** Reasons for which requests to /waits ended. */
+const ends: string[] = [];
+
+async function serve(exchange: Exchange): Promise<void> {
+  exchange.beforeAnswer(() => exchange.setHeader("x-user", exchange.clientCertificate?.commonName ?? ""));
+  switch (exchange.path) {
+    case "/read":
+      try {
+        return await exchange.send(200, {}, await exchange.readBody(1_000_000));
+      } catch (error) {
+        return await exchange.send(413, {}, (error as Error).message);
+      }
+    case "/relayed": {
+      const stream = exchange.startStream(200, { "content-type": "text/plain", connection: "close" });
+      for await (const piece of exchange.bodyStream()) await stream.write(piece as Buffer);
+      return stream.end();
+    }
+    case "/long":
+      return exchange.sendPieces?.(
+        200,
+        {},
+        Array.from({ length: 3_000 }, (_, n) => Buffer.alloc(1_000, n)),
+        exchange.query.has("gzip"),
+      );
+    default:
+      await new Promise<void>((resolve) => exchange.signal.addEventListener("abort", () => resolve()));
+      ends.push((exchange.signal.reason as Error).message);
+  }
+}
+
+beforeAll(async () => {
+  authority = await createAuthority({ commonName: "ca", validDays: 1, nowMs });
+  const issue = (commonName: string, usage: "server" | "client"): Promise<KeyedCertificate> =>
+    issueCertificate(authority, { commonName, dnsNames: ["localhost"], usages: [usage], validDays: 1, nowMs });
+  client = await issue("jane", "client");
+  const tls = { ...(await issue("server", "server")), clientCA: authority.cert };
+  http = await HTTPServer.listen({ address: "127.0.0.1", port: 0, tls, onRequest: serve, onUpgrade: (_, socket) => socket.destroy() });
+  session = connect(`https://localhost:${http.port}`, { ca: authority.cert, cert: client.cert, key: client.key });
+});
+afterAll(async () => {
+  session.destroy();
+  await http.close();
+});
+
+async function ask(path: string, body?: Buffer): Promise<{ code: number; headers: Record<string, unknown>; bytes: Buffer }> {
+  const stream = session.request({ ":path": path, ":method": body === undefined ? "GET" : "POST" });
+  const head = new Promise<Record<string, unknown>>((resolve) => stream.once("response", resolve));
+  stream.end(body);
+  const chunks: Buffer[] = [];
+  for await (const chunk of stream) chunks.push(chunk as Buffer);
+  const headers = await head;
+  return { code: Number(headers[":status"]), headers, bytes: Buffer.concat(chunks) };
+}
+
+describe("HTTPServer over HTTP/2", () => {
+  it("knows its client, and gives bodies of any size as a whole and as they come", async () => {
+    const body = Buffer.alloc(900_000, "0123456789");
+    const [read, relayed, none] = [await ask("/read", body), await ask("/relayed", body), await ask("/read")];
+    expect([read.code, read.headers["x-user"], read.headers["content-length"], read.bytes.equals(body)]).toEqual([
+      ...[200, "jane", "900000"],
+      true,
+    ]);
+    expect([relayed.bytes.equals(body), relayed.headers["connection"], none.bytes.length]).toEqual([true, undefined, 0]);
+    expect((await ask("/read", Buffer.alloc(1_000_001))).code).toBe(413);
+  });
+
+  it("sends long answers in pieces, packed where that is wanted", async () => {
+    expect((await ask("/long")).bytes.length).toBe(3_000_000);
+    const packed = await ask("/long?gzip");
+    expect([packed.bytes.subarray(0, 2), packed.bytes.length < 100_000]).toEqual([Buffer.from([0x1f, 0x8b]), true]);
+  });
+
+  it("tells a request that its client has gone", async () => {
+    const stream = session.request({ ":path": "/waits" });
+    stream.on("error", () => {});
+    await ask("/read");
+    stream.close(8);
+    while (ends.length === 0) await ask("/read");
+    expect(ends).toEqual(["Client closed the request"]);
+  });
+});
+
+it("serves HTTP/1.1 at the same port", async () => {
+  const text = await new Promise<string>((resolve, reject) => {
+    const options = { host: "localhost", port: http.port, path: "/read", method: "POST", ca: authority.cert, agent: false };
+    const sent = request(options, (response) => {
+      response.setEncoding("utf8").once("data", (chunk: string) => resolve(`${response.httpVersion} ${chunk}`));
+    });
+    sent.once("error", reject).end("hello");
+  });
+  expect(text).toBe("1.1 hello");
+});

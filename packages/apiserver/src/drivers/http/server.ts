@@ -1,0 +1,125 @@
+// The HTTPS listener: HTTP/2 and HTTP/1.1 on one port, client certificates asked for but not demanded.
+//
+// Owns:  the listening socket and its connections.
+// Not:   what requests mean (see request/pipeline.ts), upgraded connections (handed to `onUpgrade`).
+import { createServer as createHTTP1Server, type Server as HTTP1Server, type IncomingMessage } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { createServer as createTLSServer, type Server as TLSServer, type TLSSocket } from "node:tls";
+import { type Logger, silentLogger } from "@lenj/base";
+import { createWebDriver, type WebDriver } from "@lenj/grpc";
+import type { Exchange } from "../../rest/exchange.js";
+import { certificateOf } from "../client-certificate.js";
+import { HTTPExchange } from "./http1-exchange.js";
+import { WebExchange } from "./http2-exchange.js";
+
+/** Watches of one client share a connection; client-go opens dozens. */
+const concurrentStreamsMax = 1_000;
+/** After so long without a sign, the system asks whether a client is still there. Source: Go's net.ListenConfig. */
+const keepAliveMs = 15_000;
+/** HTTP/1.1 between two requests. Longer than clients keep a connection for their next one. */
+const idleMsMax = 120_000;
+
+export interface HTTPServerOptions {
+  readonly address: string;
+  /** 0 picks a free port. */
+  readonly port: number;
+  readonly tls: { readonly cert: string; readonly key: string; readonly clientCA: string | undefined };
+  readonly onRequest: (exchange: Exchange) => Promise<void>;
+  readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+  /** Hears of connections that clients broke. Default: nobody does. */
+  readonly logger?: Logger;
+}
+
+/** As upstream: the whole command of `kubectl exec` stands in the URL. */
+const headerBytesMax = 1024 * 1024;
+
+export class HTTPServer {
+  readonly #server: TLSServer;
+  readonly #http1: HTTP1Server;
+  readonly #http2: WebDriver;
+  readonly #sockets = new Set<Socket>();
+  #isStopping = false;
+  #closed: Promise<void> | undefined;
+
+  private constructor({ tls, onRequest, onUpgrade, logger = silentLogger }: HTTPServerOptions) {
+    this.#http2 = createWebDriver({ logger, concurrentStreamsMax });
+    this.#http1 = createHTTP1Server({ keepAliveTimeout: idleMsMax, maxHeaderSize: headerBytesMax }, (request, response) => {
+      const exchange = new HTTPExchange(request, response);
+      // Clients of HTTP/2 are told by GOAWAY.
+      if (this.#isStopping) response.setHeader("connection", "close");
+      onRequest(exchange).catch(() => exchange.abort());
+    });
+    this.#http1.on("upgrade", onUpgrade);
+    this.#http1.setTimeout(0);
+    this.#server = createTLSServer({
+      cert: tls.cert,
+      key: tls.key,
+      minVersion: "TLSv1.2",
+      ALPNProtocols: ["h2", "http/1.1"],
+      ...(tls.clientCA !== undefined && { ca: tls.clientCA, requestCert: true, rejectUnauthorized: false }),
+    });
+    this.#server.on("connection", (socket: Socket) => {
+      this.#sockets.add(socket);
+      socket.once("close", () => this.#sockets.delete(socket));
+      socket.setNoDelay(true);
+      socket.setKeepAlive(true, keepAliveMs);
+    });
+    // A client that breaks off its handshake is its own affair.
+    this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
+    this.#server.on("secureConnection", (socket) => this.#onConnection(socket, onRequest));
+  }
+
+  /** Rejects with the listen error (EADDRINUSE, …). */
+  static async listen(options: HTTPServerOptions): Promise<HTTPServer> {
+    const http = new HTTPServer(options);
+    const server = http.#server;
+    await new Promise<void>((resolve, reject) => {
+      server.once("error", reject);
+      server.listen(options.port, options.address, () => {
+        server.off("error", reject);
+        resolve();
+      });
+    });
+    return http;
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** New connections use this from now on. */
+  replaceCertificate(tls: { cert: string; key: string; clientCA: string | undefined }): void {
+    this.#server.setSecureContext({ cert: tls.cert, key: tls.key, ...(tls.clientCA !== undefined && { ca: tls.clientCA }) });
+  }
+
+  /** Stops accepting, and has clients look for another connection; requests in work may finish. */
+  stopAccepting(): void {
+    this.#isStopping = true;
+    this.#server.close();
+    this.#http1.closeIdleConnections();
+    void this.#http2.drain();
+  }
+
+  /** Ends every connection. */
+  close(): Promise<void> {
+    this.#closed ??= new Promise((resolve) => {
+      this.stopAccepting();
+      this.#http2.close();
+      for (const socket of this.#sockets) socket.destroy();
+      // What was open is gone; the listener itself needs no wait.
+      resolve();
+    });
+    return this.#closed;
+  }
+
+  #onConnection(socket: TLSSocket, onRequest: HTTPServerOptions["onRequest"]): void {
+    if (socket.alpnProtocol !== "h2") {
+      this.#http1.emit("connection", socket);
+      return;
+    }
+    const peer = { address: socket.remoteAddress ?? "", certificate: certificateOf(socket) };
+    const commonName = peer.certificate?.verified === true ? peer.certificate.commonName : undefined;
+    this.#http2.accept(socket, { address: peer.address, commonName }, (stream) => onRequest(new WebExchange(stream, peer)));
+  }
+}

@@ -1,0 +1,54 @@
+import { createServer, type Server } from "node:https";
+import type { AddressInfo } from "node:net";
+import { createSelfSigned } from "@lenj/component-base/pki";
+import type { ObjectReader } from "../../auth/ports.js";
+import { WebhookClient } from "./webhook-client.js";
+
+let server: Server;
+let url: string;
+let caBundle: string;
+const client = new WebhookClient({ get: () => undefined } as unknown as ObjectReader);
+
+beforeAll(async () => {
+  const { cert, key } = await createSelfSigned({ organization: "lenj-test", hosts: ["127.0.0.1"], validDays: 1, nowMs: Date.now() });
+  caBundle = Buffer.from(cert).toString("base64");
+  server = createServer({ cert, key }, (request, response) => {
+    const chunks: Buffer[] = [];
+    request.on("data", (chunk: Buffer) => chunks.push(chunk));
+    request.on("end", () => {
+      if (request.url === "/slow") return;
+      response.statusCode = request.url === "/broken" ? 500 : 200;
+      response.end(request.url === "/broken" ? "out of order" : Buffer.concat(chunks));
+    });
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+});
+afterAll(async () => {
+  client.close();
+  server.closeAllConnections();
+  await new Promise((resolve) => server.close(resolve));
+});
+
+describe("WebhookClient", () => {
+  it("posts a body and reads the answer, with long integers exact", async () => {
+    expect(await client.call({ url, caBundle }, { count: 9007199254740993n }, { timeoutMs: 10_000 })).toEqual({ count: 9007199254740993n });
+  });
+
+  it("believes the given authority alone", async () => {
+    await expect(client.call({ url }, {}, { timeoutMs: 10_000 })).rejects.toThrow(/^Post "https:\/\/127\.0\.0\.1:\d+\/": .*certificate/);
+  });
+
+  it("says what a server answered in place of a result", async () => {
+    await expect(client.call({ url: `${url}/broken`, caBundle }, {}, { timeoutMs: 10_000 })).rejects.toThrow("out of order");
+  });
+
+  it("does not wait longer than it was told to", async () => {
+    await expect(client.call({ url: `${url}/slow`, caBundle }, {}, { timeoutMs: 100 })).rejects.toThrow("context deadline exceeded");
+  });
+
+  it("names the service that is not there", async () => {
+    const service = { namespace: "default", name: "converter" };
+    await expect(client.call({ service }, {}, { timeoutMs: 100 })).rejects.toThrow('services "converter" not found');
+  });
+});

@@ -1,0 +1,146 @@
+// Calls webhooks over HTTPS. Services are reached at one of their endpoints: this server needs no route to service addresses.
+//
+// Owns:  the connections, which are kept for the next call.
+// Source: k8s.io/apiserver pkg/util/webhook.
+
+import { Agent, request as httpsRequest } from "node:https";
+import { posix } from "node:path";
+import { newGenericServerResponse } from "@lenj/apimachinery";
+import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
+import type { ClientRequest } from "@lenj/component-base";
+import type { ObjectReader } from "../../auth/ports.js";
+import type { WebhookCaller, WebhookTarget } from "../../core/webhook.js";
+import { endpointOfService } from "../../proxy/service-location.js";
+
+const answerBytesMax = 64 * 1024 * 1024;
+const connectionsPerHostMax = 16;
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+  readonly path: string;
+  /** Whom the certificate has to name. */
+  readonly servername: string;
+  /** For messages. */
+  readonly url: string;
+}
+
+export class WebhookClient implements WebhookCaller {
+  readonly #reader: ObjectReader | undefined;
+  readonly #agent = new Agent({ keepAlive: true, maxSockets: connectionsPerHostMax });
+
+  /** Without a reader it finds URLs, but no services. */
+  constructor(
+    reader?: ObjectReader,
+    private readonly onRequest?: (request: ClientRequest) => void,
+  ) {
+    this.#reader = reader;
+  }
+
+  async call(
+    target: WebhookTarget,
+    body: object | string,
+    options: { timeoutMs: number; signal?: AbortSignal | undefined },
+  ): Promise<unknown> {
+    const address = this.#addressOf(target);
+    const timeout = AbortSignal.timeout(options.timeoutMs);
+    const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
+    const ca = Buffer.from(target.caBundle ?? "", "base64")
+      .toString("utf8")
+      .trim();
+    const startMs = performance.now();
+    const count = (code: number | undefined): void =>
+      this.onRequest?.({ method: "POST", host: new URL(address.url).host, code, seconds: (performance.now() - startMs) / 1_000 });
+    let answer: { code: number; text: string };
+    try {
+      answer = await this.#post(address, typeof body === "string" ? body : stringifyExactJSON(body), {
+        signal,
+        ca: ca === "" ? undefined : ca,
+        target,
+      });
+    } catch (error) {
+      count(undefined);
+      options.signal?.throwIfAborted();
+      const why = timeout.aborted ? "context deadline exceeded" : (error as Error).message;
+      throw new Error(`Post ${JSON.stringify(address.url)}: ${why}`, { cause: error });
+    }
+    const { code, text } = answer;
+    count(code);
+    if (code < 200 || code > 299)
+      throw newGenericServerResponse({
+        code,
+        verb: "POST",
+        resource: { group: "", resource: "" },
+        name: "",
+        serverMessage: text.trim(),
+        retryAfterSeconds: 0,
+        unexpected: true,
+      });
+    return text.trim() === "" ? undefined : parseExactJSON(text);
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+
+  #addressOf({ url, service }: WebhookTarget): Address {
+    if (service !== undefined && this.#reader !== undefined) {
+      const { namespace, name, path = "", port = 443 } = service;
+      const servername = `${name}.${namespace}.svc`;
+      const { host, port: number } = endpointOfService(this.#reader, namespace, name, String(port));
+      const wanted = path === "" || path.startsWith("/") ? path || "/" : `/${path}`;
+      return { host, port: number, path: wanted, servername, url: `https://${servername}:${port}${wanted}` };
+    }
+    const parsed = new URL(url ?? "");
+    // "https://host//path", as envtest has it, is meant as one path; Go's servers send whoever asks for it elsewhere.
+    parsed.pathname = posix.resolve("/", parsed.pathname);
+    const host = parsed.hostname.replace(/^\[|\]$/g, "");
+    return { host, port: Number(parsed.port || 443), path: `${parsed.pathname}${parsed.search}`, servername: host, url: parsed.href };
+  }
+
+  #post(
+    address: Address,
+    body: string,
+    { signal, ca, target }: { signal: AbortSignal; ca: string | undefined; target: WebhookTarget },
+  ): Promise<{ code: number; text: string }> {
+    const { host, port, path, servername } = address;
+    return new Promise((resolve, reject) => {
+      const request = httpsRequest(
+        {
+          host,
+          port,
+          path,
+          signal,
+          agent: this.#agent,
+          method: "POST",
+          // Names of hosts alone are sent along in the handshake; addresses are checked all the same.
+          ...(/^[\d.]+$|:/.test(servername) ? {} : { servername }),
+          // As for upstream, every certificate of a bundle is trusted as it is: envtest names a webhook's own, not who signed it.
+          ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
+          ...target.clientCertificate,
+          headers: {
+            ...(target.bearerToken !== undefined && { authorization: `Bearer ${target.bearerToken}` }),
+            host: `${servername}:${port}`,
+            "content-type": "application/json",
+            accept: "application/json",
+            "content-length": Buffer.byteLength(body),
+            "user-agent": "kube-apiserver-admission",
+          },
+        },
+        (response) => {
+          const chunks: Buffer[] = [];
+          let sizeBytes = 0;
+          response.on("data", (chunk: Buffer) => {
+            chunks.push(chunk);
+            sizeBytes += chunk.length;
+            if (sizeBytes > answerBytesMax) request.destroy(new Error(`the answer is larger than ${answerBytesMax} bytes`));
+          });
+          response.on("end", () => resolve({ code: response.statusCode ?? 500, text: Buffer.concat(chunks).toString("utf8") }));
+          response.on("error", reject);
+        },
+      );
+      request.on("error", reject);
+      request.end(body);
+    });
+  }
+}

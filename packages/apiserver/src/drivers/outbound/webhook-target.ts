@@ -1,0 +1,13 @@
+import { loadKubeconfig } from "@lenj/client";
+import type { WebhookTarget } from "../../core/webhook.js";
+
+/** Where a kubeconfig leads, and what it shows there. */
+export async function readTarget(file: string): Promise<WebhookTarget> {
+  const { server, caData, clientCertificateData: cert, clientKeyData: key, token } = await loadKubeconfig(file);
+  return {
+    url: server,
+    ...(caData !== undefined && { caBundle: Buffer.from(caData).toString("base64") }),
+    ...(cert !== undefined && key !== undefined && { clientCertificate: { cert, key } }),
+    ...(token !== undefined && { bearerToken: token }),
+  };
+}

@@ -1,0 +1,276 @@
+// The storage port on an etcd v3 store. It uses only the standard etcd API, but its transactions differ from kube-apiserver's: writes
+// also record a receipt (guarded-write.ts), and creates compare a `lenj-barrier/` key.
+//
+// Owns:  translation between the port and etcd's messages, the leases of keys that expire.
+// Not:   the client's connections (closed by who made it).
+// Source: k8s.io/apiserver pkg/storage/etcd3.
+import { type Clock, type Logger, silentLogger } from "@lenj/base";
+import { type EtcdClient, EtcdError, isEtcdError, prefixEnd } from "@lenj/etcd-client";
+import type { etcdserverpb, mvccpb } from "@lenj/proto/etcd";
+import { isProgressReliable } from "../../core/progress-support.js";
+import {
+  isStorageError,
+  type ListPage,
+  type ListRange,
+  type ObjectStorage,
+  type StorageCallOptions,
+  type StorageChange,
+  StorageError,
+  type StorageMessage,
+  type StoredRecord,
+  type WriteOutcome,
+} from "../../core/storage.js";
+import { type GuardedWrite, GuardedWriter } from "./guarded-write.js";
+import { RollbackGuard } from "./rollback-guard.js";
+
+/** One lease serves the keys of this window: a lease a key would drown the store. Source: etcd3 lease_manager.go. */
+const leaseReuseMs = 60_000;
+const leaseReuseCountMax = 1_000;
+
+/** Below the prefix of all objects, where no resource lies. */
+const progressKey = "lenj-progress";
+const statusTimeoutMs = 2_000;
+
+export class EtcdStorage implements ObjectStorage {
+  readonly #client: EtcdClient;
+  readonly #clock: Clock;
+  readonly #leases = new Map<number, { id: bigint; untilMs: number; uses: number }>();
+  readonly #endpoints: readonly string[];
+  /** By endpoint, for those whose version is known. */
+  readonly #reliableProgress = new Map<string, boolean>();
+  readonly #writer: GuardedWriter;
+  readonly #rollbacks: RollbackGuard;
+  readonly #logger: Logger;
+  #watchedPrefix = "";
+  #revisionAsked: Promise<number> | undefined;
+
+  /** `endpoints`: the members whose versions decide what may be relied on. Default: whichever answers. */
+  constructor(client: EtcdClient, clock: Clock, endpoints: readonly string[] = [""], logger: Logger = silentLogger, keyRoot = "") {
+    this.#client = client;
+    this.#clock = clock;
+    this.#endpoints = endpoints;
+    this.#writer = new GuardedWriter({ client, clock, keyRoot });
+    this.#rollbacks = new RollbackGuard(logger);
+    this.#logger = logger;
+  }
+
+  async get(key: string, options: StorageCallOptions = {}): Promise<{ record: StoredRecord | undefined; revision: number }> {
+    const response = await this.#range({ key: Buffer.from(key) }, callOptions(options));
+    await this.#rollbacks.relisted(options.signal);
+    const pair = response.kvs[0];
+    return { record: pair === undefined ? undefined : recordOf(pair), revision: response.header?.revision ?? 0 };
+  }
+
+  async list(range: ListRange, options: StorageCallOptions = {}): Promise<ListPage> {
+    const response = await this.#range(
+      {
+        key: Buffer.from(range.startKey ?? range.prefix),
+        rangeEnd: prefixEnd(Buffer.from(range.prefix)),
+        limit: range.limit ?? 0,
+        revision: range.revision ?? 0,
+      },
+      { ...callOptions(options), timeoutMs: 60_000 },
+    );
+    return {
+      records: response.kvs.map(recordOf),
+      revision: range.revision ?? response.header?.revision ?? 0,
+      more: response.more,
+      count: response.count,
+    };
+  }
+
+  create(key: string, value: Uint8Array, options: StorageCallOptions & { ttlSeconds?: number | undefined } = {}): Promise<WriteOutcome> {
+    return this.replace(key, value, 0, options);
+  }
+
+  async replace(
+    key: string,
+    value: Uint8Array,
+    expectedRevision: number,
+    options: StorageCallOptions & { ttlSeconds?: number | undefined } = {},
+  ): Promise<WriteOutcome> {
+    const { ttlSeconds } = options;
+    if (ttlSeconds === undefined) return this.#write({ key, expectedRevision, value, lease: 0n, options });
+    const write = async (): Promise<WriteOutcome> =>
+      this.#write({ key, expectedRevision, value, lease: await this.#leaseFor(ttlSeconds), options });
+    return write().catch((error: unknown) => {
+      if (!isEtcdError(error, "LEASE_NOT_FOUND")) throw error;
+      // A restored store does not have the leases that were granted after its snapshot.
+      this.#leases.clear();
+      return write();
+    });
+  }
+
+  delete(key: string, expectedRevision: number, options: StorageCallOptions = {}): Promise<WriteOutcome> {
+    return this.#write({ key, expectedRevision, value: undefined, lease: 0n, options });
+  }
+
+  async currentRevision({ signal }: StorageCallOptions = {}): Promise<number> {
+    signal?.throwIfAborted();
+    // Whoever asks before the question leaves may share its answer.
+    this.#revisionAsked ??= new Promise<void>((resolve) => setImmediate(resolve)).then(() => {
+      this.#revisionAsked = undefined;
+      return this.#askRevision();
+    });
+    const revision = await this.#revisionAsked;
+    await this.#rollbacks.relisted(signal);
+    signal?.throwIfAborted();
+    return revision;
+  }
+
+  async #askRevision(): Promise<number> {
+    // Any linearizable read tells; a key that does not exist is the cheapest.
+    const response = await this.#range({ key: Buffer.from("\u0000"), countOnly: true });
+    return response.header?.revision ?? 0;
+  }
+
+  async #range(...args: Parameters<EtcdClient["range"]>): Promise<etcdserverpb.RangeResponse> {
+    const sentAt = this.#rollbacks.position;
+    const response = await this.#call(() => this.#client.range(...args));
+    this.#rollbacks.check(sentAt, response.header?.revision ?? 0);
+    return response;
+  }
+
+  async *watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<StorageMessage> {
+    const key = Buffer.from(prefix);
+    this.#watchedPrefix = prefix;
+    void this.#learnVersions(signal);
+    const rollback = this.#rollbacks.startWatch();
+    const startedAt = this.#rollbacks.position;
+    try {
+      for await (const message of this.#client.watch({
+        key,
+        rangeEnd: prefixEnd(key),
+        startRevision: afterRevision + 1,
+        progressNotify: true,
+        signal: AbortSignal.any([signal, rollback]),
+      })) {
+        // Either this member lags or the store was rolled back. A linearizable read tells which.
+        if (message.created && message.revision < this.#rollbacks.position.revision) await this.#askRevision();
+        if (message.progress) {
+          this.#rollbacks.observe(startedAt, message.revision);
+          yield { revision: message.revision, changes: [] };
+          continue;
+        }
+        if (message.events.length === 0) continue;
+        const changes = message.events.map(changeOf);
+        // The header may be ahead of events still to come, so the last event counts.
+        const revision = changes.at(-1)?.revision ?? 0;
+        this.#rollbacks.observe(startedAt, revision);
+        yield { revision, changes };
+      }
+    } catch (error) {
+      if (error === rollback.reason) this.#rollbacks.onReported();
+      throw translate(error);
+    }
+  }
+
+  #isProgressReliable(): boolean {
+    const known = [...this.#reliableProgress.values()];
+    return known.length > 0 && !known.includes(false);
+  }
+
+  requestProgress(): void {
+    if (this.#isProgressReliable()) return this.#client.requestProgress();
+    // An event never overtakes others, so a store whose progress may be early is given one to deliver.
+    const key = Buffer.from(`${this.#watchedPrefix}${progressKey}`);
+    this.#client.put({ key }).catch(() => {
+      // Asked again as long as somebody waits.
+    });
+  }
+
+  /** Members that do not answer now are asked at the next watch. */
+  async #learnVersions(signal: AbortSignal): Promise<void> {
+    const unknown = this.#endpoints.filter((endpoint) => !this.#reliableProgress.has(endpoint));
+    await Promise.all(
+      unknown.map(async (endpoint) => {
+        try {
+          const { version } = await this.#client.status({ ...(endpoint !== "" && { endpoint }), signal, timeoutMs: statusTimeoutMs });
+          this.#reliableProgress.set(endpoint, isProgressReliable(version));
+        } catch {
+          // It is unknown until then.
+        }
+      }),
+    );
+  }
+
+  async #write(write: Omit<GuardedWrite, "key" | "signal"> & { key: string; options: StorageCallOptions }): Promise<WriteOutcome> {
+    const { options, ...rest } = write;
+    await this.#rollbacks.relisted(options.signal);
+    const sentAt = this.#rollbacks.position;
+    const startMs = this.#clock.monotonicMs();
+    try {
+      const outcome = await this.#writer.write({ ...rest, key: Buffer.from(write.key), signal: options.signal });
+      if (!outcome.done) return { done: false, current: outcome.found === undefined ? undefined : recordOf(outcome.found) };
+      this.#rollbacks.check({ ...sentAt, revision: sentAt.revision + 1 }, outcome.revision);
+      return outcome;
+    } catch (cause) {
+      const error = translate(cause);
+      if (isStorageError(error, "UNAVAILABLE") || isStorageError(error, "TIMEOUT")) {
+        const tookMs = Math.round(this.#clock.monotonicMs() - startMs);
+        this.#logger.warn("A write to the store failed", { key: write.key, tookMs, reason: error.message });
+      }
+      throw error;
+    }
+  }
+
+  async #leaseFor(ttlSeconds: number): Promise<bigint> {
+    const nowMs = this.#clock.monotonicMs();
+    const known = this.#leases.get(ttlSeconds);
+    if (known !== undefined && known.untilMs > nowMs && known.uses < leaseReuseCountMax) {
+      known.uses += 1;
+      return known.id;
+    }
+    // What lives shorter than the window must not live longer for being grouped.
+    const isShort = ttlSeconds * 1_000 <= leaseReuseMs;
+    const granted = await this.#call(() => this.#client.leaseGrant({ TTL: isShort ? ttlSeconds : ttlSeconds + leaseReuseMs / 1_000 }));
+    if (isShort) return granted.ID;
+    this.#leases.set(ttlSeconds, { id: granted.ID, untilMs: nowMs + leaseReuseMs, uses: 1 });
+    return granted.ID;
+  }
+
+  async #call<T>(call: () => Promise<T>): Promise<T> {
+    try {
+      return await call();
+    } catch (error) {
+      throw translate(error);
+    }
+  }
+}
+
+function callOptions(options: StorageCallOptions): { signal?: AbortSignal } {
+  return options.signal === undefined ? {} : { signal: options.signal };
+}
+
+function recordOf(pair: mvccpb.KeyValue): StoredRecord {
+  return { key: Buffer.from(pair.key).toString("utf8"), value: pair.value, revision: pair.modRevision };
+}
+
+function changeOf(event: mvccpb.Event): StorageChange {
+  const pair = event.kv as mvccpb.KeyValue;
+  return {
+    type: Number(event.type) === 1 ? "delete" : "put",
+    key: Buffer.from(pair.key).toString("utf8"),
+    value: pair.value,
+    revision: pair.modRevision,
+  };
+}
+
+function translate(error: unknown): unknown {
+  if (!(error instanceof EtcdError)) return error;
+  switch (error.code) {
+    case "COMPACTED":
+      return new StorageError("COMPACTED", error.message, { cause: error });
+    case "FUTURE_REVISION":
+      return new StorageError("FUTURE_REVISION", error.message, { cause: error });
+    case "INVALID_ARGUMENT":
+      return error.message.includes("too large") ? new StorageError("TOO_LARGE", error.message, { cause: error }) : error;
+    case "UNAVAILABLE":
+    case "TIMEOUT":
+    case "NO_SPACE":
+    case "TOO_MANY_REQUESTS":
+      return new StorageError("UNAVAILABLE", error.message, { cause: error });
+    default:
+      return error;
+  }
+}

@@ -1,0 +1,65 @@
+// The store as the server's flags describe it.
+import { randomBytes } from "node:crypto";
+import { builtinResources } from "@lenj/api";
+import type { ComponentContext } from "@lenj/component-base";
+import type { EtcdClient } from "@lenj/etcd-client";
+import type { ObjectStorage } from "../../core/storage.js";
+import { type EncryptionRule, type KeyServiceSettings, parseEncryptionConfiguration } from "../../encryption/configuration.js";
+import { EncryptedStorage } from "../../encryption/encrypted-storage.js";
+import { GuardedKeys } from "../../encryption/guarded-keys.js";
+import type { APIServerOptions } from "../../options.js";
+import { readTextFile } from "../files/text-file.js";
+import { watchFile } from "../files/watched-file.js";
+import { connectKeyService } from "../outbound/key-service.js";
+import { EtcdStorage } from "./etcd-storage.js";
+
+export interface OpenedStorage {
+  readonly storage: ObjectStorage;
+  close(): void;
+}
+
+export function openStorage(
+  client: EtcdClient,
+  options: APIServerOptions,
+  keyRoot: string,
+  { clock, logger, random }: Pick<ComponentContext, "clock" | "logger" | "random">,
+): OpenedStorage {
+  const plain = new EtcdStorage(client, clock, options.etcdServers, logger, keyRoot);
+  const file = options.encryptionProviderConfig;
+  const text = readTextFile(file);
+  if (text === undefined) return { storage: plain, close: () => {} };
+  const places = new Map(
+    builtinResources.flatMap(({ storage, plural, gvk }) =>
+      storage === undefined ? [] : [[storage.prefix, { group: gvk.group, resource: plural }] as const],
+    ),
+  );
+  // Kept until the end: writes under way may still need a service that the configuration no longer names.
+  const services = new Map<string, GuardedKeys>();
+  const keysOf = (settings: KeyServiceSettings): GuardedKeys => {
+    const id = JSON.stringify(settings);
+    let keys = services.get(id);
+    if (keys === undefined) {
+      const service = connectKeyService(settings, random);
+      keys = new GuardedKeys({ name: settings.name, service, clock, draw: randomBytes, logger });
+      services.set(id, keys);
+    }
+    return keys;
+  };
+  const read = (content: string): readonly EncryptionRule[] => {
+    try {
+      return parseEncryptionConfiguration(content, keysOf);
+    } catch (cause) {
+      throw new Error(`Cannot use ${file}: ${(cause as Error).message}`, { cause });
+    }
+  };
+  const storage = new EncryptedStorage(plain, { rules: read(text), keyRoot, places, draw: randomBytes, logger });
+  const isWatched = options.encryptionProviderConfigAutomaticReload;
+  const stopWatching = isWatched ? watchFile(file, (content) => storage.replaceRules(read(content)), logger) : () => {};
+  return {
+    storage,
+    close: () => {
+      stopWatching();
+      for (const keys of services.values()) keys.close();
+    },
+  };
+}

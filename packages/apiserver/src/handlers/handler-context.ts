@@ -1,0 +1,54 @@
+// The context that every handler receives: the served resources, storage, admission, and the handlers of special resources.
+import { type KubernetesObject, newInternalError } from "@lenj/apimachinery";
+import type { AdmissionChain } from "../admission/chain.js";
+import type { ReviewHandler } from "../auth/ports.js";
+import type { ObjectCodec } from "../core/codec.js";
+import type { RequestInfo } from "../core/request-info.js";
+import type { ObjectStorage } from "../core/storage.js";
+import type { ObjectStore } from "../resources/object-store.js";
+import { type ServedResources, storeOf } from "../resources/served-resources.js";
+import type { Exchange } from "../rest/exchange.js";
+import type { Answer } from "../rest/respond.js";
+import type { Call, HandlerTools, WriteOptions } from "./call.js";
+import type { ManagedFieldsTracker } from "./managed-fields.js";
+
+/** Does something to the object named by the call; returns the document to answer with. */
+export type ActionHandler = (context: HandlerContext, call: Call, body: KubernetesObject, options: WriteOptions) => Promise<object>;
+
+export interface HandlerContext extends HandlerTools {
+  /** What is served now. Requests ask once: their call holds what it found. */
+  readonly resources: () => ServedResources;
+  /** For kinds that belong to no resource, such as Status and DeleteOptions. */
+  readonly codec: ObjectCodec;
+  readonly storage: ObjectStorage;
+  readonly admission: AdmissionChain;
+  readonly managedFields: ManagedFieldsTracker;
+  /** Answers to create-only resources, by `<group>/<resource>[/<subresource>]`. */
+  readonly reviews: ReadonlyMap<string, ReviewHandler>;
+  /** POSTs that act on an object, by `<group>/<resource>/<subresource>`. */
+  readonly actions: ReadonlyMap<string, ActionHandler>;
+  /** Subresources that are passed on to a kubelet, pod or service, by `<group>/<resource>/<subresource>`. */
+  readonly proxies: ReadonlyMap<string, (request: ResourceRequest) => Promise<void>>;
+  /** Resources that are not stored, by `<group>/<resource>`. */
+  readonly computed: ReadonlyMap<string, ComputedSource>;
+}
+
+export function storeOfResource(context: HandlerContext, group: string, name: string): ObjectStore {
+  const resource = context.resources().preferred(group, name);
+  if (resource === undefined) throw newInternalError(new Error(`resource ${name} is not served`));
+  return storeOf(resource);
+}
+
+/** `namespace` and `name` narrow what is needed; "" stands for any. */
+export type ComputedSource = (
+  wanted: { readonly namespace: string; readonly name: string },
+  signal: AbortSignal,
+) => Promise<readonly KubernetesObject[]>;
+
+export interface ResourceRequest {
+  readonly context: HandlerContext;
+  readonly call: Call;
+  readonly request: RequestInfo;
+  readonly exchange: Exchange;
+  readonly answer: Answer;
+}
