@@ -32,6 +32,9 @@ describe("tolerates()", () => {
     [{ key: "k", value: "w" }, false],
     [{ key: "k", operator: "Exists" }, true],
     [{ operator: "Exists" }, true],
+    [{ value: "v" }, true],
+    [{ operator: "Equal", value: "w" }, false],
+    [{ key: "k", operator: "Gt", value: "v" }, false],
     [{ key: "k", operator: "Exists", effect: "NoExecute" }, false],
     [{ key: "j", operator: "Exists" }, false],
   ])("%j: %s", (toleration, expected) => expect(tolerates(toleration, taint)).toBe(expected));

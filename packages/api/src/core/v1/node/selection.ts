@@ -1,6 +1,6 @@
 // Matching a pod's node selector and node affinity terms against nodes, and tolerations against taints: one rule for the scheduler,
 // the kubelet that admits the pod, and the DaemonSets that choose their nodes. Upstream: component-helpers scheduling/corev1.
-import type { corev1 } from "@lenj/proto/k8s";
+import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 
 export interface SelectableNode {
   readonly name: string;
@@ -46,11 +46,15 @@ export function matchesRequiredAffinity(spec: Pick<corev1.PodSpec, "nodeSelector
   return required === undefined || (required.nodeSelectorTerms ?? []).some((term) => matchesNodeSelectorTerm(term, node));
 }
 
-export function tolerates(toleration: corev1.Toleration, taint: corev1.Taint): boolean {
+/** An empty key or effect matches every taint. Lt and Gt never match: their feature gate is off. Source: Toleration.ToleratesTaint. */
+export function tolerates(
+  toleration: corev1.Toleration | resourcev1.DeviceToleration,
+  taint: corev1.Taint | resourcev1.DeviceTaint,
+): boolean {
   if (toleration.effect && toleration.effect !== taint.effect) return false;
   if (toleration.key && toleration.key !== taint.key) return false;
-  if (!toleration.key && toleration.operator !== "Exists") return false;
-  return toleration.operator === "Exists" || (toleration.value ?? "") === (taint.value ?? "");
+  const operator = toleration.operator || "Equal";
+  return operator === "Exists" || (operator === "Equal" && (toleration.value ?? "") === (taint.value ?? ""));
 }
 
 /** The first taint of the given effects that nothing tolerates. */
