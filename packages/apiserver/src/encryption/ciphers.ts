@@ -1,6 +1,6 @@
 // How values are encrypted at rest, in upstream's forms. Source: k8s.io/apiserver pkg/storage/value/encrypt.
 import { createCipheriv, createDecipheriv } from "node:crypto";
-import { openBox, sealBox } from "./secretbox.js";
+import { xsalsa20poly1305 } from "@noble/ciphers/salsa";
 
 export type DrawBytes = (size: number) => Uint8Array;
 
@@ -62,12 +62,8 @@ export const ciphers: Readonly<Record<CipherName, (key: Uint8Array) => Cipher>> 
   secretbox: (key) => ({
     seal: (value, _context, draw) => {
       const nonce = draw(24);
-      return Buffer.concat([nonce, sealBox(value, nonce, key)]);
+      return Buffer.concat([nonce, xsalsa20poly1305(key, nonce).encrypt(value)]);
     },
-    open: (sealed) => {
-      const value = openBox(sealed.subarray(24), sealed.subarray(0, 24), key);
-      if (value === undefined) throw new Error("the box was made with another key");
-      return value;
-    },
+    open: (sealed) => Buffer.from(xsalsa20poly1305(key, sealed.subarray(0, 24)).decrypt(sealed.subarray(24))),
   }),
 };
