@@ -1,10 +1,11 @@
 import { generateKeyPairSync } from "node:crypto";
 import { SeededRandom } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
+import { signJWT } from "@lenj/component-base/jwt";
 import { MemoryReader } from "../../testing/memory-reader.js";
 import type { AuthenticationResult, KubeObject } from "../ports.js";
 import { ServiceAccountAuthenticator } from "./authenticator.js";
-import { readTokenKeys, signToken, type TokenKeys } from "./token-keys.js";
+import { readTokenKeys, type TokenKeys } from "./token-keys.js";
 import { tokenRequestHandler } from "./token-requests.js";
 
 const core = (resource: string): { group: string; resource: string } => ({ group: "", resource });
@@ -207,7 +208,7 @@ describe("bound tokens", () => {
     const sign = (iss: string, own: TokenKeys = keys): string => {
       const exp = Date.UTC(2026, 0, 1) / 1_000 + 60;
       const account = { namespace: "ns", serviceaccount: { name: "sa", uid: "sa-uid" } };
-      return signToken(own.signing as NonNullable<TokenKeys["signing"]>, { iss, aud: ["https://issuer"], exp, "kubernetes.io": account });
+      return signJWT(own.signing as NonNullable<TokenKeys["signing"]>, { iss, aud: ["https://issuer"], exp, "kubernetes.io": account });
     };
     expect((await check(sign("https://former"))).outcome).toBe("authenticated");
     expect((await check(sign("https://stranger"))).outcome).toBe("none");
@@ -228,7 +229,7 @@ describe("tokens kept in secrets", () => {
     "kubernetes.io/serviceaccount/service-account.name": "sa",
     "kubernetes.io/serviceaccount/service-account.uid": "sa-uid",
   };
-  const sign = (changed: object = {}): string => signToken(keys.signing as NonNullable<TokenKeys["signing"]>, { ...claims, ...changed });
+  const sign = (changed: object = {}): string => signJWT(keys.signing as NonNullable<TokenKeys["signing"]>, { ...claims, ...changed });
   const secret = (token: string, metadata: object = {}): KubeObject =>
     ({
       metadata: { namespace: "ns", name: "legacy", ...metadata },

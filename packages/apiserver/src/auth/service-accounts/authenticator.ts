@@ -5,9 +5,10 @@
 // T3. Nothing is called gone on the word of the cache alone: a pod may be younger than what the cache has.
 // Source: pkg/serviceaccount (jwt.go, claims.go, legacy.go); KEP-1205, KEP-4193.
 import type { Clock } from "@lenj/base";
+import { verifyJWT } from "@lenj/component-base/jwt";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { AuthenticationResult, Authenticator, Credentials, KubeObject, ObjectReader, UserInfo } from "../ports.js";
-import { type Claims, openToken, type TokenKeys, type TokenSettings } from "./token-keys.js";
+import type { Claims, TokenKeys, TokenSettings } from "./token-keys.js";
 
 type Secret = KubeObject & corev1.Secret;
 interface Reference {
@@ -40,7 +41,7 @@ export class ServiceAccountAuthenticator implements Authenticator {
   }
 
   async check(token: string | undefined, audiences: readonly string[], signal: AbortSignal): Promise<AuthenticationResult> {
-    const claims = token === undefined ? undefined : openToken(this.keys, token);
+    const claims = token === undefined ? undefined : (verifyJWT(this.keys.verifying, token) as Claims | undefined);
     if (token === undefined || claims === undefined) return { outcome: "none" };
     try {
       if (claims.iss === legacyIssuer) return { outcome: "authenticated", user: await this.#checkLegacy(token, claims, signal) };

@@ -1,9 +1,10 @@
 // Answers requests for tokens of service accounts. Source: pkg/registry/core/serviceaccount/storage/token.go, pkg/serviceaccount/claims.go.
 import { field, generateUID, newBadRequest, newConflict, newInternalError, newInvalid, newNotFound } from "@lenj/apimachinery";
 import type { Clock, Random } from "@lenj/base";
+import { signJWT } from "@lenj/component-base/jwt";
 import type { authenticationv1, corev1 } from "@lenj/proto/k8s";
 import type { KubeObject, ObjectReader, ReviewHandler } from "../ports.js";
-import { signToken, type TokenKeys, type TokenSettings } from "./token-keys.js";
+import type { TokenKeys, TokenSettings } from "./token-keys.js";
 
 const shortestSeconds = 600;
 const longestSeconds = 2 ** 32;
@@ -52,7 +53,7 @@ export function tokenRequestHandler(
       name: nodeName,
       uid: reader.get({ group: "", resource: "nodes" }, undefined, nodeName)?.metadata?.uid ?? "",
     };
-    const token = signToken(keys.signing, {
+    const token = signJWT(keys.signing, {
       aud: audiences,
       exp: expires,
       iat: nowSeconds,
