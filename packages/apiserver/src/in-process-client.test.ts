@@ -1,7 +1,7 @@
 import { type ApiError, isConflict, isForbidden, isInvalid, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { createInProcessClient } from "./in-process-client.js";
-import { startTestAssembly, TestFront, type TestAssembly } from "./testing/index.js";
+import { startTestAssembly, type TestAssembly, TestFront } from "./testing/index.js";
 
 const configMap = (name: string, data: Record<string, string>): corev1.ConfigMap => ({
   apiVersion: "v1",
@@ -18,7 +18,7 @@ describe("a client in the api-server's own process", () => {
   afterEach(() => test.close());
 
   const clientOf = (front = new TestFront(test)) =>
-    createInProcessClient({ handlerContext: test.handlerContext, pipeline: front.pipeline }, { name: "someone" });
+    createInProcessClient({ machine: test.handlerContext, pipeline: front.pipeline }, { name: "someone" });
 
   it("creates, reads, changes, lists and deletes objects of its own", async () => {
     const client = clientOf();

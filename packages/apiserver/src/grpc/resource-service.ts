@@ -21,13 +21,13 @@ import {
 import { emptyListOptions, type ListOptions } from "../core/list-options.js";
 import type { WatchItem } from "../core/watch-cache.js";
 import { actOn } from "../handlers/act.js";
-import { type Call, groupResourceOf, type WriteOptions } from "../handlers/call.js";
+import { type Call, groupResourceOf, type PatchType, type WriteOptions } from "../handlers/call.js";
 import { createObject } from "../handlers/create.js";
 import { deleteCollection, deleteObject } from "../handlers/delete.js";
 import { getObject } from "../handlers/get.js";
 import type { HandlerContext } from "../handlers/handler-context.js";
 import { listObjects } from "../handlers/list.js";
-import { type PatchType, parsePatch, patchObject } from "../handlers/patch.js";
+import { parsePatch, patchObject } from "../handlers/patch.js";
 import { getScale, patchScale, updateScale } from "../handlers/scale.js";
 import { replaceObject } from "../handlers/update.js";
 import { watchObjects } from "../handlers/watch.js";

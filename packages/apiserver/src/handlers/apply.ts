@@ -10,10 +10,10 @@ import {
 } from "@lenj/apimachinery";
 import { isSchemaError } from "@lenj/apimachinery/schema";
 import { apiVersionOf, checkName } from "./body.js";
+import type { PatchRequest } from "./call.js";
 import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
 import { createObject } from "./create.js";
 import type { HandlerContext } from "./handler-context.js";
-import type { PatchRequest } from "./patch.js";
 import { type UpdateResult, updateObject } from "./update.js";
 
 export async function applyObject(context: HandlerContext, call: Call, request: PatchRequest): Promise<UpdateResult> {

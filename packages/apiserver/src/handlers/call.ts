@@ -1,6 +1,6 @@
 // One request on its way through the handlers, whichever front it came through.
 
-import type { GroupResource, RequestContext, Verb } from "@lenj/apimachinery";
+import type { GroupResource, JSONValue, RequestContext, Verb } from "@lenj/apimachinery";
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { AuditNotes } from "../audit/notes.js";
 import type { UserInfo } from "../auth/ports.js";
@@ -79,4 +79,18 @@ export function contextOf(call: Call, tools: HandlerTools, dryRun: boolean): Req
     name: call.name,
     dryRun,
   };
+}
+
+export type PatchType = "json" | "merge" | "strategic" | "apply";
+
+export interface PatchRequest {
+  readonly type: PatchType;
+  /** The document, parsed. */
+  readonly patch: JSONValue;
+  /** As it came, for messages. */
+  readonly text: string;
+  /** What a strict decoder minds of a configuration to apply: keys that are there twice. */
+  readonly strictProblems?: readonly string[];
+  readonly force: boolean;
+  readonly options: WriteOptions;
 }

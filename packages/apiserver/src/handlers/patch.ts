@@ -18,23 +18,9 @@ import {
 import { findDuplicateKeys, parseExactJSON } from "@lenj/apimachinery/schema";
 import { applyObject } from "./apply.js";
 import { apiVersionOf, normalizePatched } from "./body.js";
-import type { Call, WriteOptions } from "./call.js";
+import type { Call, PatchRequest } from "./call.js";
 import type { HandlerContext } from "./handler-context.js";
 import { type UpdateResult, updateObject } from "./update.js";
-
-export type PatchType = "json" | "merge" | "strategic" | "apply";
-
-export interface PatchRequest {
-  readonly type: PatchType;
-  /** The document, parsed. */
-  readonly patch: JSONValue;
-  /** As it came, for messages. */
-  readonly text: string;
-  /** What a strict decoder minds of a configuration to apply: keys that are there twice. */
-  readonly strictProblems?: readonly string[];
-  readonly force: boolean;
-  readonly options: WriteOptions;
-}
 
 /** A JSON, merge or strategic merge patch. Throws StatusError BadRequest. */
 export function parsePatch(text: string): JSONValue {

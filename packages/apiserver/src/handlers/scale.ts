@@ -25,10 +25,10 @@ import type { autoscalingv1 } from "@lenj/proto/k8s";
 import type { CachedObject } from "../core/cached-object.js";
 import { appliedObject, checkedConfig } from "./apply.js";
 import { apiVersionOf, checkName } from "./body.js";
+import type { PatchRequest } from "./call.js";
 import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
 import { getObject } from "./get.js";
 import type { HandlerContext } from "./handler-context.js";
-import type { PatchRequest } from "./patch.js";
 import { updateObject } from "./update.js";
 
 export type Scale = autoscalingv1.Scale;

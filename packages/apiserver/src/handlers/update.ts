@@ -136,7 +136,7 @@ async function prepareUpdate(
   const extension = subresource === undefined ? resource.extension : undefined;
   const finish = (await extension?.beginUpdate?.(object, old, call, options.dryRun)) ?? nothingToFinish;
   try {
-    for (const warning of beforeUpdate(declaration, strategy, { object, old, requestContext: contextOf(call, context, options.dryRun) }))
+    for (const warning of beforeUpdate(declaration, strategy, { object, old, context: contextOf(call, context, options.dryRun) }))
       call.warnings.add(warning);
     keepTimesOfNoChange(object, old);
     await admitted.validate();

@@ -4,7 +4,7 @@
 // W2. The same value may be written several times, here and elsewhere: each revision has a state of its own.
 import type { KubernetesObject } from "@lenj/apimachinery";
 import { metadataOf } from "@lenj/apimachinery";
-import type { CachedObject } from "../core/cached-object.js";
+import { CachedObject } from "../core/cached-object.js";
 import { shareFields } from "../core/shared-fields.js";
 
 /** Writes of which the store has not told yet; the oldest are forgotten past it. */

@@ -3,8 +3,9 @@ import { type JSONValue, newBadRequest, newUnsupportedMediaType, queryBoolean } 
 import { findDuplicateKeys, isSchemaError, parseExactJSON } from "@lenj/apimachinery/schema";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { mediaTypeOf } from "../core/media-type.js";
+import type { PatchRequest, PatchType } from "../handlers/call.js";
 import type { ResourceRequest } from "../handlers/handler-context.js";
-import { type PatchRequest, type PatchType, parsePatch, patchObject } from "../handlers/patch.js";
+import { parsePatch, patchObject } from "../handlers/patch.js";
 import { checkWriteOptions, rawWriteOptions } from "../handlers/write-options.js";
 import type { Exchange } from "./exchange.js";
 import { bodyLimitBytes } from "./request-body.js";

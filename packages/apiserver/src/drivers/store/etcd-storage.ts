@@ -1,5 +1,5 @@
-// The storage port on an etcd v3 store. It uses only the standard etcd API, but its transactions differ from kube-apiserver's: writes
-// also record a receipt (guarded-write.ts), and creates compare a `lenj-barrier/` key.
+// The storage port on an etcd v3 store. It uses only the standard etcd API, but its transactions differ from kube-apiserver's: a
+// conditional write also compares and updates a receipt key (guarded-write.ts).
 //
 // Owns:  translation between the port and etcd's messages, the leases of keys that expire.
 // Not:   the client's connections (closed by who made it).

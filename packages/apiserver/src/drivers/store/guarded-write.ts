@@ -9,7 +9,7 @@
 // Upstream has no counterpart: it reports every lost response as a timeout.
 import { type Clock, delay } from "@lenj/base";
 import { type EtcdClient, EtcdError, type EtcdErrorCode, isEtcdError } from "@lenj/etcd-client";
-import type { etcdserverpb, mvccpb } from "@lenj/proto/etcd";
+import { etcdserverpb, type mvccpb } from "@lenj/proto/etcd";
 import { StorageError } from "../../core/storage.js";
 import { type Receipt, WriteReceipts } from "./write-receipts.js";
 
@@ -197,8 +197,8 @@ function foundIn({ responses }: etcdserverpb.TxnResponse): mvccpb.KeyValue | und
 }
 
 const isAt = (key: Buffer, revision: number): Comparison => ({
-  result: 0 as etcdserverpb.Compare_CompareResult,
-  target: 2 as etcdserverpb.Compare_CompareTarget,
+  result: etcdserverpb.Compare_CompareResult.EQUAL,
+  target: etcdserverpb.Compare_CompareTarget.MOD,
   key,
   targetUnion: { $case: "modRevision", value: BigInt(revision) },
 });
