@@ -5,7 +5,7 @@
 import type { AddressInfo, Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { Logger } from "@lenj/base";
-import { createLeanDriver, type RpcDriver } from "@lenj/grpc";
+import { createServerDriver, type RpcDriver } from "@lenj/grpc";
 import type { GrpcService } from "../../grpc/service.js";
 import { CallFailure, failureOf } from "../../grpc/service-errors.js";
 import { statusOf } from "../../rest/respond.js";
@@ -42,7 +42,7 @@ export class GrpcServer {
   #closed: Promise<void> | undefined;
 
   private constructor({ tls, services, logger }: GrpcServerOptions) {
-    this.#driver = createLeanDriver({
+    this.#driver = createServerDriver({
       receiveBytesMax: messageBytesMax,
       keepAlive,
       logger,

@@ -1,4 +1,4 @@
-// One request and answer of HTTP/1.1.
+// One request and response of node:http, or of the compatibility API of node:http2.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
@@ -9,6 +9,9 @@ import type { ClientCertificate, RequestHeaders } from "../../auth/ports.js";
 import type { Exchange, ResponseStream } from "../../rest/exchange.js";
 import { certificateOf } from "../client-certificate.js";
 import { slicesOf } from "./slices.js";
+
+/** Headers that describe an HTTP/1.1 connection. HTTP/2 forbids them. */
+export const connectionHeaders: ReadonlySet<string> = new Set(["connection", "transfer-encoding", "keep-alive", "upgrade"]);
 
 export class HTTPExchange implements Exchange {
   readonly method: string;
@@ -173,7 +176,9 @@ export class HTTPExchange implements Exchange {
 
   #start(code: number, headers: Readonly<Record<string, string>>): void {
     this.#beforeAnswer?.(code);
-    this.#response.writeHead(code, headers);
+    const isHTTP2 = this.#request.httpVersionMajor >= 2;
+    const sent = isHTTP2 ? Object.fromEntries(Object.entries(headers).filter(([name]) => !connectionHeaders.has(name))) : headers;
+    this.#response.writeHead(code, sent);
   }
 }
 

@@ -7,6 +7,7 @@ import { newRequestEntityTooLarge } from "@lenj/apimachinery";
 import { unsentBytesMax, type WebStream } from "@lenj/grpc";
 import type { ClientCertificate, RequestHeaders } from "../../auth/ports.js";
 import type { Exchange, ResponseStream } from "../../rest/exchange.js";
+import { connectionHeaders } from "./http1-exchange.js";
 import { slicesOf } from "./slices.js";
 
 /** Whoever is at the other end of a connection. */
@@ -14,9 +15,6 @@ export interface WebPeer {
   readonly address: string;
   readonly certificate: ClientCertificate | undefined;
 }
-
-/** Headers that belong to one connection of HTTP/1.1 and do not exist here. */
-const connectionHeaders = new Set(["connection", "transfer-encoding", "keep-alive", "upgrade"]);
 
 const noListener = (): void => {};
 

@@ -2,6 +2,7 @@
 import { type ClientHttp2Session, connect } from "node:http2";
 import { request } from "node:https";
 import { createAuthority, issueCertificate, type KeyedCertificate } from "@lenj/component-base/pki";
+import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import type { Exchange } from "../../rest/exchange.js";
 import { HTTPServer } from "./server.js";
 
@@ -40,20 +41,6 @@ async function serve(exchange: Exchange): Promise<void> {
   }
 }
 
-beforeAll(async () => {
-  authority = await createAuthority({ commonName: "ca", validDays: 1, nowMs });
-  const issue = (commonName: string, usage: "server" | "client"): Promise<KeyedCertificate> =>
-    issueCertificate(authority, { commonName, dnsNames: ["localhost"], usages: [usage], validDays: 1, nowMs });
-  client = await issue("jane", "client");
-  const tls = { ...(await issue("server", "server")), clientCA: authority.cert };
-  http = await HTTPServer.listen({ address: "127.0.0.1", port: 0, tls, onRequest: serve, onUpgrade: (_, socket) => socket.destroy() });
-  session = connect(`https://localhost:${http.port}`, { ca: authority.cert, cert: client.cert, key: client.key });
-});
-afterAll(async () => {
-  session.destroy();
-  await http.close();
-});
-
 async function ask(path: string, body?: Buffer): Promise<{ code: number; headers: Record<string, unknown>; bytes: Buffer }> {
   const stream = session.request({ ":path": path, ":method": body === undefined ? "GET" : "POST" });
   const head = new Promise<Record<string, unknown>>((resolve) => stream.once("response", resolve));
@@ -64,7 +51,24 @@ async function ask(path: string, body?: Buffer): Promise<{ code: number; headers
   return { code: Number(headers[":status"]), headers, bytes: Buffer.concat(chunks) };
 }
 
-describe("HTTPServer over HTTP/2", () => {
+describe.each(["lean", "grpc-js"])("HTTPServer with the %s driver", (driver) => {
+  beforeAll(async () => {
+    process.env[grpcDriverVariable] = driver;
+    ends.length = 0;
+    authority = await createAuthority({ commonName: "ca", validDays: 1, nowMs });
+    const issue = (commonName: string, usage: "server" | "client"): Promise<KeyedCertificate> =>
+      issueCertificate(authority, { commonName, dnsNames: ["localhost"], usages: [usage], validDays: 1, nowMs });
+    client = await issue("jane", "client");
+    const tls = { ...(await issue("server", "server")), clientCA: authority.cert };
+    http = await HTTPServer.listen({ address: "127.0.0.1", port: 0, tls, onRequest: serve, onUpgrade: (_, socket) => socket.destroy() });
+    session = connect(`https://localhost:${http.port}`, { ca: authority.cert, cert: client.cert, key: client.key });
+  });
+  afterAll(async () => {
+    delete process.env[grpcDriverVariable];
+    session.destroy();
+    await http.close();
+  });
+
   it("knows its client, and gives bodies of any size as a whole and as they come", async () => {
     const body = Buffer.alloc(900_000, "0123456789");
     const [read, relayed, none] = [await ask("/read", body), await ask("/relayed", body), await ask("/read")];
@@ -90,15 +94,15 @@ describe("HTTPServer over HTTP/2", () => {
     while (ends.length === 0) await ask("/read");
     expect(ends).toEqual(["Client closed the request"]);
   });
-});
 
-it("serves HTTP/1.1 at the same port", async () => {
-  const text = await new Promise<string>((resolve, reject) => {
-    const options = { host: "localhost", port: http.port, path: "/read", method: "POST", ca: authority.cert, agent: false };
-    const sent = request(options, (response) => {
-      response.setEncoding("utf8").once("data", (chunk: string) => resolve(`${response.httpVersion} ${chunk}`));
+  it("serves HTTP/1.1 at the same port", async () => {
+    const text = await new Promise<string>((resolve, reject) => {
+      const options = { host: "localhost", port: http.port, path: "/read", method: "POST", ca: authority.cert, agent: false };
+      const sent = request(options, (response) => {
+        response.setEncoding("utf8").once("data", (chunk: string) => resolve(`${response.httpVersion} ${chunk}`));
+      });
+      sent.once("error", reject).end("hello");
     });
-    sent.once("error", reject).end("hello");
+    expect(text).toBe("1.1 hello");
   });
-  expect(text).toBe("1.1 hello");
 });

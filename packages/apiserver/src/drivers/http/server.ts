@@ -8,10 +8,12 @@ import type { Duplex } from "node:stream";
 import { createServer as createTLSServer, type Server as TLSServer, type TLSSocket } from "node:tls";
 import { type Logger, silentLogger } from "@lenj/base";
 import { createWebDriver, type WebDriver } from "@lenj/grpc";
+import { chosenGrpcDriver } from "@lenj/grpc/driver-choice";
 import type { Exchange } from "../../rest/exchange.js";
 import { certificateOf } from "../client-certificate.js";
 import { HTTPExchange } from "./http1-exchange.js";
 import { WebExchange } from "./http2-exchange.js";
+import { NodeHTTP2Server } from "./node-http2.js";
 
 /** Watches of one client share a connection; client-go opens dozens. */
 const concurrentStreamsMax = 1_000;
@@ -37,13 +39,16 @@ const headerBytesMax = 1024 * 1024;
 export class HTTPServer {
   readonly #server: TLSServer;
   readonly #http1: HTTP1Server;
-  readonly #http2: WebDriver;
+  readonly #http2: WebDriver | NodeHTTP2Server;
   readonly #sockets = new Set<Socket>();
   #isStopping = false;
   #closed: Promise<void> | undefined;
 
   private constructor({ tls, onRequest, onUpgrade, logger = silentLogger }: HTTPServerOptions) {
-    this.#http2 = createWebDriver({ logger, concurrentStreamsMax });
+    this.#http2 =
+      chosenGrpcDriver() === "grpc-js"
+        ? new NodeHTTP2Server(concurrentStreamsMax, onRequest)
+        : createWebDriver({ logger, concurrentStreamsMax });
     this.#http1 = createHTTP1Server({ keepAliveTimeout: idleMsMax, maxHeaderSize: headerBytesMax }, (request, response) => {
       const exchange = new HTTPExchange(request, response);
       // Clients of HTTP/2 are told by GOAWAY.
@@ -116,6 +121,10 @@ export class HTTPServer {
   #onConnection(socket: TLSSocket, onRequest: HTTPServerOptions["onRequest"]): void {
     if (socket.alpnProtocol !== "h2") {
       this.#http1.emit("connection", socket);
+      return;
+    }
+    if (this.#http2 instanceof NodeHTTP2Server) {
+      this.#http2.accept(socket);
       return;
     }
     const peer = { address: socket.remoteAddress ?? "", certificate: certificateOf(socket) };
