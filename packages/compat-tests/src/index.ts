@@ -1,1 +1,1 @@
-export { type DifferentialOptions, type DifferentialReport, runDifferential } from "./differential/run.js";
+export { type DifferentialOptions, type DifferentialReport, runDifferential } from "./etcd-differential/run.js";

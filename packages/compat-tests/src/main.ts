@@ -2,8 +2,8 @@
 // `npm run differential`: the same requests to Lenj and to etcd, or with --kube-apiserver to kube-apiserver; responses compared.
 import { writeFileSync } from "node:fs";
 import { boolFlag, formatUsage, intFlag, listFlag, parseFlags, stringFlag } from "@lenj/component-base";
-import { runDifferential } from "./differential/run.js";
-import { plain } from "./differential/watch-feed.js";
+import { runDifferential } from "./etcd-differential/run.js";
+import { plain } from "./etcd-differential/watch-feed.js";
 
 // grpc-js takes a stack trace for every call, a tenth of this process's time.
 Error.stackTraceLimit = 0;

@@ -1,9 +1,7 @@
-import { spawnSync } from "node:child_process";
-import { runDifferential } from "./differential/run.js";
+import { describeNeeding } from "@lenj/base/testing";
+import { runDifferential } from "./etcd-differential/run.js";
 
-const hasEtcd = spawnSync("etcd", ["--version"]).status === 0;
-
-(hasEtcd ? describe : describe.skip)("store against Debian's etcd", () => {
+describeNeeding(["etcd"], "store against Debian's etcd", () => {
   it("answers the same random requests with the same fields and error texts", async () => {
     const seed = Number(process.env["LENJ_SEED"] ?? 1);
     const report = await runDifferential({ requests: 3_000, seed, lanes: 1, differencesMax: 0 });
