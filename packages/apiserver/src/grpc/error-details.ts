@@ -3,6 +3,7 @@
 // Source: googleapis google/rpc/status.proto and error_details.proto. Few fields, so they are written by hand.
 // Reflection describes them by proto/grpc/details/error_details.proto.
 import type { Status } from "@lenj/apimachinery";
+import { finish, tag, Writer, wireType } from "@lenj/base/wire";
 
 /** Trailers have to stay small. */
 const causesMax = 20;
@@ -18,32 +19,32 @@ export function encodeErrorDetails(code: number, status: Status): Buffer {
     retryAfterSeconds?: number;
   };
   const about = Object.entries(subject).filter((entry): entry is [string, string] => typeof entry[1] === "string" && entry[1] !== "");
-  const info = [text(1, reason), text(2, "lenj.dev"), ...about.map(([key, value]) => bytes(3, text(1, key), text(2, value)))];
-  const violations = causes
-    .slice(0, causesMax)
-    .map((cause) => bytes(1, text(1, cause.field ?? ""), text(2, cause.message ?? ""), text(3, cause.reason ?? "")));
-  return Buffer.concat([
-    number(1, code),
-    text(2, message),
-    any("ErrorInfo", ...info),
-    ...(violations.length === 0 ? [] : [any("BadRequest", ...violations)]),
-    ...(retryAfterSeconds > 0 ? [any("RetryInfo", bytes(1, number(1, retryAfterSeconds)))] : []),
-  ]);
+  const writer = text(Writer.create().uint32(tag(1, wireType.varint)).int32(code), 2, message);
+  detail(writer, "ErrorInfo", () => {
+    text(text(writer, 1, reason), 2, "lenj.dev");
+    for (const [key, value] of about) nested(writer, 3, () => text(text(writer, 1, key), 2, value));
+  });
+  if (causes.length > 0) {
+    detail(writer, "BadRequest", () => {
+      for (const cause of causes.slice(0, causesMax))
+        nested(writer, 1, () => text(text(text(writer, 1, cause.field), 2, cause.message), 3, cause.reason));
+    });
+  }
+  if (retryAfterSeconds > 0)
+    detail(writer, "RetryInfo", () => nested(writer, 1, () => writer.uint32(tag(1, wireType.varint)).int32(retryAfterSeconds)));
+  return finish(writer);
 }
 
-const any = (type: string, ...parts: Buffer[]): Buffer => bytes(3, text(1, `type.googleapis.com/google.rpc.${type}`), bytes(2, ...parts));
-const text = (field: number, value: string): Buffer => (value === "" ? Buffer.alloc(0) : bytes(field, Buffer.from(value)));
-const number = (field: number, value: number): Buffer => Buffer.concat([varint(field << 3), varint(value)]);
-
-function bytes(field: number, ...parts: Buffer[]): Buffer {
-  const content = Buffer.concat(parts);
-  return Buffer.concat([varint((field << 3) | 2), varint(content.length), content]);
+/** One google.protobuf.Any in `details`. */
+function detail(writer: Writer, type: string, write: () => void): void {
+  nested(writer, 3, () => nested(text(writer, 1, `type.googleapis.com/google.rpc.${type}`), 2, write));
 }
 
-/** Of a value below 2^31. */
-function varint(value: number): Buffer {
-  const out: number[] = [];
-  let rest = value;
-  for (; rest > 0x7f; rest >>>= 7) out.push((rest & 0x7f) | 0x80);
-  return Buffer.from([...out, rest]);
+function nested(writer: Writer, field: number, write: () => void): void {
+  writer.uint32(tag(field, wireType.bytes)).fork();
+  write();
+  writer.ldelim();
 }
+
+const text = (writer: Writer, field: number, value = ""): Writer =>
+  value === "" ? writer : writer.uint32(tag(field, wireType.bytes)).string(value);
