@@ -7,7 +7,7 @@ import type { SchemaRegistry, StructSchema } from "../schema/types.js";
 import { envelopeMagic, isEnvelope } from "./envelope-magic.js";
 import { decodeMessage } from "./protobuf-decode.js";
 import { writeStruct } from "./protobuf-encode.js";
-import { WireReader } from "./wire-reader.js";
+import { readWire, type WireReader } from "./wire-reader.js";
 import { WireWriter } from "./wire-writer.js";
 
 export interface Envelope {
@@ -88,23 +88,26 @@ export function readEnvelope(bytes: Buffer): Envelope {
       `provided data does not appear to be a protobuf message, expected prefix [${[...envelopeMagic].join(" ")}]`,
     );
   }
-  const reader = new WireReader(bytes, envelopeMagic.length);
+  return readWire(bytes.subarray(envelopeMagic.length), readUnknown);
+}
+
+function readUnknown(reader: WireReader): Envelope {
   const found = { apiVersion: "", kind: "", raw: Buffer.alloc(0) as Buffer, contentEncoding: "", contentType: "" };
   while (!reader.done) {
-    const tag = reader.uint32();
+    const tag = reader.size();
     if (tag === 0x0a) {
       const outer = reader.enter();
       while (!reader.done) {
-        const inner = reader.uint32();
+        const inner = reader.size();
         if (inner === 0x0a) found.apiVersion = reader.text();
         else if (inner === 0x12) found.kind = reader.text();
-        else reader.skip(inner & 7);
+        else reader.skipField(inner & 7);
       }
       reader.leave(outer);
     } else if (tag === 0x12) found.raw = reader.raw();
     else if (tag === 0x1a) found.contentEncoding = reader.text();
     else if (tag === 0x22) found.contentType = reader.text();
-    else reader.skip(tag & 7);
+    else reader.skipField(tag & 7);
   }
   return found;
 }

@@ -10,7 +10,7 @@ import { formatDurationNs, formatMicros, formatSeconds } from "../schema/scalar-
 import type { FieldSchema, ListSchema, MapSchema, ScalarSchema, Schema, StructSchema, WireField } from "../schema/types.js";
 import { isZero, setKey, sortedKeys, zeroOf } from "../schema/values.js";
 import { isEnvelope } from "./envelope-magic.js";
-import { malformed, WireReader } from "./wire-reader.js";
+import { malformed, readWire, type WireReader } from "./wire-reader.js";
 
 /** Turns the bytes of an embedded object into its JSON form; called for bytes that carry the envelope. */
 export type EmbeddedDecoder = (bytes: Buffer) => unknown;
@@ -20,8 +20,7 @@ const depthMax = 200;
 
 /** Throws SchemaError MALFORMED_PROTOBUF, and NO_PROTOBUF for types without such an encoding. */
 export function decodeMessage(schema: StructSchema, bytes: Buffer, embedded?: EmbeddedDecoder): Record<string, unknown> {
-  const pass = new MessagePass(new WireReader(bytes), embedded);
-  return pass.struct(schema);
+  return readWire(bytes, (reader) => new MessagePass(reader, embedded).struct(schema));
 }
 
 const numberTables = new WeakMap<StructSchema, readonly (WireField | undefined)[]>();
@@ -60,12 +59,12 @@ class MessagePass {
     const table = byNumber(schema);
     const { reader } = this;
     while (!reader.done) {
-      const tag = reader.uint32();
+      const tag = reader.size();
       const entry = table[tag >>> 3];
       const wireType = tag & 7;
       if (tag >>> 3 === 0) throw malformed(`proto: ${schema.goName}: illegal tag 0 (wire type ${wireType})`);
       if (entry === undefined) {
-        reader.skip(wireType);
+        reader.skipField(wireType);
       } else if (entry.inline !== undefined) {
         this.#expect(wireType, 2, schema, "");
         const outer = reader.enter();
@@ -112,10 +111,10 @@ class MessagePass {
     let key = "";
     let value: unknown;
     while (!reader.done) {
-      const tag = reader.uint32();
+      const tag = reader.size();
       if (tag === 0x0a) key = reader.text();
       else if (tag >>> 3 === 2 && (tag & 7) === wireTypeOf(schema.values)) value = this.#value(schema.values);
-      else reader.skip(tag & 7);
+      else reader.skipField(tag & 7);
     }
     reader.leave(outer);
     setKey(map, key, value === undefined ? zeroOf(schema.values) : value);
@@ -127,9 +126,9 @@ class MessagePass {
       case "string":
         return reader.text();
       case "bool":
-        return reader.int64() !== 0;
+        return reader.number() !== 0;
       case "int32":
-        return reader.int32();
+        return reader.number() | 0;
       case "int64":
         return reader.exactInt64();
       case "double":
@@ -187,8 +186,8 @@ class MessagePass {
     let seconds: number | undefined;
     let nanos = 0;
     this.#each((number) => {
-      if (number === 1) seconds = this.reader.int64();
-      else if (number === 2) nanos = this.reader.int32();
+      if (number === 1) seconds = this.reader.number();
+      else if (number === 2) nanos = this.reader.number() | 0;
       else return false;
       return true;
     });
@@ -201,8 +200,8 @@ class MessagePass {
     let number = 0;
     let text = "";
     this.#each((field) => {
-      if (field === 1) type = this.reader.int64();
-      else if (field === 2) number = this.reader.int32();
+      if (field === 1) type = this.reader.number();
+      else if (field === 2) number = this.reader.number() | 0;
       else if (field === 3) text = this.reader.text();
       else return false;
       return true;
@@ -231,7 +230,7 @@ class MessagePass {
     const schemaNumber = schema.type === "schema-or-bool" ? 2 : 1;
     this.#each((number) => {
       if (number === schemaNumber) single = this.#value(nested);
-      else if (number === 1) allows = this.reader.int64() !== 0;
+      else if (number === 1) allows = this.reader.number() !== 0;
       else if (number === 2) list.push(schema.type === "schema-or-strings" ? this.reader.text() : this.#value(nested));
       else return false;
       return true;
@@ -243,8 +242,8 @@ class MessagePass {
   /** Calls `read` with each field number of the current range; it returns false for fields to skip. */
   #each(read: (number: number) => boolean): void {
     while (!this.reader.done) {
-      const tag = this.reader.uint32();
-      if (!read(tag >>> 3)) this.reader.skip(tag & 7);
+      const tag = this.reader.size();
+      if (!read(tag >>> 3)) this.reader.skipField(tag & 7);
     }
   }
 

@@ -1,160 +1,95 @@
-// Protobuf reading from bytes that a client sent: every length is checked against what is there.
+// protobufjs' Reader, extended with nested ranges and exact 64-bit integers. Every length is checked against the input.
+import { Reader, readBigint, readNumber } from "@lenj/base/wire";
 import { SchemaError } from "../schema/errors.js";
 
-export class WireReader {
-  #at: number;
-  #end: number;
-
-  constructor(
-    readonly bytes: Buffer,
-    start = 0,
-    end: number = bytes.length,
-  ) {
-    this.#at = start;
-    this.#end = end;
-  }
+/** Use through `readWire`, which translates the errors. */
+export class WireReader extends Reader {
+  declare buf: Buffer;
 
   get done(): boolean {
-    return this.#at >= this.#end;
+    return this.pos >= this.len;
   }
 
-  get position(): number {
-    return this.#at;
+  /** A tag or a length. uint32() alone would silently drop the bits above 32. */
+  size(): number {
+    const fifth = this.pos + 4;
+    const value = this.uint32();
+    if (this.pos > fifth && (this.buf[fifth] as number) > 0x0f) throw malformed("proto: integer overflow");
+    return value;
   }
 
-  /** Narrows the reader to the length-delimited value at hand; returns the outer end for `leave`. */
+  /** Narrows the reader to the next length-delimited value. Returns the outer end, for `leave`. */
   enter(): number {
-    const length = this.uint32();
-    const outer = this.#end;
-    if (this.#at + length > outer) throw truncated();
-    this.#end = this.#at + length;
+    const outer = this.len;
+    const length = this.size();
+    if (this.pos + length > outer) throw malformed("unexpected EOF");
+    this.len = this.pos + length;
     return outer;
   }
 
   leave(outer: number): void {
-    this.#at = this.#end;
-    this.#end = outer;
+    this.pos = this.len;
+    this.len = outer;
   }
 
-  /** Field number times eight plus wire type. */
-  uint32(): number {
-    let result = 0;
-    let factor = 1;
-    for (let i = 0; i < 10; i++) {
-      if (this.#at >= this.#end) throw truncated();
-      const byte = this.bytes[this.#at++] as number;
-      result += (byte & 0x7f) * factor;
-      if (byte < 0x80) {
-        if (result > 0xffffffff) throw malformed("proto: integer overflow");
-        return result;
-      }
-      factor *= 0x80;
-    }
-    throw malformed("proto: integer overflow");
-  }
-
-  /** A signed 64-bit number; beyond 2^53 it loses low digits, as JSON numbers do. */
-  int64(): number {
-    let low = 0;
-    let factor = 1;
-    // Seven bytes hold 49 bits and stay exact; longer ones (negative numbers above all) go the slow way.
-    for (let i = 0; i < 7; i++) {
-      if (this.#at + i >= this.#end) throw truncated();
-      const byte = this.bytes[this.#at + i] as number;
-      low += (byte & 0x7f) * factor;
-      if (byte < 0x80) {
-        this.#at += i + 1;
-        return low;
-      }
-      factor *= 0x80;
-    }
-    return Number(this.bigint());
-  }
-
-  /** As int64, with a bigint where a double cannot hold the value. */
+  /** A signed 64-bit integer: a bigint only if a double cannot hold it. */
   exactInt64(): number | bigint {
-    const start = this.#at;
-    const near = this.int64();
-    if (Number.isSafeInteger(near)) return near;
-    this.#at = start;
-    return this.bigint();
+    // Seven bytes hold 49 bits, which a double holds exactly.
+    for (let i = 0; i < 7; i++) if ((this.buf[this.pos + i] as number) < 0x80) return readNumber(this);
+    const value = this.bigint();
+    return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+  }
+
+  /** A signed 64-bit integer. Beyond 2^53 it loses low digits, as JSON numbers do. */
+  number(): number {
+    return Number(this.exactInt64());
   }
 
   bigint(): bigint {
-    let result = 0n;
-    for (let shift = 0n; shift < 70n; shift += 7n) {
-      if (this.#at >= this.#end) throw truncated();
-      const byte = this.bytes[this.#at++] as number;
-      result |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80) return BigInt.asIntN(64, result);
-    }
-    throw malformed("proto: integer overflow");
+    return BigInt.asIntN(64, readBigint(this));
   }
 
-  int32(): number {
-    return this.int64() | 0;
-  }
-
-  double(): number {
-    if (this.#at + 8 > this.#end) throw truncated();
-    const value = this.bytes.readDoubleLE(this.#at);
-    this.#at += 8;
-    return value;
-  }
-
+  /** Unlike protobufjs' string() on a Buffer, this rejects a truncated string. */
   text(): string {
-    const length = this.uint32();
-    const start = this.#at;
-    this.#advance(length);
-    // Short ASCII by hand: the call into native code costs more than the loop.
+    const length = this.size();
+    const { buf, pos: start } = this;
+    const end = this.skip(length).pos;
+    // For short ASCII strings, a loop is faster than the call into native code.
     if (length <= 16) {
       let text = "";
       let i = start;
-      for (; i < this.#at; i++) {
-        const byte = this.bytes[i] as number;
+      for (; i < end; i++) {
+        const byte = buf[i] as number;
         if (byte >= 0x80) break;
         text += String.fromCharCode(byte);
       }
-      if (i === this.#at) return text;
+      if (i === end) return text;
     }
-    return this.bytes.toString("utf8", start, this.#at);
+    return buf.toString("utf8", start, end);
   }
 
   /** A view of the bytes, not a copy. */
   raw(): Buffer {
-    const length = this.uint32();
-    const start = this.#at;
-    this.#advance(length);
-    return this.bytes.subarray(start, this.#at);
+    const length = this.size();
+    return this.buf.subarray(this.pos, this.skip(length).pos);
   }
 
-  skip(wireType: number): void {
-    switch (wireType) {
-      case 0:
-        this.bigint();
-        return;
-      case 1:
-        this.#advance(8);
-        return;
-      case 2:
-        this.#advance(this.uint32());
-        return;
-      case 5:
-        this.#advance(4);
-        return;
-      default:
-        throw malformed(`proto: illegal wireType ${wireType}`);
-    }
-  }
-
-  #advance(length: number): void {
-    if (this.#at + length > this.#end) throw truncated();
-    this.#at += length;
+  skipField(wireType: number): void {
+    if (wireType === 0) this.bigint();
+    else if (wireType === 2) this.skip(this.size());
+    else if (wireType === 1 || wireType === 5) this.skipType(wireType);
+    else throw malformed(`proto: illegal wireType ${wireType}`);
   }
 }
 
-function truncated(): SchemaError {
-  return malformed("unexpected EOF");
+/** Throws SchemaError MALFORMED_PROTOBUF if `read` runs past the end of the input. */
+export function readWire<T>(bytes: Buffer, read: (reader: WireReader) => T): T {
+  try {
+    return read(new WireReader(bytes));
+  } catch (error) {
+    const isTruncated = error instanceof RangeError && /^(index out of range|invalid varint)/.test(error.message);
+    throw isTruncated ? malformed("unexpected EOF") : error;
+  }
 }
 
 export function malformed(message: string): SchemaError {

@@ -45,7 +45,7 @@ function fieldsAt(bytes: Buffer, number: number): Buffer[] {
   while (!reader.done) {
     const tag = reader.uint32();
     if (tag >>> 3 === number && (tag & 7) === 2) found.push(reader.raw());
-    else reader.skip(tag & 7);
+    else reader.skipField(tag & 7);
   }
   return found;
 }
