@@ -9,6 +9,11 @@ const serving = 1;
 const notServing = 2;
 const serviceUnknown = 3;
 
+/** An object, because grpc-js treats a request that decodes to "" as missing. */
+interface HealthRequest {
+  readonly service: string;
+}
+
 const definition = {
   check: {
     path: "/grpc.health.v1.Health/Check",
@@ -32,11 +37,11 @@ export function addHealthService(driver: RpcDriver, names: readonly string[]): (
   let current = serving;
   const watchers = new Map<RpcServerStream<number>, string>();
   const statusOf = (service: string): number => (known.has(service) ? current : serviceUnknown);
-  const check: UnaryHandler<string, number> = (service) => {
+  const check: UnaryHandler<HealthRequest, number> = ({ service }) => {
     if (!known.has(service)) throw new CallFailure(status.NOT_FOUND, "unknown service");
     return statusOf(service);
   };
-  const watch: ServerStreamHandler<string, number> = (service, stream) => {
+  const watch: ServerStreamHandler<HealthRequest, number> = ({ service }, stream) => {
     watchers.set(stream, service);
     stream.onClose = () => watchers.delete(stream);
     stream.write(statusOf(service));
@@ -49,8 +54,8 @@ export function addHealthService(driver: RpcDriver, names: readonly string[]): (
 }
 
 /** Names are short: their length is one byte. */
-function decodeService(bytes: Buffer): string {
-  return bytes.length >= 2 && bytes[0] === 0x0a ? bytes.subarray(2, 2 + (bytes[1] as number)).toString("utf8") : "";
+function decodeService(bytes: Buffer): HealthRequest {
+  return { service: bytes.length >= 2 && bytes[0] === 0x0a ? bytes.toString("utf8", 2, 2 + (bytes[1] as number)) : "" };
 }
 
 function encodeStatus(value: number): Buffer {
