@@ -105,7 +105,9 @@ async function runFiles(title, files, workers, environmentIn = () => ({})) {
   const report = `${directory}/report.json`;
   const env = { ...process.env, ...environmentIn(directory), LENJ_TEST_BUILT: "1", LENJ_E2E_STATE: directory };
   try {
-    await runJest([`--maxWorkers=${workers}`, "--json", `--outputFile=${report}`, "--runTestsByPath", ...files], env);
+    // Without --silent, Jest ends by repeating every path.
+    const settings = [`--maxWorkers=${workers}`, `--silent=${files.length > 1}`];
+    await runJest([...settings, "--json", `--outputFile=${report}`, "--runTestsByPath", ...files], env);
     const reported = existsSync(report) ? JSON.parse(readFileSync(report, "utf8")).testResults : [];
     const missing = { status: "failed", assertionResults: [] };
     return files.map((path) => resultOf(path, reported.find(({ name }) => relative(root, name) === path) ?? missing));
