@@ -20,7 +20,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   "lenj up --node-disk 1Gi": "packages/e2e/src/hardships.e2e.test.ts",
   "lenj press node-1 --disk 950Mi": "packages/e2e/src/hardships.e2e.test.ts",
   "lenj up --ip-families ipv4,ipv6": "packages/e2e/src/two-machines.e2e.test.ts",
-  "lenj power off node-2 --graceful": "packages/kubelet/src/termination.int.test.ts",
+  "lenj power off node-2 --graceful": "packages/kubelet/src/pods/termination.int.test.ts",
   "npm run package": "packages/e2e/src/install.e2e.test.ts",
   "npm install lenj-0.1.0.tgz": "packages/e2e/src/install.e2e.test.ts",
   "export KUBECONFIG=$PWD/state/kubeconfig": "deploy/test.sh",

@@ -11,9 +11,9 @@ import {
   PodSandboxConfig,
   PodSandboxState,
 } from "@lenj/proto/cri";
+import { observeNodeRights } from "./drivers/host/node-facts.js";
 import { ImageStore } from "./drivers/images/image-store.js";
-import { Launcher } from "./drivers/launcher.js";
-import { observeNodeRights } from "./drivers/node-facts.js";
+import { Launcher } from "./drivers/launcher/launcher.js";
 import { busyboxLayer, busyboxPath } from "./testing/busybox-image.js";
 import { type CRIClient, call, connectCRI } from "./testing/cri-client.js";
 import { createTestNode, eventually, startLenjRuntime, type TestNode } from "./testing/node-harness.js";

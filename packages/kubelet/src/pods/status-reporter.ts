@@ -12,8 +12,8 @@ import { type Clock, delay, type Logger } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { kubeletConditionTypes } from "./core/conditions.js";
-import { type EndedContainer, endedContainers } from "./core/ended-containers.js";
 import { podKey, podName, podNamespace, podUID } from "./core/identity.js";
+import { type EndedContainer, endedContainers } from "./core/terminated-containers.js";
 import type { PodStatuses } from "./pod-ports.js";
 
 export interface StatusReporterOptions {

@@ -1,7 +1,7 @@
 // The runtime on a machine: from its flags to its parts at work.
 import { type ComponentContext, type ComponentDefinition, optimiseLate, type RunningComponent, serveHealth } from "@lenj/component-base";
 import { type RuntimeProcessOptions, runtimeFlags, socketPath, validateRuntimeOptions } from "../options.js";
-import { serveCRI } from "./cri-server.js";
+import { serveCRI } from "./cri/server.js";
 import { Runtime } from "./runtime.js";
 import { StreamingServer } from "./streaming/streaming-server.js";
 

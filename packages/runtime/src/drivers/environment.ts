@@ -2,14 +2,14 @@
 import type { Clock, Logger } from "@lenj/base";
 import type { NodeRights } from "../core/process-plan.js";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
-import type { Cgroups } from "./cgroups.js";
-import type { CNINetwork } from "./cni-network.js";
-import type { ExitWatch } from "./exit-watch.js";
+import type { MountPointLayers } from "./containers/mount-point-layers.js";
+import type { Cgroups } from "./host/cgroups.js";
 import type { ImageStore } from "./images/image-store.js";
-import type { Launcher } from "./launcher.js";
-import type { Layout } from "./layout.js";
-import type { MountPointLayers } from "./mount-point-layers.js";
-import type { RecordStore } from "./record-store.js";
+import type { ExitWatch } from "./launcher/exit-watch.js";
+import type { Launcher } from "./launcher/launcher.js";
+import type { CNINetwork } from "./sandboxes/cni-network.js";
+import type { Layout } from "./state/layout.js";
+import type { RecordStore } from "./state/record-store.js";
 
 export type ContainerEventKind = "created" | "started" | "stopped" | "deleted";
 

@@ -11,19 +11,27 @@ import { parseIPv6Range } from "../core/ipv6-range.js";
 import { assembleExec, assembleForward } from "../core/launch/exec-program.js";
 import { planExecProcess } from "../core/process-plan.js";
 import { findByIDPrefix, type SandboxRecord } from "../core/records.js";
-import { Cgroups } from "./cgroups.js";
-import { type CNIFolders, CNINetwork } from "./cni-network.js";
-import { Containers } from "./containers.js";
+import { Containers } from "./containers/containers.js";
+import { MountPointLayers } from "./containers/mount-point-layers.js";
 import type { ContainerEvent, Environment } from "./environment.js";
-import { ExitWatch } from "./exit-watch.js";
+import { Cgroups } from "./host/cgroups.js";
+import { observeNodeRights } from "./host/node-facts.js";
 import { ImageStore } from "./images/image-store.js";
-import { type ForegroundProgram, Launcher } from "./launcher.js";
-import { containerRecords, exitsDirectory, type Layout, launcherDirectory, mountPointLayers, sandboxRecords, shimName } from "./layout.js";
-import { MountPointLayers } from "./mount-point-layers.js";
-import { observeNodeRights } from "./node-facts.js";
-import { ownUsersOf } from "./own-users.js";
-import { containerCodec, RecordStore, sandboxCodec } from "./record-store.js";
-import { Sandboxes } from "./sandboxes.js";
+import { ExitWatch } from "./launcher/exit-watch.js";
+import { type ForegroundProgram, Launcher } from "./launcher/launcher.js";
+import { type CNIFolders, CNINetwork } from "./sandboxes/cni-network.js";
+import { Sandboxes } from "./sandboxes/sandboxes.js";
+import { ownUsersOf } from "./sandboxes/user-namespaces.js";
+import {
+  containerRecords,
+  exitsDirectory,
+  type Layout,
+  launcherDirectory,
+  mountPointLayers,
+  sandboxRecords,
+  shimName,
+} from "./state/layout.js";
+import { containerCodec, RecordStore, sandboxCodec } from "./state/record-store.js";
 
 export interface RuntimeOptions {
   readonly layout: Layout;

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { programOf } from "@lenj/base/programs";
-import { isAnswered } from "../drivers/cri-server.js";
+import { isAnswered } from "../drivers/cri/server.js";
 
 /** Waits until `check` gives something other than undefined or false. Rejects after `timeoutMs`, naming what it waited for. */
 export async function eventually<T>(

@@ -3,7 +3,7 @@
 // Owns:  the instruments; what they count is told by their users, what they show of the present is asked at each scrape.
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
-import type { EndedContainer } from "../../pods/core/ended-containers.js";
+import type { EndedContainer } from "../../pods/core/terminated-containers.js";
 import type { VolumeUsage } from "../../stats/core/usage.js";
 
 export interface PresentState {

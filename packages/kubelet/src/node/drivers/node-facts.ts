@@ -4,7 +4,7 @@ import type { KubeletConfig } from "../../config/config.js";
 import { amountOf } from "../../eviction/core/thresholds.js";
 import { type DNSSettings, parseResolvConf } from "../../pods/core/network/resolv-conf.js";
 import type { NodeFacts } from "../core/node-status.js";
-import { readCapacity, readStorageBytes, readSystemInfo } from "./machine.js";
+import { readCapacity, readStorageBytes, readSystemInfo } from "./host-info.js";
 
 export async function readNodeFacts(config: KubeletConfig): Promise<Omit<NodeFacts, "containerRuntimeVersion" | "kubeletVersion">> {
   const capacity = await readCapacity();

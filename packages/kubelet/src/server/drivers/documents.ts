@@ -8,8 +8,8 @@ import { formatMetrics, type MetricFamily } from "../../stats/core/exposition.js
 import { resourceMetrics } from "../../stats/core/resource-metrics.js";
 import { summary } from "../../stats/core/summary.js";
 import type { NodeUsage, PodUsage, VolumeUsage } from "../../stats/core/usage.js";
-import { sendJSON, sendText } from "./answers.js";
 import { answerNodeLogs } from "./node-logs.js";
+import { sendJSON, sendText } from "./responses.js";
 
 export interface DocumentPorts {
   readonly pods: () => readonly corev1.Pod[];

@@ -17,10 +17,10 @@ import { describeCRIError } from "../../cri/core/errors.js";
 import { latestContainer } from "../../cri/core/runtime-state.js";
 import type { CRIClient } from "../../cri/drivers/cri-client.js";
 import { podNamespace, podUID } from "../../pods/core/identity.js";
-import { sendText } from "./answers.js";
 import type { Gate } from "./caller.js";
 import { answerDocument, type DocumentPorts } from "./documents.js";
 import { answerLogs, type LogHandlerPorts } from "./log-handler.js";
+import { sendText } from "./responses.js";
 import { forwardedPorts, Upgrades } from "./upgrades.js";
 
 export interface KubeletServerPorts extends LogHandlerPorts, DocumentPorts {

@@ -8,7 +8,7 @@ import type { ContainerRecord } from "../../cri/core/runtime-state.js";
 import { chooseLogContainer, parseLogOptions } from "../../logs/core/log-request.js";
 import { readLog } from "../../logs/drivers/log-reader.js";
 import { findPodContainer } from "../../pods/core/containers.js";
-import { sendText } from "./answers.js";
+import { sendText } from "./responses.js";
 
 export interface LogHandlerPorts {
   /** The container of that ID as the runtime was last seen to hold it. */

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { open, readdir, realpath, stat } from "node:fs/promises";
 import type { ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
-import { sendText } from "./answers.js";
+import { sendText } from "./responses.js";
 
 /** `path`: what follows "/logs/", below the folder `root`. Links that lead out of the folder are followed: logs of pods may lie elsewhere; names with ".." are not. */
 export async function answerNodeLogs(root: string, path: string, response: ServerResponse): Promise<void> {

@@ -1,7 +1,7 @@
 // Measures the node itself: its cgroup where it has one, else the machine.
 import { readdir, readFile, statfs } from "node:fs/promises";
 import { availableParallelism } from "node:os";
-import { readCPUUsage, readWorkingSet } from "../../node/drivers/machine.js";
+import { readCPUUsage, readWorkingSet } from "../../node/drivers/host-info.js";
 import type { FileSystemUsage, LinkUsage, NodeUsage } from "../core/usage.js";
 
 export interface NodeUsagePorts {

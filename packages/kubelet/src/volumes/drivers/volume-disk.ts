@@ -13,12 +13,12 @@ import { inlinePlugin } from "../csi/inline-plugin.js";
 import type { ContentSources } from "../payload-sources.js";
 import type { VolumePlace } from "../plugin.js";
 import { fileSystems } from "./file-systems.js";
-import { MemoryFolders } from "./memory-folders.js";
 import { unmountBelow } from "./mounts.js";
 import { contentPlugin } from "./plugins/content.js";
 import { emptyDirPlugin } from "./plugins/empty-dir.js";
 import { hostPathPlugin, prepareHostPath } from "./plugins/host-path.js";
 import { mountSubPath, readVolumeFile } from "./sub-path.js";
+import { MemoryFolders } from "./tmpfs.js";
 
 export function openVolumeDisk(
   rootDirectory: string,

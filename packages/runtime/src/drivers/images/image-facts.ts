@@ -2,7 +2,7 @@
 import { dirname } from "node:path";
 import type { AccountFiles } from "../../core/accounts.js";
 import { cleanPath } from "../../core/mount-plan.js";
-import { readTextInRoot, resolveInRoot } from "../rooted-path.js";
+import { readTextInRoot, resolveInRoot } from "../host/rooted-path.js";
 import type { StoredImage } from "./image-store.js";
 
 /** Of one image; past that all are forgotten. */

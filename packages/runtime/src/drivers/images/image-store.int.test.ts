@@ -14,8 +14,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@lenj/base";
 import { TestRegistry } from "../../testing/test-registry.js";
-import { Launcher } from "../launcher.js";
-import { observeNodeRights } from "../node-facts.js";
+import { observeNodeRights } from "../host/node-facts.js";
+import { Launcher } from "../launcher/launcher.js";
 import { ImageStore } from "./image-store.js";
 
 describe("ImageStore", () => {

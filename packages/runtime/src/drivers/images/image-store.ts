@@ -27,7 +27,7 @@ import type { Descriptor } from "../../core/image-manifest.js";
 import { formatImageReference, formatRepository, type ImageReference, isImageID, parseImageReference } from "../../core/image-reference.js";
 import { assembleFixups } from "../../core/launch/file-fixups.js";
 import type { ImageConfig, NodeRights } from "../../core/process-plan.js";
-import type { Launcher } from "../launcher.js";
+import type { Launcher } from "../launcher/launcher.js";
 import { LayerTree } from "./layer-apply.js";
 import { applyLayer } from "./layer-stream.js";
 import { RegistryClient, type RegistryCredentials, type RegistrySettings, resolveRemoteImage } from "./registry-client.js";

@@ -8,8 +8,8 @@ import { startContainerd } from "../../testing/containerd.js";
 import { createTestNode, type TestNode } from "../../testing/node-harness.js";
 import { type RawEntry, rawTar } from "../../testing/raw-tar.js";
 import { packFiles } from "../../testing/test-registry.js";
-import { Launcher } from "../launcher.js";
-import { observeNodeRights } from "../node-facts.js";
+import { observeNodeRights } from "../host/node-facts.js";
+import { Launcher } from "../launcher/launcher.js";
 import { LayerTree } from "./layer-apply.js";
 
 jest.setTimeout(120_000);

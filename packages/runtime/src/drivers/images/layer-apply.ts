@@ -25,7 +25,7 @@ import {
 import { basename, dirname, join } from "node:path";
 import { type FileFixup, fixupsPerProgram } from "../../core/launch/file-fixups.js";
 import { cleanPath } from "../../core/mount-plan.js";
-import { resolveInRoot } from "../rooted-path.js";
+import { resolveInRoot } from "../host/rooted-path.js";
 import { readTar, type TarEntry } from "./tar-reader.js";
 
 const whiteoutPrefix = ".wh.";

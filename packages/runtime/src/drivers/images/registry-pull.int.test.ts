@@ -7,8 +7,8 @@ import { silentLogger } from "@lenj/base";
 import { parseImageReference } from "../../core/image-reference.js";
 import { makeCertificates } from "../../testing/test-certificates.js";
 import { TestRegistry } from "../../testing/test-registry.js";
-import { Launcher } from "../launcher.js";
-import { observeNodeRights } from "../node-facts.js";
+import { observeNodeRights } from "../host/node-facts.js";
+import { Launcher } from "../launcher/launcher.js";
 import { ImageStore } from "./image-store.js";
 import { hostsFor, RegistryClient } from "./registry-client.js";
 

@@ -8,11 +8,11 @@ import { type CommandStatus, type CommandStreams, exitStatus, failureStatus, rea
 import { closeStdinMessage, encodeResize } from "../../core/launch/relay-steps.js";
 import { exitCodeOf } from "../../core/launch/reports.js";
 import type { SandboxRecord } from "../../core/records.js";
-import { killExec } from "../cri-runtime-service.js";
-import { LaunchError } from "../launcher.js";
-import { pipe } from "../layout.js";
+import { describeExecError } from "../containers/start-errors.js";
+import { killExec } from "../cri/runtime-service.js";
+import { LaunchError } from "../launcher/launcher.js";
 import type { Runtime } from "../runtime.js";
-import { describeExecError } from "../start-errors.js";
+import { pipe } from "../state/layout.js";
 
 /** A client whose input has ended, where the container's stays open, is let go as containerd does; but it hears an answer that comes so soon. */
 const lastAnswerMs = 1_000;

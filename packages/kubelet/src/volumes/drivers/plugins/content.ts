@@ -8,7 +8,7 @@ import { nestedMountPoints } from "../../core/nested-mounts.js";
 import { volumePayload } from "../../core/payload.js";
 import { type ContentSources, payloadSources } from "../../payload-sources.js";
 import type { VolumePlugin } from "../../plugin.js";
-import type { MemoryFolders } from "../memory-folders.js";
+import type { MemoryFolders } from "../tmpfs.js";
 import { shownIn, writeAtomically } from "./atomic-writer.js";
 
 /** `memory`: where files are that must not reach the disk; undefined: they may. */

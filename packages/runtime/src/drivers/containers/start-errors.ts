@@ -1,0 +1,37 @@
+// Messages for processes that could not be started. The phrases that people and tools search for are those of runc and Go's os/exec.
+import { lstatSync } from "node:fs";
+import { resolve } from "node:path";
+import type { ProcessSpec } from "../../core/launch/process-steps.js";
+import { resolveInRoot } from "../host/rooted-path.js";
+import { LaunchError } from "../launcher/launcher.js";
+
+const enoent = 2;
+const enoexec = 8;
+
+/** `spec` is undefined if the start failed before the process was planned. `rootfs` is the unpacked image. */
+export function describeStartError(error: unknown, spec: ProcessSpec | undefined, rootfs: string): string {
+  if (!(error instanceof LaunchError)) return (error as Error).message;
+  const prefix = "unable to start container process";
+  if (spec === undefined || !error.call.startsWith("execve")) return `${prefix}: error during container init: ${error.message}`;
+  // The kernel reports a missing interpreter like a missing executable.
+  const existing =
+    error.errno === enoent ? spec.executables.find((path) => isExecutableIn(rootfs, resolve(spec.workingDirectory, path))) : undefined;
+  if (existing === undefined) return `${prefix}: ${describeExecError(spec.argv[0] ?? "", error)}`;
+  return `${prefix}: exec ${existing}: no such file or directory (the file exists, but its interpreter or dynamic loader is not in the image)`;
+}
+
+/** Describes a failed execve of `command`. */
+export function describeExecError(command: string, error: LaunchError): string {
+  const reason = error.message.slice(error.message.lastIndexOf(": ") + 2);
+  if (error.errno === enoent && !command.includes("/")) return `exec: ${JSON.stringify(command)}: executable file not found in $PATH`;
+  return error.errno === enoexec ? `exec ${command}: ${reason}` : `exec: ${JSON.stringify(command)}: stat ${command}: ${reason}`;
+}
+
+function isExecutableIn(rootfs: string, path: string): boolean {
+  try {
+    const info = lstatSync(resolveInRoot(rootfs, path));
+    return info.isFile() && (info.mode & 0o111) !== 0;
+  } catch {
+    return false;
+  }
+}

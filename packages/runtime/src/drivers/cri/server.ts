@@ -1,0 +1,65 @@
+// The CRI's gRPC server on its unix socket.
+//
+// C1. The socket belongs to whoever listens: one that a killed process left is replaced, one that answers is not.
+import { chmodSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
+import { connect, createServer } from "node:net";
+import { dirname } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createLeanDriver, type RpcService } from "@lenj/grpc";
+import { ImageServiceService, RuntimeServiceService } from "@lenj/proto/cri";
+import type { Runtime } from "../runtime.js";
+import type { StreamingServer } from "../streaming/streaming-server.js";
+import { encodeContainerList, encodeEvent, encodeSandboxList } from "./encoding.js";
+import { statusOf } from "./handlers.js";
+import { createImageService } from "./image-service.js";
+import { createRuntimeService } from "./runtime-service.js";
+
+/** ExecSync may answer two streams of 16 MiB. */
+const messageBytesMax = 64 * 1024 * 1024;
+const drainMsMax = 2_000;
+
+const runtimeService = {
+  ...RuntimeServiceService,
+  getContainerEvents: { ...RuntimeServiceService.getContainerEvents, responseSerialize: encodeEvent },
+  listPodSandbox: { ...RuntimeServiceService.listPodSandbox, responseSerialize: encodeSandboxList },
+  listContainers: { ...RuntimeServiceService.listContainers, responseSerialize: encodeContainerList },
+};
+
+/** Serves on `path`; resolves with the function that stops. Rejects when another runtime answers there. */
+export async function serveCRI(path: string, runtime: Runtime, streaming: StreamingServer): Promise<() => Promise<void>> {
+  mkdirSync(dirname(path), { recursive: true });
+  if (existsSync(path)) {
+    if (!statSync(path).isSocket()) throw new Error(`Cannot listen on ${path}: the file exists and is not a socket`);
+    if (await isAnswered(path)) throw new Error(`listen unix ${path}: bind: address already in use`);
+    rmSync(path, { force: true });
+  }
+  const { logger } = runtime.environment;
+  const rpc = createLeanDriver({ receiveBytesMax: messageBytesMax, toStatus: statusOf, logger });
+  rpc.addService(runtimeService as RpcService, createRuntimeService(runtime, streaming));
+  rpc.addService(ImageServiceService as RpcService, createImageService(runtime));
+  const server = createServer((socket) => rpc.accept(socket, { address: path, commonName: undefined }));
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", reject);
+    server.listen(path, resolve);
+  });
+  chmodSync(path, 0o660);
+  return async () => {
+    const closed = new Promise((resolve) => server.close(resolve));
+    // Event streams and slow calls do not keep a stopping runtime.
+    await Promise.race([rpc.drain(), sleep(drainMsMax, undefined, { ref: false })]);
+    await rpc.close();
+    await closed;
+  };
+}
+
+/** A socket's file is there before anybody listens, and after. */
+export function isAnswered(path: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect(path);
+    socket.once("connect", () => {
+      socket.destroy();
+      resolve(true);
+    });
+    socket.once("error", () => resolve(false));
+  });
+}

@@ -1,0 +1,94 @@
+// Calls the plugins of a network that somebody else configured.
+//
+// N1. What ADD was told is told again to CHECK and DEL, whatever the configuration says by then.
+// Source: containernetworking/cni SPEC.md (1.1.0), libcni.
+import { spawn } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import {
+  type Attachment,
+  addressesOf,
+  type Command,
+  describeFailure,
+  isSince,
+  type NetworkList,
+  type NetworkPlugin,
+  parseNetworkList,
+  pluginEnvironment,
+  pluginInput,
+} from "../../core/cni/network-list.js";
+import { RuntimeError } from "../../core/errors.js";
+import type { CNIRecord } from "../../core/records.js";
+
+const pluginMsMax = 120_000;
+
+export interface CNIFolders {
+  /** Of configurations; empty: there are none. */
+  readonly configurations: string;
+  readonly programs: readonly string[];
+}
+
+export class CNINetwork {
+  constructor(readonly folders: CNIFolders) {}
+
+  /** The first configuration by name, as other runtimes choose it; undefined: pods have the runtime's own network. Throws RuntimeError. */
+  current(): NetworkList | undefined {
+    const { configurations } = this.folders;
+    if (configurations === "" || !existsSync(configurations)) return undefined;
+    const [name] = readdirSync(configurations)
+      .filter((file) => /\.(conflist|conf|json)$/.test(file))
+      .sort();
+    if (name === undefined) return undefined;
+    try {
+      return parseNetworkList(readFileSync(`${configurations}/${name}`, "utf8"));
+    } catch (error) {
+      throw new RuntimeError("UNKNOWN", `cni config load failed: ${configurations}/${name}: ${(error as Error).message}`, { cause: error });
+    }
+  }
+
+  /** Rejects with the failed plugin's words; what was done until then is for `remove` to undo. */
+  async add(pod: Attachment, { list, ranges }: CNIRecord): Promise<{ result: unknown; addresses: string[] }> {
+    let result: unknown;
+    for (const plugin of list.plugins)
+      result = JSON.parse(
+        await this.#call("ADD", { pod, plugin, input: pluginInput(list, plugin, { config: pod.config, ranges }, result) }),
+      );
+    return { result, addresses: addressesOf(result) };
+  }
+
+  async remove(pod: Attachment, { list, ranges, result }: CNIRecord): Promise<void> {
+    const before = isSince(list, "0.4.0") ? result : undefined;
+    for (const plugin of [...list.plugins].reverse())
+      await this.#call("DEL", { pod, plugin, input: pluginInput(list, plugin, { config: pod.config, ranges }, before) });
+  }
+
+  /** Rejects where a plugin finds its part of the network damaged. */
+  async check(pod: Attachment, { list, ranges, result }: CNIRecord): Promise<void> {
+    if (list.disableCheck === true || !isSince(list, "0.4.0")) return;
+    for (const plugin of list.plugins)
+      await this.#call("CHECK", { pod, plugin, input: pluginInput(list, plugin, { config: pod.config, ranges }, result) });
+  }
+
+  #call(command: Command, call: { pod: Attachment; plugin: NetworkPlugin; input: string }): Promise<string> {
+    const { type } = call.plugin;
+    const { programs } = this.folders;
+    const program = programs.map((folder) => `${folder}/${type}`).find((path) => existsSync(path));
+    if (program === undefined)
+      return Promise.reject(new RuntimeError("NOT_FOUND", `failed to find plugin ${JSON.stringify(type)} in path [${programs.join(" ")}]`));
+    return new Promise((resolve, reject) => {
+      const env = { PATH: process.env["PATH"] ?? "", ...pluginEnvironment(command, call.pod, programs) };
+      const child = spawn(program, [], { stdio: ["pipe", "pipe", "pipe"], env, timeout: pluginMsMax, killSignal: "SIGKILL" });
+      const [output, complaints]: [Buffer[], Buffer[]] = [[], []];
+      child.stdout.on("data", (chunk: Buffer) => output.push(chunk));
+      child.stderr.on("data", (chunk: Buffer) => complaints.push(chunk));
+      child.stdin.on("error", () => {}); // It ended without reading; its exit code tells.
+      child.stdin.end(call.input);
+      child.once("error", (error) => reject(new RuntimeError("NOT_FOUND", `cannot run ${program}: ${error.message}`)));
+      child.once("close", (code) => {
+        const text = Buffer.concat(output).toString();
+        if (code === 0) return resolve(text);
+        const words = text === "" ? Buffer.concat(complaints).toString() : text;
+        reject(new RuntimeError("UNKNOWN", describeFailure(type, command, words)));
+      });
+    });
+  }
+}
