@@ -1,9 +1,10 @@
 // What users see of their pods is the same on every runtime. A container's part is said twice: as a script, and for fake nodes.
 // With LENJ_TEST_KUBELET=PROGRAM the same is asked of upstream's kubelet on the embedded runtime.
 import { SystemClock, SystemRandom, silentLogger } from "@lenj/base";
+import { describeNeeding, type Need } from "@lenj/base/testing";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
-import { embeddedTestImage, NodeSandbox, testImage } from "@lenj/kubelet/testing";
+import { embeddedTestImage, NodeSandbox, nodeNeeds, testImage } from "@lenj/kubelet/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import { behaviourAnnotation, type ContainerBehaviour } from "./behaviour.js";
 import { FakeNode } from "./fake-node.js";
@@ -177,14 +178,17 @@ function podOf({ main, init, spec }: Case, name: string, image: string): corev1.
 }
 
 const upstreamKubelet = process.env["LENJ_TEST_KUBELET"];
-const nodes: [string, () => Promise<SuiteNode>, string][] = [
-  ["the embedded runtime", () => startInSandbox("lenj"), embeddedTestImage],
-  ["containerd", () => startInSandbox("containerd"), testImage],
-  ["a fake node", startFake, "busybox:1"],
+const nodes: [string, () => Promise<SuiteNode>, string, Need[]][] = [
+  ["the embedded runtime", () => startInSandbox("lenj"), embeddedTestImage, nodeNeeds("lenj")],
+  ["containerd", () => startInSandbox("containerd"), testImage, nodeNeeds("containerd")],
+  ["a fake node", startFake, "busybox:1", []],
 ];
-if (upstreamKubelet !== undefined) nodes.push(["upstream's kubelet", () => startInSandbox("lenj", upstreamKubelet), embeddedTestImage]);
+if (upstreamKubelet !== undefined)
+  nodes.push(["upstream's kubelet", () => startInSandbox("lenj", upstreamKubelet), embeddedTestImage, nodeNeeds("lenj")]);
 
-describe.each(nodes)("a pod on %s", (_, start, image) => {
+for (const [title, start, image, needs] of nodes) describeNeeding(needs, `a pod on ${title}`, () => describePods(start, image));
+
+function describePods(start: () => Promise<SuiteNode>, image: string): void {
   let node: SuiteNode;
   const named = cases.map((one, position) => ({ ...one, name: `p${position}` }));
 
@@ -207,4 +211,4 @@ describe.each(nodes)("a pod on %s", (_, start, image) => {
     for (const { name } of named) await node.deletePod(name);
     await until(async () => expect(await node.list("pods")).toEqual([]));
   });
-});
+}

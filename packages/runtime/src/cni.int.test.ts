@@ -2,9 +2,10 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { describeNeeding, eventually } from "@lenj/base/testing";
 import { PodSandboxConfig, PodSandboxState } from "@lenj/proto/cri";
 import { type CRIClient, call, connectCRI } from "./testing/cri-client.js";
-import { createTestNode, eventually, startLenjRuntime, type TestNode } from "./testing/node-harness.js";
+import { createTestNode, startLenjRuntime, type TestNode } from "./testing/node-harness.js";
 
 jest.setTimeout(60_000);
 
@@ -44,7 +45,7 @@ interface Call {
   readonly input: { readonly name: string; readonly prevResult?: { readonly ips: readonly object[] }; readonly runtimeConfig?: object };
 }
 
-describe("a network of CNI plugins", () => {
+describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", () => {
   let node: TestNode;
   let client: CRIClient;
   let count = 0;

@@ -1,5 +1,4 @@
-import { existsSync } from "node:fs";
-import { busyboxPath } from "./testing/busybox-image.js";
+import { describeNeeding } from "@lenj/base/testing";
 import { startContainerd } from "./testing/containerd.js";
 import { runCRIContract } from "./testing/cri-contract.js";
 import { startLenjRuntime } from "./testing/node-harness.js";
@@ -7,10 +6,7 @@ import { startLenjRuntime } from "./testing/node-harness.js";
 // Whole containers on a machine that has other things to do.
 jest.setTimeout(60_000);
 
-const hasRights = process.geteuid?.() === 0 && busyboxPath !== undefined;
-const hasContainerd = ["/usr/bin/containerd", "/usr/sbin/runc", "/usr/lib/cni/bridge"].every((path) => existsSync(path));
-
-if (hasRights) runCRIContract("the embedded runtime", { starter: startLenjRuntime() });
-else it.skip("the embedded runtime behind the CRI (needs root and busybox)", () => undefined);
-if (hasRights && hasContainerd) runCRIContract("containerd", { starter: startContainerd, ignoresImageFilter: true, losesLastWords: true });
-else it.skip("containerd behind the CRI (needs root, containerd, runc and CNI plugins)", () => undefined);
+describeNeeding(["root", "ip", "busybox"], "CRI contract:", () => runCRIContract("the embedded runtime", { starter: startLenjRuntime() }));
+describeNeeding(["root", "ip", "busybox", "containerd"], "CRI contract:", () =>
+  runCRIContract("containerd", { starter: startContainerd, ignoresImageFilter: true, losesLastWords: true }),
+);

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@lenj/base";
+import { describeNeeding, eventually } from "@lenj/base/testing";
 import {
   ContainerConfig,
   ContainerState,
@@ -14,18 +15,15 @@ import {
 import { observeNodeRights } from "./drivers/host/node-facts.js";
 import { ImageStore } from "./drivers/images/image-store.js";
 import { Launcher } from "./drivers/launcher/launcher.js";
-import { busyboxLayer, busyboxPath } from "./testing/busybox-image.js";
+import { busyboxLayer } from "./testing/busybox-image.js";
 import { type CRIClient, call, connectCRI } from "./testing/cri-client.js";
-import { createTestNode, eventually, startLenjRuntime, type TestNode } from "./testing/node-harness.js";
+import { createTestNode, startLenjRuntime, type TestNode } from "./testing/node-harness.js";
 import { TestRegistry } from "./testing/test-registry.js";
 
 const tellProgram = `const socket = require("dgram").createSocket("udp4"); socket.bind(40053, () => socket.send("?", 5353, "127.0.0.1", () => socket.close()))`;
 /** Has every character that is special in the mount options of overlayfs. */
 const rootName = "Example, Inc: a\\b";
-const isRoot = process.geteuid?.() === 0;
-const describeNode = isRoot && busyboxPath !== undefined ? describe : describe.skip;
-
-describeNode("runtime on a node of namespaces", () => {
+describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespaces", () => {
   let node: TestNode;
   let client: CRIClient;
   let count = 0;

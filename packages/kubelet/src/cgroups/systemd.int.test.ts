@@ -1,10 +1,13 @@
 // A node whose control groups systemd makes: systemd itself, containerd with SystemdCgroup, and the kubelet.
+
+import { itNeeding, type Need } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import { testImage } from "../testing/containerd-node.js";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { NodeSandbox, nodeNeeds } from "../testing/node-sandbox.js";
 
 jest.setTimeout(180_000);
 
+const needs: Need[] = [...nodeNeeds("containerd"), "curl", "systemd"];
 let node: NodeSandbox;
 beforeAll(async () => {
   node = await NodeSandbox.start({
@@ -14,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => node?.close());
 
-it("runs a pod in a slice that systemd knows with its limits, and removes it with the pod", async () => {
+itNeeding(needs, "runs a pod in a slice that systemd knows with its limits, and removes it with the pod", async () => {
   const amounts = { cpu: "250m", memory: "64Mi" };
   const container = { name: "c", image: testImage, command: ["sleep", "1000"], resources: { requests: amounts, limits: amounts } };
   await node.create<corev1.Pod>("pods", {

@@ -1,16 +1,15 @@
 // Processors and memory of one's own, as containers on the embedded runtime see them.
 import { availableParallelism } from "node:os";
+import { describeNeeding } from "@lenj/base/testing";
 import { ContainerConfig } from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage } from "../testing/embedded-node.js";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { NodeSandbox, nodeNeeds } from "../testing/node-sandbox.js";
 
 jest.setTimeout(180_000);
 
 // The first is everybody's.
-const describeWithProcessors = availableParallelism() > 1 ? describe : describe.skip;
-
-describeWithProcessors("the static policies for processors and memory", () => {
+describeNeeding([...nodeNeeds("lenj"), "twoCPUs"], "the static CPU and memory manager policies", () => {
   let node: NodeSandbox;
   const flags = [
     ...["--cpu-manager-policy=static", "--reserved-cpus=0", "--cpu-manager-reconcile-period=200ms"],

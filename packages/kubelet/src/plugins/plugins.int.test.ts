@@ -1,16 +1,17 @@
 // Volumes of storage drivers and devices of claims, with small drivers that register and work as any other does.
 import { fileURLToPath } from "node:url";
 import { attachmentName } from "@lenj/api/volume-attachment";
+import { describeNeeding } from "@lenj/base/testing";
 import type { corev1, resourcev1, storagev1 } from "@lenj/proto/k8s";
 import type { DriverOptions } from "../testing/csi-driver.js";
 import { embeddedTestImage } from "../testing/embedded-node.js";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { NodeSandbox, nodeNeeds } from "../testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
 const driver = "disk.example.com";
 
-describe("drivers beside the kubelet", () => {
+describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
   let node: NodeSandbox;
   const folder = (): string => `${node.folder}/driver`;
 

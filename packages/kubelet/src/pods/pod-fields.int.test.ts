@@ -1,14 +1,11 @@
 // Fields of a pod that change how its containers run, on both runtimes.
 import type { corev1 } from "@lenj/proto/k8s";
-import { embeddedTestImage, privateTestImage } from "../testing/embedded-node.js";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { privateTestImage } from "../testing/embedded-node.js";
+import { describeEachRuntime, NodeSandbox } from "../testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
-describe.each([
-  ["containerd", "lenj.local/busybox:1"],
-  ["lenj", embeddedTestImage],
-])("fields of pods on %s", (runtime, image) => {
+describeEachRuntime("fields of pods", (runtime, image) => {
   let node: NodeSandbox;
   const read = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
   const shell = (name: string, script: string, more: Partial<corev1.Container> = {}): corev1.Container => ({

@@ -1,14 +1,10 @@
 // What the kernel lets a container see and do, on both runtimes: where they agree, ours does as containerd and runc do.
 import type { corev1 } from "@lenj/proto/k8s";
-import { embeddedTestImage } from "../testing/embedded-node.js";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { describeEachRuntime, NodeSandbox } from "../testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
-describe.each([
-  ["containerd", "lenj.local/busybox:1"],
-  ["lenj", embeddedTestImage],
-])("isolation of pods on %s", (runtime, image) => {
+describeEachRuntime("isolation of pods", (runtime, image) => {
   let node: NodeSandbox;
   const shell = async (script: string): Promise<string> => (await node.run("sh", "-c", script)).text.trim();
   const tells = (name: string, script: string, more: Partial<corev1.Container> = {}): corev1.Container => ({

@@ -1,6 +1,8 @@
 // Pods from an api-server to running containers, on a real containerd in a node sandbox of its own.
+
+import { describeNeeding } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { NodeSandbox, nodeNeeds } from "../testing/node-sandbox.js";
 
 const image = "lenj.local/busybox:1";
 
@@ -13,7 +15,7 @@ function pod(name: string, spec: Partial<corev1.PodSpec> & { containers: corev1.
   };
 }
 
-describe("kubelet on containerd", () => {
+describeNeeding(nodeNeeds("containerd"), "kubelet on containerd", () => {
   let node: NodeSandbox;
   const read = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
 

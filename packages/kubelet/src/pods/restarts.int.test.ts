@@ -1,14 +1,16 @@
 // Kubelet and runtime may end at any time: what runs goes on, and nobody is told otherwise.
+
+import { describeNeeding } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage as image } from "../testing/embedded-node.js";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { NodeSandbox, nodeNeeds } from "../testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
 type Conditions = readonly { readonly type: string; readonly status: string; readonly lastTransitionTime?: string }[];
 const ready = (conditions: Conditions | undefined) => conditions?.find((condition) => condition.type === "Ready");
 
-describe("a node whose kubelet or runtime restarts", () => {
+describeNeeding([...nodeNeeds("lenj"), "procps"], "a node whose kubelet or runtime restarts", () => {
   let node: NodeSandbox;
   const readPod = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
   const runPod = async (name: string): Promise<void> => {

@@ -1,11 +1,13 @@
 // How pods end, and what may start beside them: hooks, grace periods, files of static pods that change.
+
+import { describeNeeding } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage as image } from "../testing/embedded-node.js";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { NodeSandbox, nodeNeeds } from "../testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
-describe("the end of pods", () => {
+describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
   let node: NodeSandbox;
   const manifest = (name: string): string => `${node.folder}/manifests/${name}.yaml`;
   const read = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);

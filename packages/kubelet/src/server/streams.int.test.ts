@@ -4,9 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import type { corev1 } from "@lenj/proto/k8s";
-import { embeddedTestImage } from "../testing/embedded-node.js";
 import type { StreamRequest } from "../testing/node-host.js";
-import { NodeSandbox } from "../testing/node-sandbox.js";
+import { describeEachRuntime, NodeSandbox } from "../testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
@@ -22,10 +21,7 @@ const transports = [
 ] as const;
 const newest = transports.filter(([, protocol]) => /^v[45]/.test(protocol));
 
-describe.each([
-  ["containerd", "lenj.local/busybox:1"],
-  ["lenj", embeddedTestImage],
-])("streams of pods on %s", (runtime, image) => {
+describeEachRuntime("streams of pods", (runtime, image) => {
   let node: NodeSandbox;
   let folder: string;
   let tls: { cert: string; key: string };

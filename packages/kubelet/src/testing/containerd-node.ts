@@ -1,11 +1,15 @@
 // A containerd of its own for a test's node: configuration, images and network, all under one folder, nothing pulled from outside.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { createWriteStream, openSync } from "node:fs";
-import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
+import { createWriteStream, existsSync, openSync } from "node:fs";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
+import { findProgram } from "@lenj/base/programs";
+import { eventually } from "@lenj/base/testing";
 
 import { runsSystemd } from "../cgroups/drivers/systemd.js";
 
@@ -24,10 +28,7 @@ export async function startContainerd(folder: string, sandboxImage = "lenj.local
   await writeFile(join(folder, "containerd.toml"), containerdConfiguration(folder, socket, sandboxImage));
   const log = openSync(join(folder, "containerd.log"), "a");
   const process = spawn("containerd", ["--config", join(folder, "containerd.toml")], { stdio: ["ignore", log, log] });
-  for (let attempt = 0; attempt < 200; attempt += 1) {
-    if (await stat(socket).catch(() => undefined)) break;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+  await eventually("containerd's socket", () => existsSync(socket));
   const archive = join(folder, "images.tar");
   await writeImages(archive);
   await run("ctr", ["--address", socket, "--namespace", "k8s.io", "images", "import", archive]);
@@ -90,7 +91,7 @@ export const testImage = "lenj.local/busybox:1";
 // docker-archive with two images of one layer: busybox with its applets, and a pause that sleeps.
 async function writeImages(path: string): Promise<void> {
   const { pack } = await import("tar-stream");
-  const busybox = await readFile(await firstPresent(["/bin/busybox", "/usr/bin/busybox"]));
+  const busybox = await readFile(findProgram("busybox") ?? "/bin/busybox");
   const { stdout } = await run("busybox", ["--list"]);
   const layer = pack();
   for (const folder of ["bin", "etc", "tmp", "dev", "proc", "sys", "data"])
@@ -100,7 +101,7 @@ async function writeImages(path: string): Promise<void> {
     layer.entry({ name: `bin/${applet}`, type: "symlink", linkname: "busybox" });
   layer.entry({ name: "etc/passwd", mode: 0o644 }, "root:x:0:0:root:/:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n");
   layer.finalize();
-  const layerBytes = await collect(layer);
+  const layerBytes = await buffer(layer as unknown as Readable);
   const layerDigest = createHash("sha256").update(layerBytes).digest("hex");
   const configure = (cmd: string[]): Buffer =>
     Buffer.from(
@@ -127,15 +128,4 @@ async function writeImages(path: string): Promise<void> {
   archive.entry({ name: "manifest.json" }, JSON.stringify(manifest));
   archive.finalize();
   await pipeline(archive, createWriteStream(path));
-}
-
-async function collect(stream: AsyncIterable<unknown>): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
-}
-
-async function firstPresent(paths: readonly string[]): Promise<string> {
-  for (const path of paths) if (await stat(path).catch(() => undefined)) return path;
-  throw new Error(`None of ${paths.join(", ")} is there`);
 }

@@ -2,10 +2,10 @@
 // what joins them here is the wire, as everywhere.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { openSync } from "node:fs";
-import { stat } from "node:fs/promises";
+import { existsSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { programFile, programOf } from "@lenj/base/programs";
+import { eventually } from "@lenj/base/testing";
 
 /** An image with busybox in it, as the registry names it. */
 export const embeddedTestImage = "127.0.0.1:5000/test/busybox:1";
@@ -29,9 +29,6 @@ export async function startEmbeddedRuntime(folder: string): Promise<string> {
   const run = (): unknown =>
     spawn(process.execPath, [programOf("runtime"), ...flags], { stdio: ["ignore", log, log] }).once("exit", () => setTimeout(run, 500));
   run();
-  for (let attempt = 0; !(await stat(socket).catch(() => undefined)); attempt += 1) {
-    if (attempt > 600) throw new Error("The embedded runtime did not make its socket");
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+  await eventually("the embedded runtime's socket", () => existsSync(socket));
   return `unix://${socket}`;
 }

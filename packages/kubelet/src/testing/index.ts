@@ -1,7 +1,7 @@
 export { startContainerd, testImage } from "./containerd-node.js";
 export * from "./deprecated.js";
 export { embeddedTestImage } from "./embedded-node.js";
-export { NodeSandbox } from "./node-sandbox.js";
+export { NodeSandbox, nodeNeeds } from "./node-sandbox.js";
 export { container, pod } from "./pod-fixtures.js";
 export { removeNodeSandboxCgroups } from "./sandbox-cgroups.js";
 export { nodeSandboxScript } from "./sandbox-script.js";

@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type LogFields, type Logger, SystemClock, SystemRandom, silentLogger } from "@lenj/base";
+import { eventually } from "@lenj/base/testing";
 import {
   type ApiClient,
   createApiClient,
@@ -15,7 +16,6 @@ import {
 } from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
 import { HealthChecks, parseFlags } from "@lenj/component-base";
-import type { corev1 } from "@lenj/proto/k8s";
 import { type Conversation, talkToCommand, talkToPort } from "@lenj/streaming/testing";
 import { Registry } from "prom-client";
 import { decideConfig } from "../config/config.js";
@@ -102,11 +102,7 @@ async function start(flags: readonly string[], api: ApiClient = client): Promise
 /** What a controller-manager does for new nodes; the embedded runtime needs it. */
 async function assignPodRange(): Promise<void> {
   const key = { name: "n1" };
-  let node: corev1.Node | undefined;
-  while (node === undefined) {
-    await new Promise((resolve) => setTimeout(resolve, 20));
-    node = await client.get<corev1.Node>(resources.nodes, key).catch(() => undefined);
-  }
+  await eventually("the node to register", () => client.get(resources.nodes, key));
   const body = { spec: { podCIDR: "10.244.77.0/24", podCIDRs: ["10.244.77.0/24"] } };
   await client.patch(resources.nodes, key, { type: "merge", body });
 }
@@ -125,7 +121,8 @@ const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unkn
   async leave() {
     await server?.close();
     await machine?.close();
-    [server, machine] = [undefined, undefined];
+    server = undefined;
+    machine = undefined;
   },
   async restart(...flags: string[]) {
     await this.leave();

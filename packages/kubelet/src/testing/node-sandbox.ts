@@ -4,12 +4,28 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { describeNeeding, type Need } from "@lenj/base/testing";
 import type { KubeObject, resources } from "@lenj/client";
+import { testImage } from "./containerd-node.js";
+import { embeddedTestImage } from "./embedded-node.js";
 import type { HostRequest } from "./node-host.js";
 import { removeNodeSandboxCgroups } from "./sandbox-cgroups.js";
 import { nodeSandboxScript } from "./sandbox-script.js";
 
 type Resource = keyof typeof resources;
+
+export type TestRuntime = "containerd" | "lenj";
+
+/** What a node sandbox with this container runtime needs from the host. */
+export function nodeNeeds(runtime: TestRuntime): Need[] {
+  return ["root", "ip", "busybox", runtime === "lenj" ? "nft" : "containerd"];
+}
+
+/** Runs a suite on containerd and on the embedded runtime. `image` is busybox, as that runtime names it. */
+export function describeEachRuntime(name: string, body: (runtime: TestRuntime, image: string) => void, moreNeeds: Need[] = []): void {
+  describeNeeding([...nodeNeeds("containerd"), ...moreNeeds], `${name} on containerd`, () => body("containerd", testImage));
+  describeNeeding([...nodeNeeds("lenj"), ...moreNeeds], `${name} on lenj`, () => body("lenj", embeddedTestImage));
+}
 
 export class NodeSandbox {
   #sequence = 0;

@@ -1,19 +1,15 @@
 // What a node sandbox (sandbox-script.ts) leaves on the machine after its end.
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
+import { eventually } from "@lenj/base/testing";
 
 /** Processes of a killed pid namespace leave their cgroups a moment later. */
 export async function removeNodeSandboxCgroups(name: string): Promise<void> {
   const entries = await readdir("/sys/fs/cgroup");
   for (const controller of entries.includes("cgroup.controllers") ? [""] : entries) {
-    for (let attempt = 0; attempt < 20; attempt += 1) {
-      try {
-        await removeTree(join("/sys/fs/cgroup", controller, `lenj-${name}`));
-        break;
-      } catch {
-        await new Promise((resolve) => setTimeout(resolve, 100));
-      }
-    }
+    const cgroup = join("/sys/fs/cgroup", controller, `lenj-${name}`);
+    // Best effort: a failure here would hide the test's own.
+    await eventually(`${cgroup} to be empty`, () => removeTree(cgroup).then(() => true), 10_000).catch(() => undefined);
   }
 }
 

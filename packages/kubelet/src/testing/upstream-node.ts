@@ -3,14 +3,13 @@
 // U1. It changes nothing outside of the node sandbox: the settings of the kernel and the folders that it would write to are covered first.
 import { execFileSync, spawn } from "node:child_process";
 import { openSync, writeFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { programOf } from "@lenj/base/programs";
+import { eventually } from "@lenj/base/testing";
 import { type ApiClient, createApiClient, formatKubeconfig, parseKubeconfig, resources } from "@lenj/client";
 import { createAuthority, createServiceAccountKey, issueCertificate } from "@lenj/component-base/pki";
 
 /** It takes no address of the loopback range for its node. */
 const nodeIP = "10.200.1.1";
-const startAttemptsMax = 600;
 
 /** What it sets for the whole machine unless it finds these values. */
 const kernelSettings = {
@@ -68,15 +67,8 @@ async function startControlPlane(folder: string): Promise<ApiClient> {
     "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition",
   ]);
   const client = await createApiClient(await parseKubeconfig(kubeconfig, { folder, origin: "the test" }));
-  for (let attempt = 0; ; attempt += 1) {
-    try {
-      await client.get(resources.namespaces, { name: "default" });
-      return client;
-    } catch (cause) {
-      if (attempt === startAttemptsMax) throw new Error("The api-server did not start", { cause });
-      await sleep(100);
-    }
-  }
+  await eventually("the api-server", () => client.get(resources.namespaces, { name: "default" }));
+  return client;
 }
 
 function run(logFile: string, program: string, args: readonly string[]): void {

@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { describeContainers } from "./contract/containers.js";
 import { ContractNode } from "./contract/contract-node.js";
@@ -57,16 +58,10 @@ export function runCRIContract(name: string, factory: CRIContractFactory): void 
   });
 }
 
-function startRegistry(enter: readonly string[]): Promise<{ process: ChildProcess; images: ContractImages }> {
+async function startRegistry(enter: readonly string[]): Promise<{ process: ChildProcess; images: ContractImages }> {
   const [program = "", ...args] = enter;
   const main = fileURLToPath(new URL("./registry-process.js", import.meta.url));
   const child = spawn(program, [...args, process.execPath, main], { stdio: ["pipe", "pipe", "inherit"] });
-  return new Promise((resolve, reject) => {
-    let text = "";
-    child.stdout.on("data", (chunk: Buffer) => {
-      text += chunk.toString();
-      if (text.includes("\n")) resolve({ process: child, images: JSON.parse(text) as ContractImages });
-    });
-    child.once("exit", (code) => reject(new Error(`The registry ended with ${code}`)));
-  });
+  for await (const line of createInterface(child.stdout)) return { process: child, images: JSON.parse(line) as ContractImages };
+  throw new Error("The test registry exited before it was ready");
 }

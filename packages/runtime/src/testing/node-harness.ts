@@ -1,26 +1,13 @@
 // A node for tests: network, mount, uts, ipc and pid namespaces with an init of its own, in which a runtime is started and killed.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { programOf } from "@lenj/base/programs";
+import { eventually } from "@lenj/base/testing";
 import { isAnswered } from "../drivers/cri/server.js";
-
-/** Waits until `check` gives something other than undefined or false. Rejects after `timeoutMs`, naming what it waited for. */
-export async function eventually<T>(
-  what: string,
-  check: () => Promise<T | undefined | false> | T | undefined | false,
-  timeoutMs = 20_000,
-): Promise<T> {
-  const deadline = performance.now() + timeoutMs;
-  for (;;) {
-    const value = await check();
-    if (value !== undefined && value !== false) return value;
-    if (performance.now() > deadline) throw new Error(`Did not happen in ${timeoutMs} ms: ${what}`);
-    await sleep(20);
-  }
-}
 
 export interface TestNode {
   readonly directory: string;
@@ -107,14 +94,7 @@ while :; do sleep 1000 & wait; done`;
       const ended = new Promise<void>((resolve) => namespace.once("exit", () => resolve()));
       process.kill(initPID, "SIGKILL");
       await ended;
-      await eventually("the node's files", () => {
-        try {
-          rmSync(directory, { recursive: true, force: true });
-          return true;
-        } catch {
-          return false;
-        }
-      });
+      await eventually("the node's files to be removed", () => rm(directory, { recursive: true, force: true }).then(() => true));
     },
   };
 }

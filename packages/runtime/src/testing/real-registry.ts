@@ -1,12 +1,11 @@
 // Debian's docker-registry (CNCF Distribution) on loopback, with a client that pushes images to it.
 import { type ChildProcess, spawn } from "node:child_process";
-import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { gzipSync } from "node:zlib";
 import type { Descriptor } from "../core/image-manifest.js";
-import { packFiles, type TestFile } from "./test-registry.js";
+import { digestOf, packFiles, type TestFile } from "./test-registry.js";
 
 /** What a registry started with `needsLogin` accepts. */
 export const registryLogin = { username: "alice", password: "se:cret pass" };
@@ -16,7 +15,6 @@ export interface PushedImage extends Descriptor {
   readonly layers: readonly Descriptor[];
 }
 
-const digestOf = (bytes: Buffer): string => `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 const oci = (kind: string): string => `application/vnd.oci.image.${kind}`;
 
 export class RealRegistry {

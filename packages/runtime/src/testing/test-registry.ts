@@ -3,6 +3,8 @@ import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import type { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { type Header, pack } from "tar-stream";
 
@@ -170,15 +172,13 @@ export async function packFiles(files: readonly TestFile[]): Promise<Buffer> {
   for (const file of files)
     tar.entry({ mtime: new Date(0), ...file.header } as Header, file.content === undefined ? Buffer.alloc(0) : Buffer.from(file.content));
   tar.finalize();
-  const chunks: Buffer[] = [];
-  for await (const chunk of tar) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
+  return buffer(tar as unknown as Readable);
 }
 
 function mediaTypeOf(manifest: Buffer): string {
   return (JSON.parse(manifest.toString()) as { mediaType: string }).mediaType;
 }
 
-function digestOf(bytes: Buffer): string {
+export function digestOf(bytes: Buffer): string {
   return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }

@@ -1,8 +1,11 @@
 // systemd, its bus and logind in a node sandbox, where "power off" is a unit that does nothing.
-import { NodeSandbox } from "../../testing/node-sandbox.js";
+
+import { itNeeding, type Need } from "@lenj/base/testing";
+import { NodeSandbox, nodeNeeds } from "../../testing/node-sandbox.js";
 
 jest.setTimeout(120_000);
 
+const needs: Need[] = [...nodeNeeds("containerd"), "systemd"];
 let node: NodeSandbox;
 beforeAll(async () => {
   node = await NodeSandbox.start({ init: "systemd" });
@@ -29,7 +32,7 @@ const kubelet = `
   const stop = delayShutdown(900, { warn }, () => console.log("ending pods"));
   process.on("SIGUSR2", stop);`;
 
-it("has a shutdown wait until the pods have ended, and says when logind allows too little time for that", async () => {
+itNeeding(needs, "has a shutdown wait until the pods have ended, and says when logind allows too little time for that", async () => {
   for (const [name, text] of Object.entries(units))
     await shell('printf "[Unit]\\nDefaultDependencies=no\\n%s\\n" "$2" > /run/lenj-units/$1', name, text);
   await shell('mkdir -p /run/systemd/logind.conf.d; printf "[Login]\\nInhibitDelayMaxSec=600\\n" > /run/systemd/logind.conf.d/lenj.conf');

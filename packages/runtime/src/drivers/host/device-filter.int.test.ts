@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename } from "node:path";
+import { itNeeding } from "@lenj/base/testing";
 import { Program } from "@lenj/syscalls";
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
 import { type DeviceRule, planDeviceRules } from "../../core/cgroup-files.js";
@@ -11,7 +12,6 @@ import { emitDeviceFilter } from "../../core/launch/device-filter.js";
 
 // Devices need no controller: the empty hierarchy of a machine with both versions will do.
 const unified = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/self/mounts", "utf8"))?.[1];
-const itWithCgroup2 = process.geteuid?.() === 0 && unified !== undefined ? it : it.skip;
 
 /** What a script prints in a group with these rules, in a folder with the files of devices that no driver has. */
 async function outputUnder(rules: readonly DeviceRule[], script: string): Promise<string> {
@@ -39,7 +39,7 @@ async function outputUnder(rules: readonly DeviceRule[], script: string): Promis
   }
 }
 
-itWithCgroup2("lets a group open the devices of its rules as they say, and no other", async () => {
+itNeeding(["root", "cgroup2"], "lets a group open the devices of its rules as they say, and no other", async () => {
   const rules = planDeviceRules([{ kind: "block", major: 4000, minor: 1, permissions: "r" }]);
   const attempts = ["< b1", "> b1", "< b2", "< c1"].map((opening) => `(true ${opening}) 2>&1 | sed 's/.*: //'`);
   const text = await outputUnder(rules, `${attempts.join("; ")}; head -c1 /dev/zero > /dev/null && mknod own b 4000 3 && echo done`);

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { closeSync, ftruncateSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { Readable } from "node:stream";
+import { describeNeeding } from "@lenj/base/testing";
 import { assembleFixups } from "../../core/launch/file-fixups.js";
 import { startContainerd } from "../../testing/containerd.js";
 import { createTestNode, type TestNode } from "../../testing/node-harness.js";
@@ -31,7 +32,7 @@ const capability = { "SCHILY.xattr.security.capability": Buffer.from(`01000002c0
 const directory = (name: string): RawEntry => ({ name: `${name}/`, type: "5" });
 const sha256 = (bytes: Buffer): string => createHash("sha256").update(bytes).digest("hex");
 
-(process.geteuid?.() === 0 ? describe : describe.skip)("layers (needs root and containerd)", () => {
+describeNeeding(["root", "ip", "containerd", "python"], "layers", () => {
   let node: TestNode;
   let launcher: Launcher;
   let count = 0;

@@ -3,12 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, request, type Server } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
+import { describeNeeding } from "@lenj/base/testing";
 import { fetch } from "undici";
 import { makeCertificates } from "../../testing/test-certificates.js";
 import { TestRegistry } from "../../testing/test-registry.js";
 import { RegistryConnections } from "./registry-connections.js";
 
-describe("registries behind a proxy", () => {
+describeNeeding(["openssl"], "registries behind a proxy", () => {
   let folder: string;
   let proxy: Server;
   let seen: string[];

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { silentLogger } from "@lenj/base";
+import { describeNeeding } from "@lenj/base/testing";
 import { parseImageReference } from "../../core/image-reference.js";
 import { makeCertificates } from "../../testing/test-certificates.js";
 import { TestRegistry } from "../../testing/test-registry.js";
@@ -17,7 +18,7 @@ const credentials = { username: "robot", password: "secret", identityToken: "", 
 const architecture = { x64: "amd64", arm64: "arm64" }[process.arch as "x64" | "arm64"];
 const signal = new AbortController().signal;
 
-describe("a registry over HTTPS", () => {
+describeNeeding(["openssl"], "a registry over HTTPS", () => {
   let directory: string;
   let registry: TestRegistry;
   let certificates: ReturnType<typeof makeCertificates>;

@@ -3,13 +3,13 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { describeNeeding } from "@lenj/base/testing";
 import { encodeLauncher, Program, SIGCHLD, WAIT_ALL_CHILDREN } from "@lenj/syscalls";
 import { decodeReport, emitFailureReport, emitStartedReport, reportBytes } from "../../core/launch/reports.js";
 
-const emulator = process.env["QEMU_AARCH64"] ?? "qemu-aarch64";
-const describeWithEmulator = spawnSync(emulator, ["--version"]).status === 0 ? describe : describe.skip;
+const emulator = "qemu-aarch64";
 
-describeWithEmulator("the launcher on arm64", () => {
+describeNeeding(["qemuUser"], "the launcher on arm64", () => {
   let folder: string;
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), "lenj-arm64-"));

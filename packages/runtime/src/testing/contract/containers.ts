@@ -1,8 +1,8 @@
 import { readFileSync, renameSync } from "node:fs";
+import { eventually } from "@lenj/base/testing";
 import { ContainerState } from "@lenj/proto/cri";
 import { busyboxImage } from "../contract-images.js";
 import { call } from "../cri-client.js";
-import { eventually } from "../node-harness.js";
 import { type ContractNode, code, textOf } from "./contract-node.js";
 
 export function describeContainers(node: () => ContractNode, losesLastWords: boolean): void {

@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "@lenj/base/testing";
 import {
   ContainerConfig,
   type ContainerFilter,
@@ -14,7 +15,7 @@ import {
 } from "@lenj/proto/cri";
 import { busyboxImage, type ContractImages } from "../contract-images.js";
 import { type CRIClient, call, connectCRI } from "../cri-client.js";
-import { eventually, type TestNode } from "../node-harness.js";
+import type { TestNode } from "../node-harness.js";
 
 // What fromPartial() takes; its own parameter type is generic over the exact value.
 type Part<T> = T extends bigint | string | number | boolean | Uint8Array | undefined

@@ -1,5 +1,5 @@
+import { eventually } from "@lenj/base/testing";
 import { MountPropagation, NamespaceMode } from "@lenj/proto/cri";
-import { eventually } from "../node-harness.js";
 import { type ContractNode, code } from "./contract-node.js";
 
 const own = { namespaceOptions: { pid: NamespaceMode.CONTAINER } };
