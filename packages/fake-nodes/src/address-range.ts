@@ -1,4 +1,6 @@
 // Addresses of a fake node's pods: those of its range in turn, so that one is not used again soon.
+import { formatIP, parseIP, parseIPRange } from "@lenj/base";
+
 export class AddressRange {
   readonly #first: number;
   readonly #count: number;
@@ -7,10 +9,10 @@ export class AddressRange {
 
   /** `range`: "10.244.3.0/24"; of several, joined by commas, the first IPv4 one counts. */
   constructor(readonly range: string) {
-    const [address = "", bits = "32"] = (range.split(",").find((part) => !part.includes(":")) ?? "").split("/");
-    this.#first = address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) + 2;
+    const { first, size } = parseIPRange(range.split(",").find((part) => !part.includes(":")) ?? "0.0.0.0/32");
+    this.#first = Number(first) + 2;
     // Neither the network itself, nor its bridge, nor its broadcast address.
-    this.#count = Math.max(2 ** (32 - Number(bits)) - 3, 0);
+    this.#count = Math.max(Number(size) - 3, 0);
   }
 
   /** Undefined: all are taken. */
@@ -20,12 +22,11 @@ export class AddressRange {
     const offset = this.#next;
     this.#taken.add(offset);
     this.#next = (offset + 1) % this.#count;
-    const number = this.#first + offset;
-    return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join(".");
+    return formatIP(BigInt(this.#first + offset), "IPv4");
   }
 
   giveBack(address: string | undefined): void {
     if (address === undefined) return;
-    this.#taken.delete(address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) - this.#first);
+    this.#taken.delete(Number(parseIP(address)?.value) - this.#first);
   }
 }

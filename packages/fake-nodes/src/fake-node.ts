@@ -4,7 +4,7 @@
 // N1. While the power is off the node says nothing; when it is back its kubelet finds its containers ended, as after a restart of a machine.
 // N2. A node with nothing to do wakes for its lease only, and every few minutes for its status.
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
-import type { ApiClient } from "@lenj/client";
+import { type ApiClient, ApiError, intercept } from "@lenj/client";
 import { parseFlags } from "@lenj/component-base";
 import {
   type ClusterView,
@@ -30,7 +30,6 @@ import { fakeProber, withAskedProbes } from "./fake-probes.js";
 import { FakeRuntime } from "./fake-runtime.js";
 import { fakeFiles, fakeVolumePlace } from "./fake-volumes.js";
 import type { GeneratedSecrets } from "./generated-secrets.js";
-import { Plug } from "./plug.js";
 import { type FakeUsage, fakeUsage } from "./usage.js";
 
 export interface FakeNodeOptions {
@@ -77,7 +76,8 @@ export class FakeNode {
   readonly #behaviours = new Map<string, { readonly behaviour: PodBehaviour; readonly problem?: Error }>();
   #kubelet: Kubelet | undefined;
   #bootedAtMs = 0;
-  #plug: Plug | undefined;
+  /** Aborted at power-off. Each boot has its own. */
+  #power: AbortController | undefined;
   #ending: Promise<void> = Promise.resolve();
 
   constructor(
@@ -142,13 +142,14 @@ export class FakeNode {
 
   /** Resolves before the node is ready. */
   async start(): Promise<void> {
-    const plug = new Plug(this.ports.client);
-    const kubelet = new Kubelet(this.config, this.#kubeletPorts(plug));
-    this.#plug = plug;
+    const power = new AbortController();
+    const poweredOff = new Promise<undefined>((resolve) => power.signal.addEventListener("abort", () => resolve(undefined)));
+    const kubelet = new Kubelet(this.config, this.#kubeletPorts(whilePowered(this.ports.client, power.signal)));
+    this.#power = power;
     this.#bootedAtMs = this.ports.clock.wallMs();
     this.#kubelet = kubelet;
     this.#tasks.run("kubelet", async () => {
-      const error = await Promise.race([kubelet.failed, plug.pulled]);
+      const error = await Promise.race([kubelet.failed, poweredOff]);
       if (error !== undefined) throw error;
     });
     await kubelet.start();
@@ -159,7 +160,7 @@ export class FakeNode {
     const kubelet = this.#kubelet;
     if (kubelet === undefined) return;
     this.#kubelet = undefined;
-    this.#plug?.pull();
+    this.#power?.abort();
     this.runtime.loseAll();
     this.#ending = Promise.all([this.#ending, kubelet.close()]).then(() => undefined);
   }
@@ -277,4 +278,13 @@ export class FakeNode {
       list: () => pods.list(),
     };
   }
+}
+
+/** N1. Refuses requests after `power` is aborted. `client` outlives the kubelet, so it is not closed. */
+function whilePowered(client: ApiClient, power: AbortSignal): ApiClient {
+  const status = { status: "Failure", code: 0, reason: "Unavailable", message: "the node is powered off" };
+  return intercept(client, {
+    unary: (request) => (power.aborted ? Promise.reject(new ApiError(status)) : request.send(client)),
+    close: () => Promise.resolve(),
+  });
 }

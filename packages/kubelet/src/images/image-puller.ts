@@ -6,6 +6,7 @@
 // M3. A pod does not use an image that was pulled with credentials it does not have (core/images/pull-records.ts).
 // M4. A preloaded image counts as present for every pod. The node copies it when a pod first needs it, and again when it was replaced.
 import { createHash } from "node:crypto";
+import { formatTime } from "@lenj/apimachinery";
 import type { Clock, Random } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -15,7 +16,6 @@ import type { cri as wire } from "../cri/core/messages.js";
 import { Backoff } from "../pods/core/backoff.js";
 import { isKubeletCoreError } from "../pods/core/errors.js";
 import { podNamespace, podUID } from "../pods/core/identity.js";
-import { formatTime } from "../pods/core/time-text.js";
 import type { APIObjects, ImageFailure, PodImages, PulledImage } from "../pods/pod-ports.js";
 import { pullPolicyOf, withDefaultTag } from "./core/image-name.js";
 import { pullCredentials, type RegistryCredential } from "./core/pull-credentials.js";

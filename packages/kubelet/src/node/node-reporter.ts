@@ -4,10 +4,11 @@
 // Y1. The Lease is renewed every quarter of its duration whatever the node's state: it says the kubelet lives.
 // Y2. Status is looked at every --node-status-update-frequency and written when it changed or five minutes have passed.
 // Source: pkg/kubelet/kubelet_node_status.go, k8s.io/component-helpers/apimachinery/lease.
+
+import { formatMicroTime, formatTime } from "@lenj/apimachinery";
 import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
-import { formatMicroTime, formatTime } from "../pods/core/time-text.js";
 import {
   conditionEvents,
   hasNewResources,

@@ -1,10 +1,11 @@
 // Bound service account tokens by TokenRequest, renewed before they expire. Upstream: pkg/kubelet/token.
 
+import { formatTime } from "@lenj/apimachinery";
 import type { Clock, Random } from "@lenj/base";
 import { type ApiClient, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { authenticationv1, corev1 } from "@lenj/proto/k8s";
 import { podName, podNamespace, podUID } from "../pods/core/identity.js";
-import { formatTime, parseTime } from "../pods/core/time-text.js";
+import { parseTime } from "../pods/core/parse-time.js";
 import type { GrantedToken, PodTokens } from "../pods/pod-ports.js";
 
 interface Issued {

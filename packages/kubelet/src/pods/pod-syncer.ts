@@ -17,7 +17,8 @@ import { formatPod, podIdentity, podKey, podUID } from "./core/identity.js";
 import { inOrderOfNode } from "./core/network/address-order.js";
 import { hostNetworkHostsFile, hostsFile, kernelHostname, podHostname } from "./core/network/hosts-file.js";
 import { podDNS } from "./core/network/resolv-conf.js";
-import { backoffKey, type ContainerFindings, type PodPlan, planPod, type ResetStep } from "./core/plan.js";
+import { planPod } from "./core/plan.js";
+import { backoffKey, type ContainerFindings, type PodPlan, type ResetStep } from "./core/plan-draft.js";
 import {
   isResized,
   memoryProblem,
@@ -63,13 +64,13 @@ const retryMs = 10_000;
 const resetGraceSeconds = 0;
 
 /**
- * A container with a new image is missed only after so long: upstream looks at the runtime once a second, and clients count on that. A new
- * sandbox waits as long for its first container, to be told with it.
+ * How long the status update for a replaced container or a new sandbox is held back, so that it can be merged with the one for the next
+ * container start. Upstream relists once a second, and clients rely on not seeing the brief state in between.
  */
-const untoldMsMax = 1_000;
+const statusDelayMs = 1_000;
 
 /** The kernel takes no longer name. */
-const hostnameLettersMax = 64;
+const hostnameLengthMax = 64;
 
 export class PodSyncer {
   constructor(readonly ports: PodPorts) {}
@@ -153,22 +154,26 @@ export class PodSyncer {
     const runtime = await this.#stop(plan, input);
     for (const { name } of plan.start.filter(({ name }) => plan.kill.some((step) => step.name === name))) {
       const container = findPodContainer(pod, name)?.container;
-      // Else it would count as done.
+      // A container that was killed in order to be replaced has exited, and its restart policy would not restart it. Without this
+      // waiting reason the status would show it as finished, and the pod could become Succeeded or Failed.
       if (container !== undefined && !shouldStart(pod, container, latestContainer(runtime, name)))
         waiting.set(name, { reason: "ContainerCreating", message: "", isCertain: true });
     }
     const isReplacing = plan.killPod === undefined && plan.kill.length > 0 && plan.kill.every(({ reason }) => reason === "changed");
     if (!isReplacing && (plan.killPod !== undefined || plan.kill.length > 0)) input.onProgress(waiting);
     if (plan.reset !== undefined) return this.#reset(plan.reset, input);
-    let late: Timer | undefined;
-    // As it was then: a container may run by now, and is not ready before its hook has ended.
-    const tellLate = (seen: PodRuntimeState): void => void (late ??= ports.clock.after(untoldMsMax, () => input.onProgress(waiting, seen)));
+    let delayedReport: Timer | undefined;
+    // Reports `state` rather than the newest one: by then a container may be running whose postStart hook has not finished.
+    const reportLater = (state: PodRuntimeState): void => {
+      delayedReport ??= ports.clock.after(statusDelayMs, () => input.onProgress(waiting, state));
+    };
     const onProgress = (): void => {
-      late?.cancel();
+      delayedReport?.cancel();
       input.onProgress(waiting);
     };
-    if (isReplacing) tellLate(runtime);
-    const dueMs = await this.#start(plan, { ...input, runtime, onProgress, tellLate }, volumes, waiting).finally(() => late?.cancel());
+    if (isReplacing) reportLater(runtime);
+    const starting = this.#start(plan, { ...input, runtime, onProgress, reportLater }, volumes, waiting);
+    const dueMs = await starting.finally(() => delayedReport?.cancel());
     return { waiting, retryAtMs: dueMs === undefined ? retryAtMs : earliest(retryAtMs, dueMs) };
   }
 
@@ -201,7 +206,7 @@ export class PodSyncer {
   /** Notes in `waiting` what did not start. Resolves with the time of the next thing to do, if there is one. */
   async #start(
     plan: PodPlan,
-    input: SyncInput & { readonly tellLate: (seen: PodRuntimeState) => void },
+    input: SyncInput & { readonly reportLater: (seen: PodRuntimeState) => void },
     volumes: ReadonlyMap<string, ReadyVolume>,
     waiting: Map<string, WaitingReason>,
   ): Promise<number | undefined> {
@@ -217,7 +222,7 @@ export class PodSyncer {
     if (plan.createSandbox !== undefined) {
       await this.#createSandbox(pod, config, signal);
       runtime = await ports.observer.observe(podUID(pod), signal);
-      input.tellLate(runtime);
+      input.reportLater(runtime);
     }
     const sandbox = runtime.sandboxes[0];
     if (sandbox === undefined || plan.start.length === 0) return undefined;
@@ -311,9 +316,9 @@ export class PodSyncer {
             ? "can't set `spec.hostUsers: false`, runtime does not support user namespaces"
             : `can't set \`spec.hostUsers: false\`, RuntimeClass handler ${JSON.stringify(handler)} does not support user namespaces`,
         );
-      if ((config.hostname ?? "").length > hostnameLettersMax)
+      if ((config.hostname ?? "").length > hostnameLengthMax)
         throw new Error(
-          `failed to construct FQDN from pod hostname and cluster domain, FQDN ${config.hostname} is too long (${hostnameLettersMax} characters is the max, ${config.hostname?.length} characters requested)`,
+          `failed to construct FQDN from pod hostname and cluster domain, FQDN ${config.hostname} is too long (${hostnameLengthMax} characters is the max, ${config.hostname?.length} characters requested)`,
         );
       await ports.cri.runPodSandbox(config, handler, { signal });
     } catch (error) {

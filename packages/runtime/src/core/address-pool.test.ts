@@ -1,11 +1,11 @@
-import { AddressPool, formatIP, parseAddressRange, parseIP } from "./address-pool.js";
+import { AddressPool, parseAddressRange } from "./address-pool.js";
 
 describe("AddressPool", () => {
-  const next = (pool: AddressPool, owner: string): string => formatIP(pool.allocate(owner).ip);
+  const next = (pool: AddressPool, owner: string): string => pool.allocate(owner).ip.join(".");
 
   it("gives out neither network, gateway nor broadcast, and reuses what was freed last", () => {
     const pool = new AddressPool(parseAddressRange("10.1.2.9/29"));
-    expect(formatIP(pool.gateway)).toBe("10.1.2.9");
+    expect(pool.gateway.join(".")).toBe("10.1.2.9");
     expect(["a", "b", "c", "d", "e"].map((owner) => next(pool, owner))).toEqual([2, 3, 4, 5, 6].map((offset) => `10.1.2.${8 + offset}`));
     expect(() => pool.allocate("f")).toThrow("no IP addresses available in range set: 10.1.2.8/29");
     pool.release("b");
@@ -21,8 +21,9 @@ describe("AddressPool", () => {
 
   it("adopts what it finds at start, if it is of its range", () => {
     const pool = new AddressPool(parseAddressRange("10.1.2.0/29"));
-    expect(pool.adopt("a", parseIP("10.1.2.2"))).toBe(true);
-    expect(pool.adopt("b", parseIP("10.1.3.2"))).toBe(false);
+    expect(pool.adopt("a", "10.1.2.2")).toBe(true);
+    expect(pool.adopt("b", [10, 1, 3, 2])).toBe(false);
+    for (const invalid of ["10.1.1.260", "10.1.2.x", "::a01:204"]) expect(pool.adopt("b", invalid)).toBe(false);
     expect(next(pool, "c")).toBe("10.1.2.3");
   });
 

@@ -1,9 +1,10 @@
-// Which pod has which address of the node's pod range.
+// Allocates pod IPs from the node's pod CIDR.
 //
-// A1. The network's and the broadcast's address and the first one (the gateway) are never given out.
-// A2. Addresses are given out in a ring, so that a freed one rests as long as possible.
+// A1. The network address, the broadcast address and the first address (the gateway) are never allocated.
+// A2. Allocation is round-robin, so a released address is reused as late as possible.
 // Upstream: the CNI plugin host-local.
 
+import { formatIP, parseIP, parseIPRange } from "@lenj/base";
 import { RuntimeError } from "./errors.js";
 import type { IPv4 } from "./launch/netlink.js";
 
@@ -14,27 +15,17 @@ export interface AddressRange {
 
 /** Parses "10.244.1.0/24". Throws RuntimeError INVALID_ARGUMENT. */
 export function parseAddressRange(text: string): AddressRange {
-  const match = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\/(\d+)$/.exec(text);
-  const octets = match?.slice(1, 5).map(Number) ?? [];
-  const prefixBits = Number(match?.[5]);
-  if (match === null || octets.some((octet) => octet > 255) || prefixBits > 29) {
-    throw new RuntimeError("INVALID_ARGUMENT", `invalid pod CIDR "${text}": must be an IPv4 range of at least 8 addresses`);
+  try {
+    const { family, first, size } = parseIPRange(text);
+    if (family === "IPv4" && size >= 8n) return { base: Number(first), prefixBits: 32 - Math.log2(Number(size)) };
+  } catch {
+    // Reported below.
   }
-  const address = octets.reduce((value, octet) => value * 256 + octet, 0);
-  return { base: address - (address % 2 ** (32 - prefixBits)), prefixBits };
+  throw new RuntimeError("INVALID_ARGUMENT", `invalid pod CIDR "${text}": must be an IPv4 range of at least 8 addresses`);
 }
 
-export function ipFromNumber(value: number): IPv4 {
+function ipFromNumber(value: number): IPv4 {
   return [(value >>> 24) & 255, (value >>> 16) & 255, (value >>> 8) & 255, value & 255];
-}
-
-export function formatIP(ip: IPv4): string {
-  return ip.join(".");
-}
-
-export function parseIP(text: string): IPv4 {
-  const [a = 0, b = 0, c = 0, d = 0] = text.split(".").map(Number);
-  return [a, b, c, d];
 }
 
 export class AddressPool {
@@ -63,13 +54,15 @@ export class AddressPool {
     }
     throw new RuntimeError(
       "RESOURCE_EXHAUSTED",
-      `no IP addresses available in range set: ${formatIP(ipFromNumber(this.range.base))}/${this.range.prefixBits}`,
+      `no IP addresses available in range set: ${formatIP(BigInt(this.range.base), "IPv4")}/${this.range.prefixBits}`,
     );
   }
 
-  /** Marks an address as taken by a sandbox that was found at start; false when it is not of this range. */
-  adopt(owner: string, ip: IPv4): boolean {
-    const offset = ip.reduce((value, octet) => value * 256 + octet, 0) - this.range.base;
+  /** Marks the address of a sandbox that was found at startup as allocated. Returns false if it is invalid or outside this range. */
+  adopt(owner: string, ip: IPv4 | string): boolean {
+    const address = parseIP(typeof ip === "string" ? ip : ip.join("."));
+    if (address?.family !== "IPv4") return false;
+    const offset = Number(address.value) - this.range.base;
     if (offset < 2 || offset - 1 > this.capacity) return false;
     this.#used.set(offset, owner);
     this.#next = offset - 1 >= this.capacity ? 2 : offset + 1;

@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { programOf } from "@lenj/base/programs";
 import { eventually } from "@lenj/base/testing";
 import { isAnswered } from "../drivers/cri/server.js";

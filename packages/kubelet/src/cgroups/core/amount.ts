@@ -1,18 +1,24 @@
 // Resource quantities as the numbers that cgroups and the scheduler count in.
 // Doubles suffice here: capacities and limits of one node stay far below 2^53.
+import { Quantity } from "@lenj/apimachinery";
 
-const decimal: Readonly<Record<string, number>> = { n: 1e-9, u: 1e-6, m: 1e-3, "": 1, k: 1e3, M: 1e6, G: 1e9, T: 1e12, P: 1e15, E: 1e18 };
-const binary: Readonly<Record<string, number>> = { Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40, Pi: 2 ** 50, Ei: 2 ** 60 };
+/** Admission sums the requests of all pods for each new one, and a node sees few distinct quantities. */
+const parsed = new Map<string | number, number>();
+const parsedMax = 1_000;
 
-/** The value of a quantity ("100m", "64Mi", "1e3"), or undefined when it is none. */
+/** The value of a quantity ("100m", "64Mi", "1e3"), or undefined if it is invalid. */
 export function parseAmount(quantity: string | number): number | undefined {
-  const match = /^([+-]?(?:\d+\.?\d*|\.\d+))(?:([eE][+-]?\d+)|([a-zA-Z]*))$/.exec(String(quantity));
-  if (match === null) return undefined;
-  const base = Number(match[1]);
-  if (match[2] !== undefined) return Number(`${match[1]}${match[2]}`);
-  const suffix = match[3] ?? "";
-  const factor = decimal[suffix] ?? binary[suffix];
-  return factor === undefined ? undefined : base * factor;
+  if (parsed.size >= parsedMax) parsed.clear();
+  try {
+    if (!parsed.has(quantity)) {
+      const { unscaled, scale } = Quantity.parse(quantity);
+      // Unlike toNumber(), this gives "0.3" and "300m" the same value.
+      parsed.set(quantity, Number(`${unscaled}e${scale}`));
+    }
+  } catch {
+    return undefined;
+  }
+  return parsed.get(quantity);
 }
 
 /** Whole units, rounded up as upstream's Value() does; 0 for a missing quantity. */
@@ -37,10 +43,7 @@ export function formatKi(bytes: number): string {
 
 /** A number of bytes as upstream prints quantities: "50Mi", "98164Ki", "1000". */
 export function formatBinary(bytes: number): string {
-  const [suffix, factor] = Object.entries(binary)
-    .reverse()
-    .find(([, size]) => bytes > 0 && bytes % size === 0) ?? ["", 1];
-  return `${bytes / factor}${suffix}`;
+  return Number.isInteger(bytes) && bytes % 1024 === 0 ? Quantity.of(bytes, "BinarySI").toString() : String(bytes);
 }
 
 // 0.1 * 1000 is 100.00000000000001: an excess that small is arithmetic, not amount.

@@ -1,7 +1,7 @@
 // Which log a client asks for: its options, and the container whose log it is. Source: pkg/kubelet validateContainerLogStatus.
 import { queryBoolean } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { parseTime } from "../../pods/core/time-text.js";
+import { parseTime } from "../../pods/core/parse-time.js";
 import type { LogOptions } from "./log-line.js";
 
 /** A refusal, in upstream's words. */

@@ -6,7 +6,7 @@
 // R3. Without following, reading ends where the log ended when it was opened: the last line is one line however fast it grows.
 // Source: k8s.io/cri-client pkg/logs.
 import { type FileHandle, open } from "node:fs/promises";
-import { parseTime } from "../../pods/core/time-text.js";
+import { parseTime } from "../../pods/core/parse-time.js";
 import { type LogOptions, parseLogLine } from "../core/log-line.js";
 import { LogSuccessors } from "./log-successors.js";
 

@@ -1,11 +1,12 @@
 // API status of each container from what the runtime holds. Upstream: convertToAPIContainerStatuses.
+
+import { formatTime } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type ContainerRecord, formatContainerID, type PodRuntimeState } from "../../cri/core/runtime-state.js";
 import { mountStatuses } from "../../volumes/core/recursive-read-only.js";
 import { type ContainerRole, shouldStart } from "./containers.js";
-import type { ContainerFindings } from "./plan.js";
+import type { ContainerFindings } from "./plan-draft.js";
 import type { AppliedResources } from "./resize.js";
-import { formatTime } from "./time-text.js";
 
 /** Why a container that is not running is not: what the last attempt to start it ended with. */
 export interface WaitingReason {

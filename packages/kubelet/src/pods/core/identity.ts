@@ -19,7 +19,6 @@ export const annotations = {
   podTerminationGracePeriod: "io.kubernetes.pod.terminationGracePeriod",
   configSource: "kubernetes.io/config.source",
   configHash: "kubernetes.io/config.hash",
-  configSeen: "kubernetes.io/config.seen",
   configMirror: "kubernetes.io/config.mirror",
 } as const;
 

@@ -2,7 +2,8 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ContainerRecord, SandboxRecord } from "../../cri/core/runtime-state.js";
 import { isRestartableInit, restartsAfterExit } from "./containers.js";
-import { type PlanDraft, planContainer } from "./plan.js";
+import { planContainer } from "./plan-container.js";
+import type { PlanDraft } from "./plan-draft.js";
 
 export interface InitOutcome {
   /** All init containers finished and all sidecars started: containers may start. */

@@ -3,7 +3,8 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
 import { container, exited, pod, record, runtimeState, sandbox } from "../../testing/pod-fixtures.js";
 import { Backoff } from "./backoff.js";
-import { backoffKey, type ContainerFindings, type PodPlan, planPod } from "./plan.js";
+import { planPod } from "./plan.js";
+import { backoffKey, type ContainerFindings, type PodPlan } from "./plan-draft.js";
 
 const healthy: ContainerFindings = { liveness: () => "success", startup: () => "success" };
 const plan = (wanted: corev1.Pod, runtime: PodRuntimeState, findings: Partial<ContainerFindings> = {}, backoff = new Backoff()): PodPlan =>

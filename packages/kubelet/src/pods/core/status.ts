@@ -4,7 +4,7 @@
 // T2. lastTransitionTime of a condition moves only with its status.
 // Source: generateAPIPodStatus in kubelet_pods.go.
 
-import { canonicalQuantity } from "@lenj/apimachinery";
+import { canonicalQuantity, formatTime } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatBinary, formatMilliCPU } from "../../cgroups/core/amount.js";
 import { podRequests, qosClass } from "../../cgroups/core/pod-resources.js";
@@ -15,7 +15,6 @@ import { isRestartableInit } from "./containers.js";
 import { inOrderOfNode } from "./network/address-order.js";
 import { isTerminalPhase, type PodPhase, podPhase } from "./phase.js";
 import { type AppliedResources, type ResizeState, withApplied } from "./resize.js";
-import { formatTime } from "./time-text.js";
 
 /** The kubelet's own verdict on the whole pod: evicted, over its deadline, not admitted. */
 export interface PodVerdict {

@@ -19,7 +19,7 @@ import { describeLimits } from "../../core/node-limits.js";
 import type { ContainerRecord, SandboxRecord } from "../../core/records.js";
 import { describeExecError } from "../containers/start-errors.js";
 import type { ContainerEvent } from "../environment.js";
-import { type ForegroundProgram, LaunchError } from "../launcher/launcher.js";
+import { LaunchError } from "../launcher/launcher.js";
 import type { Runtime } from "../runtime.js";
 import type { StreamingServer } from "../streaming/streaming-server.js";
 import type { PodEvent } from "./encoding.js";
@@ -240,31 +240,25 @@ async function execSync(runtime: Runtime, request: ExecSyncRequest): Promise<Exe
   const program = runtime.exec(request.containerId, { argv: request.cmd, terminal: false, stdin: false });
   const output = [collect(program.stdout), collect(program.stderr)];
   const timeoutMs = Number(request.timeout) * 1_000;
+  const timeoutError = (): RuntimeError =>
+    new RuntimeError("DEADLINE_EXCEEDED", `failed to exec in container: timeout ${request.timeout}s exceeded: context deadline exceeded`);
   let timedOut = false;
   const timer =
     timeoutMs > 0
       ? setTimeout(() => {
           timedOut = true;
-          killExec(program);
+          program.kill();
         }, timeoutMs)
       : undefined;
   try {
     await program.started;
     const waitStatus = await program.exited;
     await program.closed;
-    if (timedOut)
-      throw new RuntimeError(
-        "DEADLINE_EXCEEDED",
-        `failed to exec in container: timeout ${request.timeout}s exceeded: context deadline exceeded`,
-      );
+    if (timedOut) throw timeoutError();
     const [stdout, stderr] = output.map((one) => one.bytes());
     return { stdout: stdout as Buffer, stderr: stderr as Buffer, exitCode: exitCodeOf(waitStatus) };
   } catch (error) {
-    if (timedOut)
-      throw new RuntimeError(
-        "DEADLINE_EXCEEDED",
-        `failed to exec in container: timeout ${request.timeout}s exceeded: context deadline exceeded`,
-      );
+    if (timedOut) throw timeoutError();
     if (error instanceof LaunchError) {
       throw new RuntimeError(
         "UNKNOWN",
@@ -276,15 +270,6 @@ async function execSync(runtime: Runtime, request: ExecSyncRequest): Promise<Exe
   } finally {
     clearTimeout(timer);
     program.control.destroy();
-  }
-}
-
-/** The process dies with its shim. */
-export function killExec(program: ForegroundProgram): void {
-  try {
-    process.kill(program.shimPID, "SIGKILL");
-  } catch {
-    // It has just ended.
   }
 }
 

@@ -16,7 +16,6 @@ import {
   renameSync,
   rmdirSync,
   rmSync,
-  statfsSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
@@ -235,12 +234,6 @@ export class ImageStore {
     };
     walk(Buffer.from(this.options.storeDirectory));
     return { directory: this.options.storeDirectory, usedBytes, usedInodes };
-  }
-
-  /** Free and total bytes of the store's file system. */
-  fileSystem(): { totalBytes: number; freeBytes: number } {
-    const info = statfsSync(this.options.storeDirectory);
-    return { totalBytes: info.blocks * info.bsize, freeBytes: info.bavail * info.bsize };
   }
 
   #dropTree(id: string): void {

@@ -38,7 +38,8 @@ export class LaunchError extends Error {
 
 /** A running foreground program: exec or port forward. */
 export interface ForegroundProgram {
-  readonly shimPID: number;
+  /** Kills the shim, and with it the process. */
+  kill(): void;
   /** Resolves with the pid once started; rejects with LaunchError. */
   readonly started: Promise<number>;
   /** Resolves with the wait status; rejects when the program ended without one. */
@@ -150,7 +151,7 @@ export class Launcher {
     const control = child.stdio[4] as Duplex;
     for (const stream of [child.stdin, child.stdout, child.stderr, control]) stream?.on("error", () => {}); // EPIPE: the process is gone, its exit says so.
     return {
-      shimPID: child.pid ?? -1,
+      kill: () => void child.kill("SIGKILL"),
       started,
       exited,
       stdin: child.stdin as Writable,

@@ -12,7 +12,7 @@ import { type IPRange, KeyedLock } from "@lenj/base";
 import { removeFile, removeTree } from "@lenj/component-base";
 import { NamespaceMode, type PodSandboxConfig } from "@lenj/proto/cri";
 import { CLONE_NEWIPC, CLONE_NEWNET, CLONE_NEWUTS } from "@lenj/syscalls";
-import { AddressPool, type AddressRange, formatIP, parseIP } from "../../core/address-pool.js";
+import { AddressPool, type AddressRange } from "../../core/address-pool.js";
 import type { Attachment } from "../../core/cni/network-list.js";
 import { RuntimeError } from "../../core/errors.js";
 import { addressAt } from "../../core/ipv6-range.js";
@@ -64,7 +64,7 @@ export class Sandboxes {
   setAddressRange(range: AddressRange, ipv6?: IPRange): void {
     this.#ipv6 = ipv6;
     const pool = new AddressPool(range);
-    for (const record of this.records.values()) if (record.ip !== "" && record.cni === undefined) pool.adopt(record.id, parseIP(record.ip));
+    for (const record of this.records.values()) if (record.ip !== "" && record.cni === undefined) pool.adopt(record.id, record.ip);
     this.#addresses = pool;
   }
 
@@ -137,7 +137,7 @@ export class Sandboxes {
       config,
       runtimeHandler,
       createdAt: nowNanoseconds(this.environment),
-      ip: own === undefined ? "" : formatIP(own.podIP),
+      ip: own === undefined ? "" : own.podIP.join("."),
       ...(own?.ipv6 === undefined ? {} : { ipv6: own.ipv6.podIP.text }),
       cni,
       cgroupPath: sharesProcesses ? `${cgroupParentOf(config)}/${id}` : "",

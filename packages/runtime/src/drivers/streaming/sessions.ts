@@ -22,7 +22,7 @@ export async function serveExec(runtime: Runtime, request: ExecRequest, client: 
   const program = runtime.exec(request.containerId, { argv: request.cmd, terminal: request.tty, stdin: request.stdin });
   let ended = false;
   void client.closed.then(() => {
-    if (!ended) killExec(program);
+    if (!ended) program.kill();
   });
   if (client.stdin !== undefined && request.stdin) client.stdin.pipe(program.stdin);
   else program.stdin.end();

@@ -1,7 +1,7 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { pod } from "../../../testing/pod-fixtures.js";
 import { hostNetworkHostsFile, hostsFile, kernelHostname, podHostname } from "./hosts-file.js";
-import { type DNSSettings, formatResolvConf, parseResolvConf, podDNS } from "./resolv-conf.js";
+import { type DNSSettings, parseResolvConf, podDNS } from "./resolv-conf.js";
 
 describe("podDNS", () => {
   const input = {
@@ -39,9 +39,9 @@ describe("podDNS", () => {
     expect([dns.servers.length, dns.searches.length]).toEqual([3, 32]);
   });
 
-  it("reads and writes resolv.conf", () => {
+  it("reads resolv.conf", () => {
     const text = "search a.example b.example\nnameserver 1.1.1.1\nnameserver ::1\noptions ndots:5\n";
-    expect(formatResolvConf(parseResolvConf(text))).toBe(text);
+    expect(parseResolvConf(text)).toEqual({ servers: ["1.1.1.1", "::1"], searches: ["a.example", "b.example"], options: ["ndots:5"] });
     expect(parseResolvConf("# none\n;\nsearch a. .\noptions ndots:1 rotate\noptions ndots:2\n")).toMatchObject({
       searches: ["a"],
       options: ["ndots:2", "rotate"],

@@ -99,11 +99,3 @@ function limitSearches(searches: readonly string[]): string[] {
 function unique(items: readonly string[]): string[] {
   return [...new Set(items)];
 }
-
-export function formatResolvConf(dns: DNSSettings): string {
-  return [
-    dns.searches.length > 0 ? `search ${dns.searches.join(" ")}\n` : "",
-    ...dns.servers.map((server) => `nameserver ${server}\n`),
-    dns.options.length > 0 ? `options ${dns.options.join(" ")}\n` : "",
-  ].join("");
-}
