@@ -2,7 +2,7 @@
 //
 // Owns:  the pods' workers, probes and statuses, the node's own reports; close() ends them and leaves all containers running.
 // Not:   the ports, which their maker closes.
-import { type Clock, Doorbell, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, Notifier, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterView } from "./cluster-view.js";
@@ -101,7 +101,7 @@ export class Kubelet {
   readonly #nodeReporter: NodeReporter;
   readonly #pressure: NodePressure;
   readonly #shutdown: NodeShutdown;
-  readonly #news = new Doorbell();
+  readonly #changed = new Notifier();
   readonly health: RuntimeHealth;
   readonly probes: ProbeSet;
   readonly podEvents: PodEvents;
@@ -232,7 +232,7 @@ export class Kubelet {
     await this.health.check();
     await observer.start(this.#tasks, (uid) => {
       this.workers.onRuntimeChanged(uid);
-      this.#news.ring();
+      this.#changed.notify();
     });
     this.health.start(this.#tasks);
     this.#nodeReporter.start(this.#tasks);
@@ -290,7 +290,7 @@ export class Kubelet {
     while (observer.lastListMs === undefined) await delay(clock, 100, signal);
     this.ports.cpus?.start(this.#tasks);
     let hasPods = false;
-    const answered = new Doorbell();
+    const answered = new Notifier();
     this.#tasks.run("pods of the api-server", async () => {
       await view.whenSynced(signal);
       this.#detach.push(
@@ -302,10 +302,10 @@ export class Kubelet {
       );
       this.#mirrors.start(this.#tasks);
       hasPods = true;
-      answered.ring();
-      this.#news.ring();
+      answered.notify();
+      this.#changed.notify();
     });
-    await answered.sleep(clock, mirrorsAwaitedMs, signal);
+    await answered.wait(clock, mirrorsAwaitedMs, signal);
     signal.throwIfAborted();
     staticPods.start(this.#tasks, {
       onPod: (pod) => {
@@ -315,7 +315,7 @@ export class Kubelet {
       onGone: (uid) => {
         this.#mirrors.wake();
         this.workers.onGone(uid);
-        this.#news.ring();
+        this.#changed.notify();
       },
     });
     while (!signal.aborted) {
@@ -323,7 +323,7 @@ export class Kubelet {
         await this.workers
           .housekeep(hasPods, signal)
           .catch((error: unknown) => logger.warn("Housekeeping failed", { error: (error as Error).message }));
-      await this.#news.sleep(clock, this.config.checks.leftoversMs, signal);
+      await this.#changed.wait(clock, this.config.checks.leftoversMs, signal);
       await delay(clock, tidyAfterMs, signal).catch(() => undefined);
     }
   }
@@ -340,7 +340,7 @@ export class Kubelet {
   #onPodGone(pod: corev1.Pod): void {
     if (isMirrorPod(pod)) this.#mirrors.onGone(pod);
     else this.workers.onGone(podUID(pod));
-    this.#news.ring();
+    this.#changed.notify();
   }
 
   #onMirror(mirror: corev1.Pod): void {
@@ -411,7 +411,7 @@ export class Kubelet {
       onSynced: (operation, seconds) => {
         ports.onSynced?.(operation, seconds);
         this.#pressure.wake();
-        if (operation === "kill") this.#news.ring();
+        if (operation === "kill") this.#changed.notify();
       },
       runtimeFeatures: (name) => this.health.handlers.find((handler) => (handler.name ?? "") === name)?.features ?? {},
       runtimeHandler: (name) => (name === undefined || name === "" ? "" : view.runtimeClasses.get(undefined, name)?.handler),

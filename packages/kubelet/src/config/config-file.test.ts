@@ -72,7 +72,7 @@ authentication: {x509: {clientCAFile: /ca.crt}, anonymous: {enabled: false}}
     ["clusterDNS: 10.96.0.10", "json: cannot unmarshal string into Go struct field KubeletConfiguration.clusterDNS of type []string"],
     ["maxPods: abc", "json: cannot unmarshal string into Go struct field KubeletConfiguration.maxPods of type int32"],
     ["syncFrequency: 10", "json: cannot unmarshal number into Go struct field KubeletConfiguration.syncFrequency of type metav1.Duration"],
-    ["syncFrequency: 10 seconds", 'syncFrequency: time: invalid duration "10 seconds"'],
+    ["syncFrequency: 10 seconds", 'syncFrequency: time: unknown unit " seconds" in duration "10 seconds"'],
     ["kubeReserved: {cpu: 1}", "json: cannot unmarshal number into Go struct field KubeletConfiguration.kubeReserved.cpu of type string"],
     ["evictionHard: {memory.available: lots}", 'evictionHard.memory.available: "lots" is neither a quantity nor a percentage'],
     ["registerWithTaints: [{key: a}]", 'registerWithTaints[0]: invalid taint: key and effect are wanted, got {"key":"a"}'],

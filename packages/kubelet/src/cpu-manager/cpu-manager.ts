@@ -2,7 +2,7 @@
 //
 // V1. What is assigned is on disk before a container starts with it: a restarted kubelet gives it to nobody else.
 // V2. Pods that the runtime has, and a restarted kubelet has not heard of yet, keep what they have.
-import { type Clock, Doorbell, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ContainerRuntime } from "../cri/container-runtime.js";
 import type { PodRuntimeState } from "../cri/core/runtime-state.js";
@@ -36,7 +36,7 @@ interface CPUManagerPorts {
 
 export class CPUManager {
   readonly #reserved: ReadonlySet<number>;
-  readonly #news = new Doorbell();
+  readonly #changed = new Notifier();
   /** By container, what it was told last. */
   readonly #told = new Map<string, string>();
   #assignments: CPUAssignments;
@@ -73,7 +73,7 @@ export class CPUManager {
         await this.#reconcile(signal).catch((error: unknown) => {
           if (!signal.aborted) logger.warn("Keeping containers to their processors failed", { error: (error as Error).message });
         });
-        await this.#news.sleep(clock, this.options.reconcileMs, signal);
+        await this.#changed.wait(clock, this.options.reconcileMs, signal);
       }
     });
   }
@@ -82,7 +82,7 @@ export class CPUManager {
     if (JSON.stringify(assignments) === JSON.stringify(this.#assignments)) return;
     this.options.store.write(assignments);
     this.#assignments = assignments;
-    this.#news.ring();
+    this.#changed.notify();
   }
 
   async #reconcile(signal: AbortSignal): Promise<void> {

@@ -3,7 +3,7 @@
 // D1. At the start no driver has registered yet, and none may come back: all of the node's slices go, and drivers publish theirs again.
 // D2. A driver that comes back in time, as in an update, keeps its slices.
 // Source: pkg/kubelet/cm/dra/plugin/dra_plugin_manager.go.
-import { type Clock, Doorbell, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 
 const patienceMs = 30_000;
@@ -14,7 +14,7 @@ const retryMsMax = 5 * 60_000;
 const everyDriver = "";
 
 export class DeviceSlices {
-  readonly #news = new Doorbell();
+  readonly #changed = new Notifier();
   /** When the slices of a driver go. */
   readonly #due = new Map<string, number>([[everyDriver, 0]]);
 
@@ -28,7 +28,7 @@ export class DeviceSlices {
 
   onGone(driver: string): void {
     this.#due.set(driver, this.options.clock.monotonicMs() + patienceMs);
-    this.#news.ring();
+    this.#changed.notify();
   }
 
   start(tasks: TaskGroup): void {
@@ -40,7 +40,7 @@ export class DeviceSlices {
         const driver = [...this.#due].find(([, atMs]) => atMs <= nowMs)?.[0];
         if (driver === undefined) {
           const nextMs = Math.min(...this.#due.values());
-          await this.#news.sleep(clock, Number.isFinite(nextMs) ? nextMs - nowMs : undefined, signal);
+          await this.#changed.wait(clock, Number.isFinite(nextMs) ? nextMs - nowMs : undefined, signal);
           continue;
         }
         try {
@@ -50,7 +50,7 @@ export class DeviceSlices {
         } catch (error) {
           if (signal.aborted) return;
           logger.debug("Taking back devices failed, will retry", { driver, error: (error as Error).message });
-          await this.#news.sleep(clock, retryMs, signal);
+          await this.#changed.wait(clock, retryMs, signal);
           retryMs = Math.min(retryMs * 2, retryMsMax);
         }
       }

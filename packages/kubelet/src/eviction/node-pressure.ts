@@ -5,7 +5,7 @@
 // E2. For a full disk images go first, and pods only if that was not enough.
 // E3. Below a soft threshold the node has pressure at once, and pods go for it only when that lasts.
 // Source: pkg/kubelet/eviction/eviction_manager.go.
-import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { NodeMeter } from "../node/node-meter.js";
 import { isCriticalPod, podKey, podUID } from "../pods/core/identity.js";
@@ -73,7 +73,7 @@ const hardGraceSeconds = 1;
 const endedWithinMs = 30_000;
 
 export class NodePressure {
-  readonly #news = new Doorbell();
+  readonly #changed = new Notifier();
   #seen: ReadonlyMap<Pressure, number> = new Map();
   /** Below soft thresholds. */
   #lasting: ReadonlyMap<Shortage["resource"], number> = new Map();
@@ -86,7 +86,7 @@ export class NodePressure {
 
   /** Pods may use more or less than before: news for a node that does not look by itself. */
   wake(): void {
-    if (this.options.intervalMs === undefined) this.#news.ring();
+    if (this.options.intervalMs === undefined) this.#changed.notify();
   }
 
   start(tasks: TaskGroup): void {
@@ -100,7 +100,7 @@ export class NodePressure {
           if (signal.aborted) return;
           logger.warn("Measuring the node failed", { error: (error as Error).message });
         }
-        if (!isEvicted) await this.#news.sleep(clock, this.#seen.size > 0 ? busyIntervalMs : intervalMs, signal);
+        if (!isEvicted) await this.#changed.wait(clock, this.#seen.size > 0 ? busyIntervalMs : intervalMs, signal);
       }
     });
   }

@@ -6,7 +6,7 @@
 // Source: pkg/kubelet/kubelet_node_status.go, k8s.io/component-helpers/apimachinery/lease.
 
 import { formatMicroTime, formatTime } from "@lenj/apimachinery";
-import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import {
@@ -46,7 +46,7 @@ const registerRetryMaxMs = 7_000;
 export class NodeReporter {
   #node: corev1.Node | undefined;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
-  readonly #news = new Doorbell();
+  readonly #changed = new Notifier();
 
   constructor(readonly options: NodeReporterOptions) {}
 
@@ -74,7 +74,7 @@ export class NodeReporter {
 
   /** Looks at the status now. */
   wake(): void {
-    this.#news.ring();
+    this.#changed.notify();
   }
 
   async #statusLoop(signal: AbortSignal): Promise<void> {
@@ -91,7 +91,7 @@ export class NodeReporter {
         waitMs = Math.min(retryMs, statusIntervalMs);
         retryMs = Math.min(retryMs * 2, registerRetryMaxMs);
       }
-      await this.#news.sleep(clock, waitMs, signal);
+      await this.#changed.wait(clock, waitMs, signal);
     }
   }
 

@@ -4,7 +4,7 @@
 // R1. A socket that is there again (a new file) is a program that started again: it is asked anew.
 // R2. Each program is told how it went: registrars end, and are started again, when it went wrong.
 // Source: pkg/kubelet/pluginmanager.
-import { type Clock, Doorbell, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 
 export interface PluginInfo {
   readonly type: string;
@@ -50,12 +50,12 @@ export class PluginRegistry {
 
   start(tasks: TaskGroup): void {
     tasks.run("plugins", async (signal) => {
-      const news = new Doorbell();
-      const unwatch = this.options.sockets.watch(() => news.ring());
+      const news = new Notifier();
+      const unwatch = this.options.sockets.watch(() => news.notify());
       try {
         while (!signal.aborted) {
           const isSettled = await this.look(signal);
-          await news.sleep(this.options.clock, isSettled ? lookMs : retryMs, signal);
+          await news.wait(this.options.clock, isSettled ? lookMs : retryMs, signal);
         }
       } finally {
         unwatch();

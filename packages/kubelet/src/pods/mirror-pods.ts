@@ -5,7 +5,7 @@
 // M2. The mirror of a pod that has to end stays until it has ended; only then comes the one of its successor.
 // M3. A mirror that is refused keeps no other from being made.
 // Source: pkg/kubelet/pod/mirror_client.go, tryReconcileMirrorPods.
-import { type Clock, Doorbell, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { annotations, podKey, podUID } from "./core/identity.js";
@@ -33,7 +33,7 @@ export class MirrorPods {
   /** Pod UID → when the next try is due, and what was said of the last. */
   readonly #refused = new Map<string, { readonly retryAtMs: number; readonly reason: string }>();
 
-  readonly #news = new Doorbell();
+  readonly #changed = new Notifier();
 
   constructor(readonly options: MirrorPodsOptions) {}
 
@@ -45,7 +45,7 @@ export class MirrorPods {
 
   /** The static pods changed. */
   wake(): void {
-    this.#news.ring();
+    this.#changed.notify();
   }
 
   onMirror(mirror: corev1.Pod): void {
@@ -62,7 +62,7 @@ export class MirrorPods {
       while (!signal.aborted) {
         await this.#sync(signal);
         const isIdle = this.#mirrors.size === 0 && this.options.pods().length === 0;
-        await this.#news.sleep(this.options.clock, isIdle ? undefined : intervalMs, signal);
+        await this.#changed.wait(this.options.clock, isIdle ? undefined : intervalMs, signal);
       }
     });
   }

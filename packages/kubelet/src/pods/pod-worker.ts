@@ -9,7 +9,7 @@
 // K5. After a failure the next try waits for its time; news of the runtime does not bring it forward, news of the pod does.
 // K6. A sync is not told of what it has caused. Whatever ends while it runs leads to the next one at once.
 // Source: pkg/kubelet/pod_workers.go.
-import { Doorbell, delay } from "@lenj/base";
+import { delay, Notifier } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { Backoff } from "./core/backoff.js";
@@ -51,8 +51,8 @@ export class PodWorker {
   #stage: Stage = { name: "running" };
   #waiting: ReadonlyMap<string, WaitingReason> = new Map();
   #interrupt = new AbortController();
-  #wake = new Doorbell();
-  #retry = new Doorbell();
+  #wake = new Notifier();
+  #retry = new Notifier();
   /** Text of the last failure: the same one is said once. */
   #failure = "";
   #retryMs = firstRetryMs;
@@ -117,7 +117,7 @@ export class PodWorker {
   }
 
   #onNews(): void {
-    this.#wake.ring();
+    this.#wake.notify();
     // The loop waits for containers to end then, for minutes maybe; whether they still serve is told meanwhile.
     const runtime = this.#stage.name === "stopping" ? this.ports.observer.get(this.uid) : undefined;
     if (runtime?.containers.some(({ state }) => state === "running") === true && !this.#close.signal.aborted) this.#report(runtime);
@@ -131,8 +131,8 @@ export class PodWorker {
 
   /** What made the last step fail may be gone (K5). */
   retry(): void {
-    this.#retry.ring();
-    this.#wake.ring();
+    this.#retry.notify();
+    this.#wake.notify();
   }
 
   /** Ends the pod (K1, K2). While it stops already, only a shorter period changes anything. */
@@ -160,19 +160,19 @@ export class PodWorker {
     const { clock } = this.ports;
     while (!this.#close.signal.aborted) {
       // Only news from now on count.
-      this.#wake = new Doorbell();
-      this.#retry = new Doorbell();
+      this.#wake = new Notifier();
+      this.#retry = new Notifier();
       if (this.#interrupt.signal.aborted) this.#interrupt = new AbortController();
       try {
         const waitMs = await this.#step(this.#interrupt.signal);
         this.#retryMs = firstRetryMs;
         this.#failure = "";
-        await this.#wake.sleep(clock, waitMs, this.#close.signal);
+        await this.#wake.wait(clock, waitMs, this.#close.signal);
       } catch (error) {
         if (this.#close.signal.aborted) return;
         if (this.#interrupt.signal.aborted) continue;
         this.#logFailure((error as Error).message);
-        await this.#retry.sleep(clock, this.#retryMs, this.#close.signal);
+        await this.#retry.wait(clock, this.#retryMs, this.#close.signal);
         this.#retryMs = Math.min(this.#retryMs * 2, maxRetryMs);
       }
     }

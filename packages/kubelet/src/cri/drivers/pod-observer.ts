@@ -9,7 +9,7 @@
 // L4. Whoever asks while a listing is under way shares the next one with all who do: many pods at once cost few listings.
 // Source: pkg/kubelet/pleg (generic and evented).
 import { setImmediate as turn } from "node:timers/promises";
-import { type Clock, Doorbell, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import type * as wire from "@lenj/proto/cri";
 import { PodSandboxState } from "@lenj/proto/cri";
 import type { ObservedRuntime } from "../../assembly.js";
@@ -58,7 +58,7 @@ export class PodObserver implements ObservedRuntime {
   #lastRound: Promise<unknown> = Promise.resolve();
   #sequence = 0;
   #hasEvents = false;
-  readonly #changed = new Doorbell();
+  readonly #changed = new Notifier();
   #lastListMs: number | undefined;
   #onChange: (uid: string) => void = () => {};
 
@@ -162,7 +162,7 @@ export class PodObserver implements ObservedRuntime {
         this.options.logger.debug("Listing the runtime failed", { error: (error as Error).message });
       }
       await delay(this.options.clock, listIntervalMs, signal).catch(() => undefined);
-      if (this.#hasEvents) await this.#changed.sleep(this.options.clock, listIntervalWithEventsMs - listIntervalMs, signal);
+      if (this.#hasEvents) await this.#changed.wait(this.options.clock, listIntervalWithEventsMs - listIntervalMs, signal);
     }
   }
 
@@ -186,7 +186,7 @@ export class PodObserver implements ObservedRuntime {
         }
       }
       this.#hasEvents = false;
-      this.#changed.ring();
+      this.#changed.notify();
       await delay(clock, eventRetryMs, signal).catch(() => undefined);
     }
   }
@@ -196,7 +196,7 @@ export class PodObserver implements ObservedRuntime {
     if (event.kind === "created") return;
     const uid = event.kind === "changed" ? (event.sandbox?.labels[labels.podUID] ?? event.sandbox?.metadata?.uid) : undefined;
     // What is removed is so by this kubelet, as a rule, which knows.
-    if (event.kind !== "changed" || event.sandbox === undefined || uid === undefined) return this.#changed.ring();
+    if (event.kind !== "changed" || event.sandbox === undefined || uid === undefined) return this.#changed.notify();
     // A runtime may tell of a sandbox before it has its address.
     if (event.sandbox.network?.ip || event.sandbox.state !== PodSandboxState.SANDBOX_READY)
       this.#toldSandboxes.set(event.sandbox.id, event.sandbox);
@@ -214,7 +214,7 @@ export class PodObserver implements ObservedRuntime {
       const listing = listings.get(uid) ?? nothing;
       if (this.#store(uid, sequence, fingerprintOf(listing), await this.#read(uid, listing, signal))) this.#onChange(uid);
     } catch {
-      this.#changed.ring();
+      this.#changed.notify();
     }
   }
 

@@ -1,5 +1,5 @@
 // /stats/summary: usage as one JSON document. Source: k8s.io/kubelet pkg/apis/stats/v1alpha1.
-import { formatTime as time } from "../../pods/core/parse-time.js";
+import { formatTime as time } from "@lenj/apimachinery";
 import type { CPUUsage, FileSystemUsage, LinkUsage, MemoryUsage, NodeUsage, PodUsage } from "./usage.js";
 
 export function summary(node: NodeUsage, pods: readonly PodUsage[]): unknown {

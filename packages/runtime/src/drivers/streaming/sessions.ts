@@ -9,7 +9,6 @@ import { closeStdinMessage, encodeResize } from "../../core/launch/relay-steps.j
 import { exitCodeOf } from "../../core/launch/reports.js";
 import type { SandboxRecord } from "../../core/records.js";
 import { describeExecError } from "../containers/start-errors.js";
-import { killExec } from "../cri/runtime-service.js";
 import { LaunchError } from "../launcher/launcher.js";
 import type { Runtime } from "../runtime.js";
 import { pipe } from "../state/layout.js";
@@ -131,7 +130,7 @@ export async function forwardPort(runtime: Runtime, sandbox: SandboxRecord, port
   const connection = runtime.forward(sandbox, port);
   let timer: NodeJS.Timeout | undefined;
   // What the client had said still reaches the port; nobody hears the answer.
-  const abandon = (): void => void (timer ??= setTimeout(() => killExec(connection), abandonedMs));
+  const abandon = (): void => void (timer ??= setTimeout(() => connection.kill(), abandonedMs));
   client.once("cut", abandon);
   if (client.isCut) abandon();
   client.pipe(connection.stdin);
