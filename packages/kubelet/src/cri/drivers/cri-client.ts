@@ -2,7 +2,15 @@
 //
 // Owns:  the channel. Every call has a deadline and takes a signal; errors are CallErrors.
 import { SystemClock } from "@lenj/base";
-import { CallError, ClientStream, UnaryClient, type UnaryClientOptions } from "@lenj/grpc";
+import {
+  CallError,
+  type ClientStreamOptions,
+  type ConnectionOptions,
+  chosenGrpcDriver,
+  createUnaryClient,
+  openClientStream,
+  type UnaryCaller,
+} from "@lenj/grpc";
 import * as wire from "@lenj/proto/cri";
 import type { CallLimits, ContainerRuntime, ImageService, RuntimeControl } from "../container-runtime.js";
 import type { Draft } from "../core/draft.js";
@@ -33,8 +41,9 @@ const connectTimeoutMs = 20_000;
 const longestMs = 24 * 3_600_000;
 
 export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl {
-  readonly #calls: UnaryClient;
-  readonly #connection: UnaryClientOptions;
+  readonly #driver = chosenGrpcDriver("grpc-js");
+  readonly #calls: UnaryCaller;
+  readonly #connection: ConnectionOptions;
   readonly #decodeEvent = createEventDecoder();
   readonly #listSandboxes = {
     ...runtimeMethods.listPodSandbox,
@@ -52,7 +61,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
   ) {
     const target = `unix:${endpoint.replace(/^unix:(\/\/)?/, "")}`;
     this.#connection = { target, connectTimeoutMs, keepAlive, clock: new SystemClock() };
-    this.#calls = new UnaryClient(this.#connection);
+    this.#calls = createUnaryClient(this.#connection, this.#driver);
   }
 
   close(): void {
@@ -196,7 +205,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     return new Promise((resolve, reject) => {
       if (signal.aborted) return resolve();
       const onAbort = (): void => stream.close();
-      const stream = new ClientStream({
+      const options: ClientStreamOptions = {
         ...this.#connection,
         path,
         request: requestSerialize({}),
@@ -207,7 +216,8 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
           if (code === 0 || signal.aborted) resolve();
           else reject(new CallError(code, details, false));
         },
-      });
+      };
+      const stream = openClientStream(options, this.#driver);
       signal.addEventListener("abort", onAbort, { once: true });
     });
   }

@@ -5,7 +5,7 @@ import { chmodSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createLeanDriver, type RpcService } from "@lenj/grpc";
+import { chosenGrpcDriver, createServerDriver, type RpcService } from "@lenj/grpc";
 import { ImageServiceService, RuntimeServiceService } from "@lenj/proto/cri";
 import type { Runtime } from "../runtime.js";
 import type { StreamingServer } from "../streaming/streaming-server.js";
@@ -34,7 +34,7 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
     rmSync(path, { force: true });
   }
   const { logger } = runtime.environment;
-  const rpc = createLeanDriver({ receiveBytesMax: messageBytesMax, toStatus: statusOf, logger });
+  const rpc = createServerDriver({ receiveBytesMax: messageBytesMax, toStatus: statusOf, logger }, chosenGrpcDriver("grpc-js"));
   rpc.addService(runtimeService as RpcService, createRuntimeService(runtime, streaming));
   rpc.addService(ImageServiceService as RpcService, createImageService(runtime));
   const server = createServer((socket) => rpc.accept(socket, { address: path, commonName: undefined }));
