@@ -124,7 +124,7 @@ export class FakeRuntime implements ContainerRuntime, ImageService, RuntimeContr
     await delay(clock, behaviour.startsAfterMs ?? 500 + random.below(1_500), signal);
     const hostNetwork = config.linux?.securityContext?.namespaceOptions?.network === 2;
     const ip = hostNetwork ? undefined : this.#addresses?.take();
-    if (!hostNetwork && ip === undefined) throw new Error("no address is left in the node's range");
+    if (!hostNetwork && ip === undefined) throw new Error("no IP addresses available in the node's pod CIDR");
     const sandbox: SandboxRecord = {
       id: this.#newID(),
       attempt,
@@ -291,7 +291,7 @@ export class FakeRuntime implements ContainerRuntime, ImageService, RuntimeContr
         type: "NetworkReady",
         status: hasNetwork,
         reason: hasNetwork ? "" : "NetworkPluginNotReady",
-        message: hasNetwork ? "" : "the node has no range of addresses for its pods yet",
+        message: hasNetwork ? "" : "the node has no pod CIDR yet",
       },
     ];
     const features = { recursiveReadOnlyMounts: true, userNamespaces: true };

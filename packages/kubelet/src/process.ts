@@ -24,7 +24,7 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
   const { clock, random, logger } = context;
   const options = await withConfigFile(given, (message) => logger.warn(message, { file: given.config }));
   for (const [signal, amount] of splitThresholds(`${given.evictionHard},${given.evictionSoft}`))
-    if (isIdle(signal, amount)) logger.warn("Nobody watches this eviction threshold", { signal, amount });
+    if (isIdle(signal, amount)) logger.warn("Ignoring an unsupported eviction threshold", { signal, amount });
   const config = decideConfig(options);
   await bootstrapIdentity(options, context);
   const { metrics } = context;

@@ -2,26 +2,26 @@ import { boolFlag, type FlagValues, intFlag, listFlag, stringFlag } from "@lenj/
 
 export const runtimeFlags = {
   listen: stringFlag("Unix socket of the CRI server", "unix:///run/lenj/runtime.sock"),
-  root: stringFlag("Folder of images and containers; survives a reboot of the node", "/var/lib/lenj/runtime"),
-  state: stringFlag("Folder of what runs; must be gone after a reboot of the node", "/run/lenj/runtime"),
+  root: stringFlag("Directory for images and containers; must survive a reboot", "/var/lib/lenj/runtime"),
+  state: stringFlag("Directory for the state of running containers; must not survive a reboot", "/run/lenj/runtime"),
   "streaming-address": stringFlag("Address of the exec, attach and port-forward server", "127.0.0.1"),
-  "streaming-port": intFlag("Port of that server; 0 picks one", 0),
-  "registry-mirror": listFlag("Registries asked first for every image, as URLs"),
+  "streaming-port": intFlag("Port of the streaming server; 0 picks a free port", 0),
+  "registry-mirror": listFlag("URLs of registry mirrors that are tried first for every image"),
   "registry-mirror-auth": boolFlag("Send each pull's credentials to the mirrors, and wait without a time limit while they pull the image"),
   "registry-certs": stringFlag(
     "Directory of registries' CA certificates (<host[:port]>/*.crt) and client certificates (*.cert with *.key)",
     "/etc/containerd/certs.d",
   ),
   "insecure-registry": listFlag("Registries that may use plain HTTP or an unverified certificate, as host[:port] or CIDR"),
-  "shared-image-root": stringFlag("Folder of unpacked images that several nodes of a machine share; empty: of this node alone"),
-  "pod-cidr": stringFlag("Range of pod addresses until the kubelet names one"),
+  "shared-image-root": stringFlag("Directory of unpacked images shared by several nodes on one host; if empty, images are not shared"),
+  "pod-cidr": stringFlag("Pod CIDR to use until the kubelet sets one"),
   "cni-conf-dir": stringFlag(
-    "Folder of CNI configurations (.conflist, .conf): pods get the first one's network; empty, or without any: the runtime's own",
+    "Directory of CNI configurations (.conflist, .conf), of which the first is used; without one, pods use the built-in network",
   ),
-  "cni-bin-dir": listFlag("Folders of the plugins that these name", ["/opt/cni/bin", "/usr/lib/cni"]),
-  "seccomp-profile-root": stringFlag("Folder of Localhost seccomp profiles that the kubelet's own lacks", "/var/lib/kubelet/seccomp"),
+  "cni-bin-dir": listFlag("Directories of the CNI plugin binaries", ["/opt/cni/bin", "/usr/lib/cni"]),
+  "seccomp-profile-root": stringFlag("Fallback directory for Localhost seccomp profiles that are not in the kubelet's", "/var/lib/kubelet/seccomp"),
   "health-address": stringFlag("Address of the health and metrics server", "127.0.0.1"),
-  "health-port": intFlag("Port of that server; 0 for none", 0),
+  "health-port": intFlag("Port of the health and metrics server; 0 disables it", 0),
 } as const;
 
 export type RuntimeProcessOptions = FlagValues<typeof runtimeFlags>;

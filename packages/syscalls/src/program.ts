@@ -178,7 +178,7 @@ export class Program {
   text(text: string): Pointer {
     const known = this.#texts.get(text);
     if (known !== undefined) return known;
-    invariant(!text.includes("\0"), () => "A text for the kernel cannot contain a zero byte");
+    invariant(!text.includes("\0"), () => "A string for the kernel cannot contain a zero byte");
     const pointer = this.#place(Buffer.byteLength(text) + 1, text);
     this.#texts.set(text, pointer);
     return pointer;

@@ -61,7 +61,7 @@ export class FakeNodeFleet {
   add(options: Omit<FakeNodeOptions, "addresses" | "port">): FakeNode {
     const address = this.#addresses.take();
     if (address === undefined)
-      throw new Error(`--node-address-range ${this.options.nodeAddressRange} has no room for more than ${this.nodes.size} nodes`);
+      throw new Error(`--node-address-range ${this.options.nodeAddressRange} has addresses for only ${this.nodes.size} nodes`);
     const client = this.clientOf({ name: `system:node:${options.name}`, group: "system:nodes" });
     const { watch } = this;
     const cluster = { view: watch.viewOf(options.name), generatedSecrets: watch.generatedSecrets, hasRealNodes: () => watch.hasRealNodes };

@@ -20,7 +20,7 @@ const notFound: TextResponse = { code: 404, text: "404 page not found\n" };
 
 const absent: ReadonlyMap<string, string> = new Map([
   ["containerLogs", "its containers write no logs"],
-  ["exec", "there is no process to run a command beside"],
+  ["exec", "there is no container to run a command in"],
   ["attach", "there is no process to attach to"],
   ["portForward", "nothing listens on its ports"],
 ]);

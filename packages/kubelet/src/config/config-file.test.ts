@@ -75,7 +75,7 @@ authentication: {x509: {clientCAFile: /ca.crt}, anonymous: {enabled: false}}
     ["syncFrequency: 10 seconds", 'syncFrequency: time: unknown unit " seconds" in duration "10 seconds"'],
     ["kubeReserved: {cpu: 1}", "json: cannot unmarshal number into Go struct field KubeletConfiguration.kubeReserved.cpu of type string"],
     ["evictionHard: {memory.available: lots}", 'evictionHard.memory.available: "lots" is neither a quantity nor a percentage'],
-    ["registerWithTaints: [{key: a}]", 'registerWithTaints[0]: invalid taint: key and effect are wanted, got {"key":"a"}'],
+    ["registerWithTaints: [{key: a}]", 'registerWithTaints[0]: invalid taint: key and effect are required, got {"key":"a"}'],
   ])("names the field: %s", (line, message) => {
     expect(problem(head + line)).toBe(message);
   });
@@ -120,8 +120,8 @@ authentication: {x509: {clientCAFile: /ca.crt}, anonymous: {enabled: false}}
   });
 
   it("refuses what is no KubeletConfiguration", () => {
-    expect(problem("")).toBe("Object 'Kind' is missing: a KubeletConfiguration is wanted");
-    expect(problem("# a comment\n")).toBe("Object 'Kind' is missing: a KubeletConfiguration is wanted");
+    expect(problem("")).toBe("Object 'Kind' is missing: expected a KubeletConfiguration");
+    expect(problem("# a comment\n")).toBe("Object 'Kind' is missing: expected a KubeletConfiguration");
     expect(problem("kind: Pod\napiVersion: v1")).toBe('no kind "Pod" is registered for version "v1"');
     expect(problem("- a")).toBe("json: cannot unmarshal array into Go value of type v1beta1.KubeletConfiguration");
   });

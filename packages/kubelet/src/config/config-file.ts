@@ -19,7 +19,7 @@ export function withConfiguration(options: KubeletOptions, bytes: Uint8Array, wa
     const strict = unknown.map((problem) => `strict decoding error: ${problem}`).join(", ");
     warn(`Using lenient decoding as strict decoding failed: ${strict}`);
   }
-  for (const field of idle) warn(`${field} has no effect: this kubelet does not know how to honour it`);
+  for (const field of idle) warn(`${field} has no effect: this kubelet does not support it`);
   const changed = [...settings].filter(([option]) => JSON.stringify(options[option]) === JSON.stringify(defaultOf(option)));
   const result = { ...options, ...Object.fromEntries(changed) } as KubeletOptions;
   const [problem] = validateOptions(result).filter((found) => !validateOptions(options).includes(found));
@@ -43,7 +43,7 @@ export function readConfiguration(bytes: Uint8Array | string): Configuration {
   const unknown = [...duplicates];
   const idle: string[] = [];
   const { kind, apiVersion, ...fields } = asGroup(value ?? {}, "");
-  if (kind === undefined || kind === "") throw new Error("Object 'Kind' is missing: a KubeletConfiguration is wanted");
+  if (kind === undefined || kind === "") throw new Error("Object 'Kind' is missing: expected a KubeletConfiguration");
   if (apiVersion !== "kubelet.config.k8s.io/v1beta1" || kind !== "KubeletConfiguration") {
     throw new Error(`no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion ?? "")}`);
   }
@@ -134,7 +134,7 @@ function durationOf(text: string, path: string): number {
 /** In the form of the flag --register-with-taints. */
 function taintText(taint: corev1.Taint | null, path: string): string {
   const text = `${taint?.key ?? ""}${taint?.value ? `=${taint.value}` : ""}:${taint?.effect ?? ""}`;
-  if (parseTaint(text) === undefined) throw new Error(`${path}: invalid taint: key and effect are wanted, got ${JSON.stringify(taint)}`);
+  if (parseTaint(text) === undefined) throw new Error(`${path}: invalid taint: key and effect are required, got ${JSON.stringify(taint)}`);
   return text;
 }
 

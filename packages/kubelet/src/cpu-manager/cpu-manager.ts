@@ -71,7 +71,7 @@ export class CPUManager {
     tasks.run("processors", async (signal) => {
       while (!signal.aborted) {
         await this.#reconcile(signal).catch((error: unknown) => {
-          if (!signal.aborted) logger.warn("Keeping containers to their processors failed", { error: (error as Error).message });
+          if (!signal.aborted) logger.warn("Failed to update the cpusets of containers", { error: (error as Error).message });
         });
         await this.#changed.wait(clock, this.options.reconcileMs, signal);
       }

@@ -49,7 +49,7 @@ export class DeviceSlices {
           retryMs = retryMsMin;
         } catch (error) {
           if (signal.aborted) return;
-          logger.debug("Taking back devices failed, will retry", { driver, error: (error as Error).message });
+          logger.debug("Failed to delete the ResourceSlices of a DRA driver, will retry", { driver, error: (error as Error).message });
           await this.#changed.wait(clock, retryMs, signal);
           retryMs = Math.min(retryMs * 2, retryMsMax);
         }

@@ -208,8 +208,8 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   }
   plugins.start(tasks);
   deviceSlices.start(tasks);
-  tasks.run("dead links to logs", () =>
-    removeDeadLogLinks(containerLogRoot).catch((error: unknown) => logger.warn("Removing dead links to logs failed", { error })),
+  tasks.run("dangling log symlinks", () =>
+    removeDeadLogLinks(containerLogRoot).catch((error: unknown) => logger.warn("Failed to remove dangling log symlinks", { error })),
   );
   tasks.run("log rotation", (signal) =>
     rotateLogsLoop(

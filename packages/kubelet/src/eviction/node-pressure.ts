@@ -98,7 +98,7 @@ export class NodePressure {
           isEvicted = await this.#check(signal);
         } catch (error) {
           if (signal.aborted) return;
-          logger.warn("Measuring the node failed", { error: (error as Error).message });
+          logger.warn("Failed to get the node's resource usage", { error: (error as Error).message });
         }
         if (!isEvicted) await this.#changed.wait(clock, this.#seen.size > 0 ? busyIntervalMs : intervalMs, signal);
       }
@@ -165,7 +165,7 @@ export class NodePressure {
     const victim = chooseVictim(candidates, shortage.resource);
     const worker = candidates.find(({ pod }) => pod === victim?.pod)?.worker;
     if (victim === undefined || worker === undefined) {
-      logger.warn("The node is short, and no pod can be evicted", { ...shortage });
+      logger.warn("Eviction threshold is met, but no pod can be evicted", { ...shortage });
       return false;
     }
     const message = evictionMessage(shortage, victim);

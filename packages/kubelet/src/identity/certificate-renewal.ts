@@ -41,7 +41,7 @@ export async function renewCertificates(ports: RenewalPorts, signal: AbortSignal
   for (;;) {
     const validity = ports.validity();
     if (validity === undefined) {
-      logger.warn("Certificates are not rotated: the kubeconfig has none of this node's own");
+      logger.warn("Certificates are not rotated: the kubeconfig has no client certificate for this node");
       return;
     }
     const dueMs = renewalTimeMs(validity, random.next());

@@ -40,7 +40,7 @@ export class ImageCollector {
     if (chosen.length === 0 && usedPercent >= policy.highThresholdPercent)
       warnNode(
         "FreeDiskSpaceFailed",
-        `Failed to garbage collect required amount of images. The disk is ${usedPercent}% full, and no image is free.`,
+        `Failed to garbage collect required amount of images. The disk is ${usedPercent}% full, and every image is in use.`,
       );
     return this.#remove(chosen, signal);
   }
@@ -85,7 +85,7 @@ export class ImageCollector {
     for (const { id, sizeBytes } of chosen) {
       try {
         await cri.removeImage(id, { signal });
-        logger.info("Removed an image that nobody uses", { image: id, sizeBytes });
+        logger.info("Removed an unused image", { image: id, sizeBytes });
       } catch (error) {
         if (signal.aborted) throw error;
         logger.warn("Removing an image failed", { image: id, error: describeCRIError(error) });

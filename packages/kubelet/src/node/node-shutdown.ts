@@ -43,7 +43,7 @@ export class NodeShutdown {
     const { periods, clock, logger, pods } = this.options;
     const running = pods().filter(({ stage }) => stage !== "stopped");
     for (const group of planShutdown(periods, running)) {
-      logger.info("Ending pods for the node's shutdown", { priority: group.priority, pods: group.pods.map(({ pod }) => podKey(pod)) });
+      logger.info("Terminating pods for node shutdown", { priority: group.priority, pods: group.pods.map(({ pod }) => podKey(pod)) });
       for (const worker of group.pods) {
         const own = worker.pod.spec?.terminationGracePeriodSeconds ?? group.graceSeconds;
         worker.stop({ verdict, graceSeconds: Math.max(1, Math.min(own, group.graceSeconds)) });

@@ -20,12 +20,12 @@ const troubledIntervalMs = 900;
 const silentForMs = 30_000;
 /** Such a runtime refuses every control group that this kubelet names, so no pod would start. */
 const otherDriver = (theirs: string, ours: string): string =>
-  `the container runtime manages control groups with ${theirs} and this kubelet with ${ours}: restart the kubelet, which then does as the runtime does`;
+  `the container runtime manages cgroups with ${theirs} and this kubelet with ${ours}: restart the kubelet to adopt the runtime's cgroup driver`;
 
 export class RuntimeHealth {
   #runtimeProblem: string | undefined = "container runtime status check may not have completed yet";
   #cgroupProblem: string | undefined;
-  #networkProblem: string | undefined = "container runtime network not ready: the runtime has not been asked yet";
+  #networkProblem: string | undefined = "container runtime network not ready: the runtime's status has not been checked yet";
   #lastAnswerMs = Number.NEGATIVE_INFINITY;
   /** The last question had no answer. */
   #isSilent = false;
@@ -141,7 +141,7 @@ export class RuntimeHealth {
       }));
     } catch (error) {
       if (signal?.aborted === true) return;
-      logger.debug("The runtime does not answer", { error: describeCRIError(error) });
+      logger.debug("Container runtime is not responding", { error: describeCRIError(error) });
       this.#isSilent = true;
       // The next start of the runtime may be another version.
       this.#version = "";
@@ -156,7 +156,7 @@ export class RuntimeHealth {
     const podCIDR = range();
     if (podCIDR === "" || (podCIDR === this.#toldPodCIDR && !hasNoNetwork)) return false;
     await cri.updateRuntimeConfig(podCIDR, { signal });
-    if (podCIDR !== this.#toldPodCIDR) logger.info("Told the runtime its pod range", { podCIDR });
+    if (podCIDR !== this.#toldPodCIDR) logger.info("Updated the runtime's pod CIDR", { podCIDR });
     this.#toldPodCIDR = podCIDR;
     return true;
   }

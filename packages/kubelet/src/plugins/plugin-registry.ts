@@ -75,7 +75,7 @@ export class PluginRegistry {
       logger.info("Plugin is gone", { type: plugin.type, plugin: plugin.name });
       await kinds[plugin.type]
         ?.deregister(plugin.name, signal)
-        .catch((error: unknown) => logger.warn("Forgetting a plugin failed", { plugin: plugin.name, error: (error as Error).message }));
+        .catch((error: unknown) => logger.warn("Failed to deregister a plugin", { plugin: plugin.name, error: (error as Error).message }));
     }
     let isSettled = true;
     for (const [socket, identity] of present) {

@@ -213,7 +213,7 @@ async function runPostStart(ports: PodPorts, input: StartInput, containerID: str
       signal,
     }).catch((cause: unknown) => {
       if (signal.aborted) throw cause;
-      ports.logger.warn("Stopping a container after its hook failed did not work", { error: describeCRIError(cause) });
+      ports.logger.warn("Failed to stop a container whose postStart hook failed", { error: describeCRIError(cause) });
     });
     return { reason: "PostStartHookError", message };
   }

@@ -93,7 +93,7 @@ export class MirrorPods {
     } catch (error) {
       if (signal.aborted) return;
       const reason = (error as Error).message;
-      if (this.#refused.get(uid)?.reason !== reason) logger.warn("Cannot show a static pod at the api-server", { uid, error: reason });
+      if (this.#refused.get(uid)?.reason !== reason) logger.warn("Failed to sync the mirror pod of a static pod", { uid, error: reason });
       this.#refused.set(uid, { reason, retryAtMs: clock.monotonicMs() + refusedRetryMs });
     }
   }

@@ -14,8 +14,8 @@ it.each([
   const ports = {
     cri: {
       stopPodSandbox: () => {
-        if (isInterrupted) interrupt.abort(new Error("The pod is to stop"));
-        return Promise.reject(new Error("The pod is to stop"));
+        if (isInterrupted) interrupt.abort(new Error("The pod is terminating"));
+        return Promise.reject(new Error("The pod is terminating"));
       },
     },
     events: { record: (_pod: unknown, _type: string, reason: string) => void told.push(reason) },

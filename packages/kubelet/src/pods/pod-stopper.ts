@@ -60,7 +60,7 @@ async function waitForTurn(ports: PodPorts, turn: Promise<unknown>, timeoutMs: n
   const done = new AbortController();
   const timeout = delay(ports.clock, Math.max(timeoutMs, 0), signal === undefined ? done.signal : AbortSignal.any([signal, done.signal]));
   await Promise.race([turn, timeout.catch(() => undefined)]);
-  done.abort(new Error("The wait is over"));
+  done.abort(new Error("The wait has finished"));
   signal?.throwIfAborted();
 }
 

@@ -31,7 +31,7 @@ type Stage =
   | { readonly name: "stopped"; readonly verdict: PodVerdict | undefined };
 
 /** Made once: an error costs its stack trace. */
-const toStop = new Error("The pod is to stop");
+const toStop = new Error("The pod is terminating");
 const closed = new Error("Pod worker closed");
 const firstRetryMs = 500;
 const maxRetryMs = 10_000;

@@ -160,7 +160,7 @@ export class PodWorkers {
       await devices
         .release(uid, signal)
         .then(() => volumes.remove(uid))
-        .catch((error: unknown) => logger.warn("Removing an orphaned pod folder failed", { uid, error: (error as Error).message }));
+        .catch((error: unknown) => logger.warn("Failed to remove an orphaned pod directory", { uid, error: (error as Error).message }));
     }
     if (cgroups === undefined) return;
     for (const uid of [...(await cgroups.pods())].filter(isOrphan)) {
@@ -246,7 +246,7 @@ export class PodWorkers {
       !wanted &&
       (runtime.containers.some((container) => container.state === "running") || runtime.sandboxes.some((sandbox) => sandbox.ready))
     ) {
-      logger.info("Stopping a pod that nobody wants", { pod: `${runtime.namespace}/${runtime.name}`, uid: runtime.uid });
+      logger.info("Stopping an orphaned pod", { pod: `${runtime.namespace}/${runtime.name}`, uid: runtime.uid });
       await stopPod(this.ports, { pod: undefined, runtime, graceSeconds: orphanGraceSeconds, hooked: new Set(), signal });
       await observer.observe(runtime.uid, signal);
     }

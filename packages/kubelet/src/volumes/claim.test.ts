@@ -34,6 +34,6 @@ it("mounts a local disk with the file system that its volume names", async () =>
 
 it.each<[string, corev1.PersistentVolumeSpec, string]>([
   ["mount options that a folder cannot have", { hostPath: { path: "/srv" }, mountOptions: ["noatime"] }, "mount options are not supported"],
-  ["a folder for a device", { hostPath: { path: "/srv" }, volumeMode: "Block" }, "/srv is no block device"],
+  ["a folder for a device", { hostPath: { path: "/srv" }, volumeMode: "Block" }, "/srv is not a block device"],
   ["storage that nothing here mounts", { nfs: { server: "files", path: "/" } }, 'no volume plugin matched for persistent volume "pv"'],
 ])("refuses %s", (_, spec, message) => expect(setUp(spec)).rejects.toThrow(message));

@@ -71,7 +71,7 @@ async function setUpOwn(
     return { path: request.folder, isReadOnly: isReadOnly(request), isAlive: kind !== "folder" };
   }
   if (mountOptions.length > 0 && kind === undefined) throw new Error("mount options are not supported for this volume type");
-  if (wantsDevice && !isDevice) throw new Error(`persistent volume ${name} has volumeMode Block, but ${path} is no block device`);
+  if (wantsDevice && !isDevice) throw new Error(`persistent volume ${name} has volumeMode Block, but ${path} is not a block device`);
   return { path, isReadOnly: isReadOnly(request), isDevice: wantsDevice };
 }
 
@@ -145,7 +145,7 @@ function groupOf(request: VolumeRequest): VolumeGroup | undefined {
 async function tellPending(client: ApiClient, claim: corev1.PersistentVolumeClaim, problem: string, signal: AbortSignal): Promise<void> {
   const { conditions = [] } = claim.status ?? {};
   if (conditions.some(({ type }) => type === "FileSystemResizePending")) return;
-  const message = `It grows when all pods that use it have ended and one starts: ${problem}`;
+  const message = `The volume will be expanded at the next pod start after all pods that use it have terminated: ${problem}`;
   await patchStatus(client, claim, { conditions: [...conditions, { type: "FileSystemResizePending", status: "True", message }] }, signal);
 }
 

@@ -40,7 +40,7 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
 
 export const component: ComponentDefinition<typeof runtimeFlags> = {
   name: "lenj-runtime",
-  description: "The Lenj runtime runs containers for a kubelet, behind the CRI.",
+  description: "Runs containers for a kubelet and serves the Container Runtime Interface.",
   flags: runtimeFlags,
   validate: validateRuntimeOptions,
   start,

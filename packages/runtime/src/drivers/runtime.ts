@@ -69,7 +69,7 @@ export class Runtime {
     const launcher = new Launcher(launcherDirectory(layout), rights.architecture);
     this.cgroups = new Cgroups();
     if (this.cgroups.kind === "none") logger.warn("No cgroup can be written: containers run without limits and statistics");
-    else if (!this.cgroups.hasLimits) logger.warn("The cgroup of this node hands no controllers down: containers run without limits");
+    else if (!this.cgroups.hasLimits) logger.warn("No controllers are delegated to this node's cgroup: containers run without limits");
     this.#events.setMaxListeners(0);
     this.images = new ImageStore({
       indexDirectory: layout.root,

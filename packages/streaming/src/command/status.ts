@@ -33,7 +33,7 @@ export function failureStatus(message: string): CommandStatus {
 
 /** What a runtime said at the end of a session. Saying nothing is no success: it is how a session looks that broke off. */
 export function parseStatus(text: string): CommandStatus {
-  if (text === "") return failureStatus("the container runtime ended the session without saying how the command ended");
+  if (text === "") return failureStatus("the container runtime closed the session without reporting the command's exit status");
   try {
     const status = JSON.parse(text) as CommandStatus;
     if (status.status === "Success" || status.status === "Failure") return status;

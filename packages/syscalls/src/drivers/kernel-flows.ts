@@ -15,7 +15,7 @@ export function listFlows(family: IPFamily): Promise<Flow[]> {
   return runProgram(assembleListing(architecture(), encodeFlowRequest(family)), (bytes) => {
     const { flows: more, readBytes, end } = decodeFlows(bytes);
     flows.push(...more);
-    if (typeof end === "number") throw new Error(`the kernel does not tell of its connections: ${formatErrno(end)}`);
+    if (typeof end === "number") throw new Error(`cannot list conntrack entries: ${formatErrno(end)}`);
     return end === "done" ? "done" : readBytes;
   }).then(() => flows);
 }

@@ -145,7 +145,7 @@ export class CgroupTree implements PodCgroups {
         if (this.version === 2) this.#delegate(hierarchy, path);
         else if (isCpuset(hierarchy)) for (const file of ["cpuset.cpus", "cpuset.mems"]) inherit(folder, file);
       } catch (error) {
-        this.logger.warn("Making a cgroup failed", { path: folder, error: (error as Error).message });
+        this.logger.warn("Failed to create a cgroup", { path: folder, error: (error as Error).message });
       }
     }
   }

@@ -48,7 +48,7 @@ function callSystemd(member: string, signature: string, body: readonly Value[]):
       socket.destroy();
       act();
     };
-    socket.setTimeout(answerMs, () => end(() => reject(new Error(`systemd did not answer ${member} within ${answerMs} ms`))));
+    socket.setTimeout(answerMs, () => end(() => reject(new Error(`systemd did not respond to ${member} within ${answerMs} ms`))));
     socket.once("error", (error) => end(() => reject(new Error(`systemd cannot be reached: ${error.message}`))));
     socket.once("close", () => reject(new Error(`systemd closed the connection at ${member}`)));
   });

@@ -87,7 +87,7 @@ export class PodObserver implements ObservedRuntime {
   /** `onChange` is called after the new state can be read. */
   async start(tasks: TaskGroup, onChange: (uid: string) => void): Promise<void> {
     await this.relist().catch((error: unknown) =>
-      this.options.logger.warn("The runtime does not answer yet", { error: (error as Error).message }),
+      this.options.logger.warn("Container runtime is not responding yet", { error: (error as Error).message }),
     );
     this.#onChange = onChange;
     tasks.run("pod observer", (signal) => this.#listLoop(signal));
@@ -159,7 +159,7 @@ export class PodObserver implements ObservedRuntime {
         await this.relist(signal);
       } catch (error) {
         if (signal.aborted) return;
-        this.options.logger.debug("Listing the runtime failed", { error: (error as Error).message });
+        this.options.logger.debug("Failed to list sandboxes and containers", { error: (error as Error).message });
       }
       await delay(this.options.clock, listIntervalMs, signal).catch(() => undefined);
       if (this.#hasEvents) await this.#changed.wait(this.options.clock, listIntervalWithEventsMs - listIntervalMs, signal);
@@ -181,7 +181,7 @@ export class PodObserver implements ObservedRuntime {
         }
       } catch (error) {
         if (criErrorCode(error) === criUnimplemented) {
-          logger.info("The runtime has no container events, listing every second");
+          logger.info("Container runtime does not support events, relisting every second");
           return;
         }
       }

@@ -27,7 +27,7 @@ export async function bootstrapIdentity(
   const client = await createApiClient({ ...config, userAgent: componentAgent("kubelet") }, { clock, logger });
   const user = nodeName(options);
   try {
-    logger.info("Asking for a client certificate", { node: user, server: config.server });
+    logger.info("Requesting a client certificate", { node: user, server: config.server });
     const identity = await requestCertificate({ client, clock }, clientCertificateOf(user), signal);
     writeIdentity(file, { user, config, identity });
     logger.info("Got a client certificate", { kubeconfig: file });

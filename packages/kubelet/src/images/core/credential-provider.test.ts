@@ -31,9 +31,9 @@ describe("credential providers", () => {
   });
 
   it.each([
-    ["kind: Pod", 'no kind "Pod": a CredentialProviderConfig is wanted'],
+    ["kind: Pod", 'no kind "Pod": expected a CredentialProviderConfig'],
     [file(""), "providers: Required value: at least 1 item in plugins is required"],
-    [file("{ name: a/b }"), 'providers[0].name: Invalid value: "a/b": must name a program'],
+    [file("{ name: a/b }"), 'providers[0].name: Invalid value: "a/b": must be the name of an executable'],
     [file("{ name: a, matchImages: [x] }"), "providers[0].defaultCacheDuration: Required value"],
   ])("are refused where they are wrong: %s", (text, message) => expect(() => parseProviders(text)).toThrow(message));
 });

@@ -29,7 +29,7 @@ interface ProviderFields {
 /** Throws Error that names the field. */
 export function parseProviders(text: Uint8Array | string): CredentialProvider[] {
   const { kind, providers = [] } = (parseYAML(text).value ?? {}) as { kind?: string; providers?: readonly ProviderFields[] };
-  if (kind !== "CredentialProviderConfig") throw new Error(`no kind ${JSON.stringify(kind ?? "")}: a CredentialProviderConfig is wanted`);
+  if (kind !== "CredentialProviderConfig") throw new Error(`no kind ${JSON.stringify(kind ?? "")}: expected a CredentialProviderConfig`);
   if (providers.length === 0) throw new Error("providers: Required value: at least 1 item in plugins is required");
   return providers.map((provider, position) => {
     const { name = "", matchImages = [], defaultCacheDuration, apiVersion = "", args = [], env = [] } = provider;
@@ -37,7 +37,7 @@ export function parseProviders(text: Uint8Array | string): CredentialProvider[] 
       throw new Error(`providers[${position}].${field}: ${why}`);
     };
     if (name === "" || name === "." || name === ".." || /[\s/]/.test(name))
-      refuse("name", `Invalid value: ${JSON.stringify(name)}: must name a program`);
+      refuse("name", `Invalid value: ${JSON.stringify(name)}: must be the name of an executable`);
     if (matchImages.length === 0) refuse("matchImages", "Required value: at least 1 item in matchImages is required");
     if (defaultCacheDuration === undefined) refuse("defaultCacheDuration", "Required value");
     if (!versions.includes(apiVersion))

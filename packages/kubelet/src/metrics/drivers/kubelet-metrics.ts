@@ -76,7 +76,7 @@ export class KubeletMetrics {
     });
     this.#endedContainers = new Counter({
       name: "kubelet_terminated_containers_total",
-      help: "Containers that have ended, by how they did.",
+      help: "Cumulative number of terminated containers, by type, exit code and reason.",
       labelNames: ["container_type", "exit_code", "reason"],
       registers,
     });
@@ -146,7 +146,7 @@ export class KubeletMetrics {
     gauge("kubelet_desired_pods", "The number of pods the kubelet is being instructed to run.", (it) => it.set(present.desiredPods()));
     gauge(
       "volume_manager_total_volumes",
-      "Volumes that pods need, and those of them that are set up.",
+      "Number of volumes in the desired and in the actual state.",
       (it) => {
         for (const { plugin, isReady } of present.volumes?.() ?? []) {
           it.inc({ plugin_name: `kubernetes.io/${plugin}`, state: "desired_state_of_world" }, 1);

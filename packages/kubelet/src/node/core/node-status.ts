@@ -208,7 +208,7 @@ function limitConditions(limits: readonly NodeLimit[] | undefined, current: read
       [
         type,
         limit === undefined,
-        ["LimitLifted", "the container runtime no longer lacks this"],
+        ["LimitLifted", "the container runtime no longer reports this limitation"],
         [limit?.reason ?? "", limit?.message ?? ""],
       ],
     ];

@@ -17,7 +17,7 @@ export function delayShutdown(neededSeconds: number, logger: Logger, listener: (
   if (neededSeconds === 0 || !existsSync(systemBus)) return () => {};
   let isOver = false;
   const warn = (error: Error): void => {
-    if (!isOver) logger.warn("A shutdown of the machine will not wait for its pods", { error: error.message });
+    if (!isOver) logger.warn("Cannot inhibit shutdown: the host will not wait for its pods", { error: error.message });
   };
   const match = `type='signal',sender='${logind[0]}',interface='${logind[2]}',member='PrepareForShutdown'`;
   const calls = [
@@ -28,10 +28,10 @@ export function delayShutdown(neededSeconds: number, logger: Logger, listener: (
     // With false, a shutdown was called off.
     if (!isAnswer && text.includes("PrepareForShutdown") && text.endsWith("\x01\0\0\0")) listener();
   });
-  socket.on("error", warn).on("end", () => warn(new Error("the system bus has ended")));
+  socket.on("error", warn).on("end", () => warn(new Error("the system bus closed the connection")));
   const lock = ["--what=shutdown", "--mode=delay", "--who=kubelet", "--why=Pods need time to end"];
   const holder = spawn("systemd-inhibit", [...lock, "cat"], { stdio: ["pipe", "ignore", "ignore"] });
-  holder.on("error", warn).on("exit", (code) => warn(new Error(`systemd-inhibit ended with ${code}`)));
+  holder.on("error", warn).on("exit", (code) => warn(new Error(`systemd-inhibit exited with ${code}`)));
   warnOfShortDelay(neededSeconds, logger).catch(warn);
   return () => {
     isOver = true;
@@ -44,5 +44,5 @@ async function warnOfShortDelay(neededSeconds: number, logger: Logger): Promise<
   const { stdout } = await promisify(execFile)("busctl", ["get-property", ...logind, "InhibitDelayMaxUSec"]);
   const allowedSeconds = Number(stdout.replace(/^t /, "")) / 1e6;
   if (allowedSeconds < neededSeconds)
-    logger.warn("A shutdown waits less than pods may need: raise InhibitDelayMaxSec in logind.conf", { allowedSeconds, neededSeconds });
+    logger.warn("logind's shutdown delay is shorter than the shutdown grace period: raise InhibitDelayMaxSec in logind.conf", { allowedSeconds, neededSeconds });
 }

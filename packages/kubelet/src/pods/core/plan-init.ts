@@ -49,7 +49,7 @@ function isStarted(draft: PlanDraft, container: corev1.Container, latest: Contai
 function planInit(draft: PlanDraft, container: corev1.Container, latest: ContainerRecord | undefined): "finished" | InitOutcome {
   const { pod } = draft.input;
   if (latest === undefined) {
-    draft.wantStart("init", container, "its turn has come");
+    draft.wantStart("init", container, "the previous init containers are done");
     return { done: false };
   }
   switch (latest.state) {

@@ -12,7 +12,7 @@ import type { PodFiles, PodIdentity } from "../pod-ports.js";
 export interface PodFilesOptions {
   readonly rootDirectory: string;
   readonly podLogRoot: string;
-  /** Folder of links to the logs by container, as log collectors look for them. */
+  /** Directory for symlinks to container logs, as log collectors look for them. */
   readonly containerLogRoot: string;
   readonly logger: Logger;
 }

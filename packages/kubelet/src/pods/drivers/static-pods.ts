@@ -88,7 +88,7 @@ export class StaticPods implements StaticPodSource {
       if (found.has(uid)) continue;
       this.#pods.delete(uid);
       handler.onGone(uid);
-      this.options.logger.info("Static pod is gone", { pod: podKey(pod) });
+      this.options.logger.info("Static pod manifest was removed", { pod: podKey(pod) });
     }
     for (const [uid, pod] of found) {
       if (this.#pods.has(uid)) continue;
@@ -101,7 +101,7 @@ export class StaticPods implements StaticPodSource {
   #refuse(file: string, reason: string): void {
     if (this.#refused.get(file) === reason) return;
     this.#refused.set(file, reason);
-    this.options.logger.warn("Cannot run the static pod of a file", { file, error: reason });
+    this.options.logger.warn("Invalid static pod manifest", { file, error: reason });
   }
 
   async #files(): Promise<string[]> {

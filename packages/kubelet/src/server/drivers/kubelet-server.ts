@@ -71,7 +71,7 @@ export class KubeletServer {
       },
       (request, response) => {
         this.#answer(request, response).catch((error: unknown) => {
-          ports.logger.warn("Answering a request failed", { path: request.url?.split("?")[0], error: (error as Error).message });
+          ports.logger.warn("Failed to serve a request", { path: request.url?.split("?")[0], error: (error as Error).message });
           if (response.headersSent) response.destroy();
           else sendText(response, 500, `${describeCRIError(error)}\n`);
         });

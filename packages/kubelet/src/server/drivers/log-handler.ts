@@ -34,7 +34,7 @@ export async function answerLogs(
   const gone = `unable to retrieve container logs for ${chosen.containerID}`;
   if (path === "") return sendText(response, 200, gone);
   const abort = new AbortController();
-  response.once("close", () => abort.abort(new Error("The client is gone")));
+  response.once("close", () => abort.abort(new Error("The client disconnected")));
   const source = { path, isRunning: () => ["running", "created"].includes(ports.findContainer(id)?.state ?? "exited") };
   // Clients wait for the head before they do anything else, and the first line may never come.
   if (options.follow && existsSync(path)) response.writeHead(200, { "content-type": "text/plain" }).flushHeaders();

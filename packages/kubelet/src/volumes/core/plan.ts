@@ -36,7 +36,7 @@ export function planVolumes(pod: corev1.Pod, present: ReadonlyMap<string, { read
         const known = present.get(volume.name);
         if (known === undefined) return { verb: "setUp", volume, plugin, because: "it is not there" };
         if (known.isAlive === true || (plugin !== undefined && refreshed.has(plugin)))
-          return { verb: "refresh", volume, plugin, because: "what it is made from may have changed" };
+          return { verb: "refresh", volume, plugin, because: "its source may have changed" };
         return { verb: "keep", volume, plugin, because: "it is set up" };
       })
   );

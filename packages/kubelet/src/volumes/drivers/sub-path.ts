@@ -40,7 +40,7 @@ export async function readVolumeFile(volume: string, path: string): Promise<stri
   try {
     const status = await stat(`/proc/self/fd/${handle.fd}`);
     if (!status.isFile() || status.size > volumeFileBytesMax)
-      throw new Error(`${JSON.stringify(path)} is no file of at most ${volumeFileBytesMax} bytes`);
+      throw new Error(`${JSON.stringify(path)} is not a regular file of at most ${volumeFileBytesMax} bytes`);
     return await readFile(`/proc/self/fd/${handle.fd}`, "utf8");
   } finally {
     await handle.close();

@@ -22,7 +22,7 @@ export function parseNetworkList(text: string): NetworkList {
   const { cniVersion = "0.2.0", name, disableCheck, plugins = [value as NetworkPlugin] } = value;
   if (!Array.isArray(plugins) || plugins.length === 0) throw new Error("it has no plugins");
   const wrong = plugins.findIndex((plugin: Partial<NetworkPlugin> | null) => !/^[\w.-]+$/.test(plugin?.type ?? ""));
-  if (wrong !== -1) throw new Error(`plugins[${wrong}] has no type, which is the name of its program`);
+  if (wrong !== -1) throw new Error(`plugins[${wrong}] has no type, which names the plugin's binary`);
   return { cniVersion, name, ...(disableCheck === true ? { disableCheck } : {}), plugins };
 }
 

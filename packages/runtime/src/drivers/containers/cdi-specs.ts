@@ -16,7 +16,7 @@ export function readCDISpecs(logger: Logger): CDISpec[] {
         const spec = (name.endsWith(".json") ? JSON.parse(text) : parseYAML(text).value) as CDISpec | null;
         return Array.isArray(spec?.devices) ? [spec] : [];
       } catch (error) {
-        logger.warn("A file about devices cannot be read", { file: join(folder, name), error: (error as Error).message });
+        logger.warn("Cannot read a CDI spec", { file: join(folder, name), error: (error as Error).message });
         return [];
       }
     }),

@@ -97,7 +97,7 @@ export class ContainerOutput {
         writeSync(answers, message);
       } catch (error) {
         // The shim was killed; the end of its pipe follows.
-        logger.debug("Nobody takes answers to the container's output", { error });
+        logger.debug("The shim no longer reads acknowledgements of the container's output", { error });
       }
     };
     const reader = new FrameReader(mark);

@@ -228,7 +228,7 @@ export class RegistryClient {
 
   async #send(path: string, options: RegistryRequest): Promise<RegistryResponse> {
     const { registry, repository } = this.reference;
-    let failure: unknown = new RuntimeError("UNKNOWN", "no registry host to ask");
+    let failure: unknown = new RuntimeError("UNKNOWN", "no registry host is configured");
     let isVerdict = false;
     for (const session of this.#sessions) {
       const { isMirror, forwardsCredentials = false } = session.host;

@@ -90,7 +90,7 @@ export class Launcher {
     const started = reports.find((report) => report.kind === "started");
     if (started === undefined) {
       await ended;
-      throw new RuntimeError("UNKNOWN", "shim ended before its process was started");
+      throw new RuntimeError("UNKNOWN", "shim exited before its process was started");
     }
     return { pid: started.pid, shimPID, ended };
   }
@@ -146,7 +146,7 @@ export class Launcher {
     child.once("error", fail);
     // After a good end both promises are settled and this does nothing.
     void closed.then(() =>
-      fail(new RuntimeError("UNKNOWN", `process ended without a status (exit code ${child.exitCode}, signal ${child.signalCode})`)),
+      fail(new RuntimeError("UNKNOWN", `process exited without a status (exit code ${child.exitCode}, signal ${child.signalCode})`)),
     );
     const control = child.stdio[4] as Duplex;
     for (const stream of [child.stdin, child.stdout, child.stderr, control]) stream?.on("error", () => {}); // EPIPE: the process is gone, its exit says so.

@@ -58,7 +58,7 @@ it("is made again when it was killed, and what it had started goes on", async ()
   program.call("kill", [parent, 9]);
   program.call("exit_group", [0]);
   // Whether its last news or its end is heard of first is chance.
-  await expect(launcher.startShim(program.assemble())).rejects.toThrow(/the starter ended with SIGKILL|shim ended before/);
+  await expect(launcher.startShim(program.assemble())).rejects.toThrow(/the starter exited with SIGKILL|shim exited before/);
   const { shimPID: next } = await launcher.startShim(waiting());
   for (const pid of [shimPID, next]) process.kill(pid, "SIGTERM");
 });

@@ -77,7 +77,7 @@ export class Starter {
     };
     starter.once("error", (error) => onGone(error.message));
     // Not "close": what it started may hold the other ends.
-    starter.once("exit", (code, signal) => onGone(`the starter ended with ${signal ?? code}`));
+    starter.once("exit", (code, signal) => onGone(`the starter exited with ${signal ?? code}`));
     return starter;
   }
 
@@ -96,7 +96,7 @@ export class Starter {
     else {
       this.#waiting.delete(news.number);
       const { pid, reports } = waiting;
-      if (pid === undefined) return waiting.reject(new RuntimeError("UNKNOWN", "cannot run the launcher: no process could be made"));
+      if (pid === undefined) return waiting.reject(new RuntimeError("UNKNOWN", "cannot run the launcher: cannot create a process"));
       const ended = this.#ended.delete(pid) ? Promise.resolve(true) : new Promise<boolean>((resolve) => this.#onEnd.set(pid, resolve));
       if (this.#waiting.size === 0) this.#ended.clear();
       waiting.resolve({ pid, reports, ended });

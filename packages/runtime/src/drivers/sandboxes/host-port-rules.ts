@@ -42,7 +42,7 @@ export class HostPortRules {
     const former = this.#ports;
     this.#ports = ports;
     await this.#forgetFlows(former).catch((error: unknown) =>
-      this.logger.warn("UDP flows to former host ports last until they time out", { error }),
+      this.logger.warn("Cannot delete conntrack entries: UDP flows to former host ports remain until they time out", { error }),
     );
   }
 

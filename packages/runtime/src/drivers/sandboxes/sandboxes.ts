@@ -110,7 +110,7 @@ export class Sandboxes {
       await this.#lock.run(id, () => this.#create(id, config, runtimeHandler));
     } catch (error) {
       await this.#release(id).catch((cause: unknown) =>
-        this.environment.logger.warn("What is left of a sandbox that failed stays", { sandbox: id, error: cause }),
+        this.environment.logger.warn("Failed to clean up after a failed sandbox", { sandbox: id, error: cause }),
       );
       this.#forget(id, name);
       throw error instanceof RuntimeError
@@ -169,7 +169,7 @@ export class Sandboxes {
     });
     const [ip = ""] = addresses;
     if (ip === "")
-      throw new RuntimeError("UNKNOWN", `failed to setup network for sandbox ${JSON.stringify(id)}: the plugins gave no address`);
+      throw new RuntimeError("UNKNOWN", `failed to setup network for sandbox ${JSON.stringify(id)}: the CNI plugins returned no IP address`);
     return { ...record, ip, ipv6: addresses.find((address) => address !== ip && address.includes(":")), cni: { ...cni, result } };
   }
 
@@ -192,7 +192,7 @@ export class Sandboxes {
     try {
       await plugins.check(this.#attachment(this.get(id)), cni);
     } catch (error) {
-      logger.warn("A pod's network is not as its plugins made it", { sandbox: id, error });
+      logger.warn("CNI CHECK failed for a pod", { sandbox: id, error });
       const record = this.records.get(id);
       // A plugin that cannot be run has found nothing.
       if (record === undefined || !(error instanceof RuntimeError) || error.code === "NOT_FOUND") return;
@@ -306,7 +306,7 @@ export class Sandboxes {
       onExit: () => {
         const record = this.records.get(id);
         if (record === undefined || record.state.name === "notReady") return;
-        this.environment.logger.warn("Pause process ended", { sandbox: id });
+        this.environment.logger.warn("Pause process exited", { sandbox: id });
         this.#save({ ...record, state: { name: "notReady" } });
         if (hasHostPorts(record.config)) void this.#hostPorts.trySync();
         this.environment.onEvent({ kind: "stopped", id, sandboxID: id, at: nowNanoseconds(this.environment) });

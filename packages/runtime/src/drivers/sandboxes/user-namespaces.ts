@@ -20,7 +20,7 @@ export function checkOwnUsers(config: PodSandboxConfig, isSupported: boolean): v
   const refuse = (why: string): RuntimeError => new RuntimeError("INVALID_ARGUMENT", why);
   if (!isSupported) throw refuse("user namespaces are not supported by this runtime");
   if ([namespaces.network, namespaces.ipc, namespaces.pid].includes(NamespaceMode.NODE))
-    throw refuse("user namespaces cannot be used with namespaces of the node");
+    throw refuse("user namespaces cannot be used with host namespaces");
   const { uids, gids } = namespaces.usernsOptions;
   if (![uids, gids].every((mappings) => mappings.some(({ containerId }) => containerId === 0)))
     throw refuse("user namespaces need a mapping for user and group 0");

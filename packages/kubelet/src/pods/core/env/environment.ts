@@ -113,7 +113,7 @@ function valueFrom(from: corev1.EnvVarSource, container: corev1.Container, sourc
       throw new KubeletCoreError("CONFIG", `environment variable key ${JSON.stringify(key)} not found in file ${JSON.stringify(path)}`);
     return value;
   }
-  throw new KubeletCoreError("CONFIG", "the source of a variable is of no kind that this kubelet knows");
+  throw new KubeletCoreError("CONFIG", "unsupported valueFrom source of an environment variable");
 }
 
 function sorted(data: Readonly<Record<string, string>>): [string, string][] {
