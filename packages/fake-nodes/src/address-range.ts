@@ -1,4 +1,4 @@
-// Addresses of a fake node's pods: those of its range in turn, so that one is not used again soon.
+// Allocates IPv4 addresses from a CIDR round-robin, so that a released address is not reused soon.
 import { formatIP, parseIP, parseIPRange } from "@lenj/base";
 
 export class AddressRange {

@@ -1,4 +1,4 @@
-// What the pods of a fake node do: told by a function, or by an annotation of the pod.
+// The simulated behaviour of a pod on a fake node, set by a callback or by a pod annotation.
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** What a container does once it was started. Times are in milliseconds. */
@@ -11,7 +11,7 @@ export interface ContainerBehaviour {
    * code 0 after one second; all others never exit.
    */
   readonly exit?: ContainerExit | readonly ContainerExit[];
-  /** It does not answer its probes for a while. */
+  /** Its probes time out for a while. */
   readonly fails?: ProbeTrouble;
   /** From the signal to end until its end; its grace period may be shorter. Default 500. */
   readonly stopsAfterMs?: number;

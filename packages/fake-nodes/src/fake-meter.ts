@@ -1,4 +1,4 @@
-// What pods of a fake node use: as their behaviour says, with what the node has as the limit.
+// Resource usage of a fake node's pods, taken from their behaviour and capped by the node's capacity.
 import type { NodeFacts, NodeMeter, PodUse, Used } from "@lenj/kubelet";
 import type { FakeRuntime } from "./fake-runtime.js";
 

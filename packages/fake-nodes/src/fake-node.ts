@@ -1,7 +1,7 @@
 // A whole node that runs nothing: the real kubelet over a fake runtime.
 //
 // Owns:  the node's runtime, and the kubelet that lives while the power is on.
-// N1. While the power is off the node says nothing; when it is back its kubelet finds its containers ended, as after a restart of a machine.
+// N1. A powered-off node sends no requests. At power-on its kubelet finds its containers exited, as after a reboot.
 // N2. A node with nothing to do wakes for its lease only, and every few minutes for its status.
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, ApiError, intercept } from "@lenj/client";
@@ -92,7 +92,7 @@ export class FakeNode {
       nodeLabels: labels,
       taints,
       maxPods: wholeUnits(capacity["pods"] ?? "110"),
-      // N2. Whatever changes here is told.
+      // N2. The fake runtime reports every change, so nothing needs polling.
       syncMs: 60 * minute,
       nodeStatusUpdateMs: 5 * minute,
       nodeLeaseSeconds: options.leaseSeconds ?? defaultLeaseSeconds,
@@ -124,7 +124,7 @@ export class FakeNode {
     return this.#kubelet;
   }
 
-  /** What the node and its pods use, as a kubelet's /stats/summary tells it. */
+  /** The usage of the node and its pods, in the format of a kubelet's /stats/summary. */
   usageDocument(): unknown {
     const { node, pods } = this.usage();
     return summary(node, pods);
@@ -135,7 +135,7 @@ export class FakeNode {
     return fakeUsage(this.runtime, this.#facts(), { wallMs: this.ports.clock.wallMs(), bootedAtMs: this.#bootedAtMs });
   }
 
-  /** Resolves when the node cannot go on, by a bug. */
+  /** Resolves if the node stops because of a bug. */
   get failed(): Promise<Error> {
     return this.#tasks.failed;
   }

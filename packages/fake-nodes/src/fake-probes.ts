@@ -1,4 +1,4 @@
-// How containers of a fake node answer their probes.
+// Probe results of the containers on a fake node.
 import { type Clock, delay } from "@lenj/base";
 import type { Prober } from "@lenj/kubelet";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -6,7 +6,7 @@ import { behaviourOfContainer, type ContainerBehaviour, type PodBehaviour } from
 import type { FakeRuntime } from "./fake-runtime.js";
 
 const refused = "connect: connection refused";
-/** A probe that a program does not answer. */
+/** The output of a probe that times out. */
 const silent = "context deadline exceeded";
 /** Between the probes of a container that is ready from some time on and stays so. */
 const restSeconds = 3_600;

@@ -1,7 +1,7 @@
-// A container runtime that runs nothing: its containers start, answer probes and end as their pods' behaviour says.
+// A container runtime that runs nothing: containers start, pass probes and exit according to their pod's behaviour.
 //
 // Owns:  sandboxes, containers and images of one node, and the timers of its containers. It outlives kubelets, as a real one does.
-// T1. Everything that a caller did can be read when the call resolves; what happens by itself is told after it can be read.
+// T1. A call's effect is visible when it resolves. A spontaneous change is visible before it is reported.
 import { createHash } from "node:crypto";
 import { type Clock, delay, type Random, type TaskGroup, type Timer } from "@lenj/base";
 import {
@@ -35,7 +35,7 @@ interface Container {
   readonly behaviour: ContainerBehaviour;
   record: ContainerRecord;
   timer: Timer | undefined;
-  /** When it was first told to end. */
+  /** When it was first signalled to stop. */
   signalledMs: number | undefined;
   readonly onEnd: Set<() => void>;
 }
@@ -108,7 +108,7 @@ export class FakeRuntime implements ContainerRuntime, ImageService, RuntimeContr
     return this.#images.size * imageBytes;
   }
 
-  /** Everything that ran has ended, and nobody is told. */
+  /** Simulates a power loss: all containers exit, and no event is sent. */
   loseAll(): void {
     this.#onChange = () => {};
     for (const container of this.#containers.values())

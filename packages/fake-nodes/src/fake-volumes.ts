@@ -1,4 +1,4 @@
-// Volumes and files of pods on a node without a disk. What a volume is made from has to exist, as on any node; nothing is written.
+// Volumes and pod files on a node without a disk. A volume's source objects must exist, as on any node, but nothing is written.
 import type { KubeObject } from "@lenj/client";
 import {
   type APIObjects,
@@ -12,7 +12,7 @@ import {
 import type { corev1 } from "@lenj/proto/k8s";
 import type { GeneratedSecrets } from "./generated-secrets.js";
 
-/** Every pod mounts it, and nobody here reads it: it need not be asked for. */
+/** Every pod mounts this ConfigMap and nothing reads it here, so it is not fetched. */
 const rootAuthority = "kube-root-ca.crt";
 
 export function fakeVolumePlace(objects: APIObjects, generatedSecrets?: GeneratedSecrets): VolumePlace {

@@ -1,11 +1,11 @@
-// What many nodes of one process see of the cluster, by one watch a resource for all of them together.
+// The cluster view of all fake nodes in a process, with one shared watch per resource.
 import { InformerFactory, type InformerHandler, type KubeObject, resources } from "@lenj/client";
 import { type ClusterView, type ClusterViewPorts, type Watched, watched } from "@lenj/kubelet";
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
 import { GeneratedSecrets } from "./generated-secrets.js";
 import { hasFakeNodeLabel } from "./labels.js";
 
-/** One node's objects, told apart from those of others. */
+/** The objects that belong to one node. */
 interface Share<T extends KubeObject> {
   readonly objects: Map<string, T>;
   readonly handlers: Set<InformerHandler<T>>;
@@ -45,7 +45,7 @@ export class NodeWatch {
       for (const informer of [pods, nodes, services]) await informer.whenSynced(this.#stop.signal);
     })();
     this.#synced.catch(() => {
-      // Closed before it knew anything: whoever waits is told.
+      // Closed before the first sync. Callers of whenSynced get the rejection.
     });
   }
 
@@ -89,7 +89,7 @@ function shareOf<T extends KubeObject>(shares: Map<string, Share<T>>, nodeName: 
   return share;
 }
 
-/** Hands objects to the shares they belong to; objects of nobody, such as pods that wait for a node, to none. */
+/** Routes each object to its node's share. Objects without a node, such as unscheduled pods, are dropped. */
 function divide<T extends KubeObject>(shares: Map<string, Share<T>>, ownerOf: (object: T) => string | undefined): InformerHandler<T> {
   const put = (object: T, isInInitialList = false): void => {
     const owner = ownerOf(object);

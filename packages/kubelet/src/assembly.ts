@@ -57,13 +57,13 @@ export interface KubeletPorts
   readonly swapBytes?: number | undefined;
   /** A container that runs out of memory loses all its processes, not only the largest. */
   readonly killsWholeOnOOM?: boolean | undefined;
-  /** Undefined: all containers share all processors. */
+  /** Undefined: all containers share all CPUs. */
   readonly cpus?: CPUManager | undefined;
   /** Undefined: the kernel decides from which memory nodes containers have their memory. */
   readonly memory?: MemoryManager | undefined;
   readonly probe: Prober;
   readonly staticPods: StaticPodSource;
-  /** The machine as it was measured. */
+  /** The measured properties of the host. */
   readonly facts: Omit<NodeFacts, "containerRuntimeVersion" | "kubeletVersion">;
   readonly meter: NodeMeter;
   /** The kernel enforces AppArmor profiles. */
@@ -73,7 +73,7 @@ export interface KubeletPorts
 }
 
 export interface ObservedRuntime extends RuntimeObserver {
-  /** Looks at everything, and from then on until the tasks end. Resolves after the first look, however it ended. */
+  /** Lists all pods, then keeps observing until the tasks stop. Resolves after the first list, even if that failed. */
   start(tasks: TaskGroup, onChange: (uid: string) => void): Promise<void>;
 }
 
@@ -87,9 +87,9 @@ export interface StaticPodSource {
 
 /** Between news of the pods and looking for what they left. */
 const tidyAfterMs = 2_000;
-/** Static pods go on from what their mirrors say, if that comes so soon: the api-server may be one of them. */
+/** How long static pods wait for the status in their mirror pods. It must be short: the api-server may itself be a static pod. */
 const mirrorsAwaitedMs = 2_000;
-/** A node that goes down waits no longer for the api-server to hear of its pods. */
+/** How long a node that shuts down waits for its last pod statuses to reach the api-server. */
 const lastWordsMs = 5_000;
 
 export class Kubelet {
@@ -251,7 +251,7 @@ export class Kubelet {
     return { ...this.ports.facts, kubeletVersion, containerRuntimeVersion: this.health.nodeVersion };
   }
 
-  /** The machine goes down: resolves when its pods have ended, or had their time. */
+  /** Starts a graceful node shutdown. Resolves when all pods have terminated or their grace periods have expired. */
   async shutDown(): Promise<void> {
     await this.#shutdown.begin();
     // What became of the pods is the last word of this node.
@@ -357,7 +357,7 @@ export class Kubelet {
     const podCIDR = (node.spec?.podCIDRs ?? [node.spec?.podCIDR ?? ""]).join(",");
     if (podCIDR === this.#podCIDR || podCIDR === "") return;
     this.#podCIDR = podCIDR;
-    // The runtime is told in passing.
+    // The health check also sends the pod CIDR to the runtime.
     this.#tasks.run("pod CIDR", (signal) => this.health.check(signal));
   }
 

@@ -4,7 +4,7 @@ import { type ApiClient, type Informer, InformerFactory, type InformerHandler, t
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
 
 export interface Watched<T extends KubeObject> {
-  /** The handler is told of everything already known before this returns. The result removes it. */
+  /** Calls the handler for every known object before it returns. The returned function removes the handler. */
   addHandler(handler: InformerHandler<T>): () => void;
   get(namespace: string | undefined, name: string): T | undefined;
   list(): readonly T[];

@@ -3,7 +3,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { embeddedTestImage as image } from "./testing/embedded-node.js";
 import { NodeSandbox } from "./testing/node-sandbox.js";
 
-// The processor is emulated.
+// The CPU is emulated.
 const waitMsMax = 180_000;
 jest.setTimeout(2 * waitMsMax);
 

@@ -244,7 +244,7 @@ export function nodeName(options: KubeletOptions): string {
   return (options.hostnameOverride === "" ? hostname() : options.hostnameOverride).trim().toLowerCase();
 }
 
-/** The address that others reach this machine at. */
+/** The address at which other hosts reach this one. */
 export function defaultNodeIPs(): string[] {
   const addresses = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
   const usable = addresses.filter((entry) => !entry.internal && !entry.address.startsWith("fe80:"));

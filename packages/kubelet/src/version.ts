@@ -1,2 +1,2 @@
-/** What the node tells of its kubelet, and what its clients say they are. */
+/** The version that the kubelet reports in the Node status and in its user agent. */
 export { kubernetesVersion as kubeletVersion } from "@lenj/base";

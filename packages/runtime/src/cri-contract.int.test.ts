@@ -3,7 +3,7 @@ import { startContainerd } from "./testing/containerd.js";
 import { runCRIContract } from "./testing/cri-contract.js";
 import { startLenjRuntime } from "./testing/node-harness.js";
 
-// Whole containers on a machine that has other things to do.
+// Whole containers on a host that has other things to do.
 jest.setTimeout(60_000);
 
 describeNeeding(["root", "ip", "busybox"], "CRI contract:", () => runCRIContract("the embedded runtime", { starter: startLenjRuntime() }));

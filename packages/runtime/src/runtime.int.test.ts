@@ -86,7 +86,7 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
       layers: [[{ header: { name: "usr/bin/app", mode: 0o755 }, content: "#!/bin/absent\n" }]],
       config: { Entrypoint: ["app"] },
     });
-    // The node has no network of the machine's: the image is pulled outside of it, into the same directories.
+    // The node has no network of the host's: the image is pulled outside of it, into the same directories.
     node = await createTestNode((test) => startLenjRuntime(`--root=${join(test.directory, rootName)}`)(test));
     const rights = observeNodeRights();
     const root = join(node.directory, rootName);

@@ -28,7 +28,7 @@ const transports = [
   ...["v4.channel.k8s.io", "v3.channel.k8s.io", "v2.channel.k8s.io", "channel.k8s.io", ""].map((protocol) => ["spdy", protocol] as const),
 ];
 
-/** A runtime with one container: this machine. */
+/** A runtime with one container: this host. */
 async function run(client: CommandStreams, command: string): Promise<void> {
   const child = spawn("sh", ["-c", command], { stdio: "pipe" });
   for (const stream of [child.stdin, child.stdout, child.stderr]) stream.on("error", () => undefined);

@@ -1,7 +1,7 @@
 // One of several byte streams that share a connection, whichever protocol carries them.
 //
 // B1. What arrived can be read to its end, also after the peer reset the stream or the connection was lost.
-// B2. Nothing is received before the constructor has run, and nothing is dropped because nobody reads yet.
+// B2. Nothing is received before the constructor has run, and nothing is dropped for lack of a reader.
 // B3. A full buffer holds the connection up (receive() is waited for): a slow reader bounds memory and loses nothing.
 // B4. Writing to a stream that was cut succeeds and goes nowhere: what is still to be read does not suffer from it.
 import { Duplex } from "node:stream";
@@ -27,7 +27,7 @@ export abstract class Substream extends Duplex {
     return this.#isCut;
   }
 
-  /** Undefined when there is room for more, else resolves when there is. */
+  /** Returns undefined if the buffer has space, otherwise a promise that resolves when it has. */
   receive(bytes: Buffer): Promise<void> | undefined {
     if (this.#hasEnded || this.destroyed || this.push(bytes)) return undefined;
     this.#room ??= new Promise((resolve) => {
@@ -42,7 +42,7 @@ export abstract class Substream extends Duplex {
     this.push(null);
   }
 
-  /** The peer neither says nor hears more. */
+  /** The peer will neither send nor receive more. */
   cut(): void {
     if (this.#isCut) return;
     this.#isCut = true;

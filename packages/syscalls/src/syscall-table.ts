@@ -1,4 +1,4 @@
-// The kernel's system call numbers on x86-64 and arm64 ("name x64 arm64", "-" where the machine has no such call).
+// The kernel's system call numbers on x86-64 and arm64 ("name x64 arm64", "-" where the host has no such call).
 // Source: the kernel's arch/x86/entry/syscalls/syscall_64.tbl and include/uapi/asm-generic/unistd.h.
 
 /** CPUs that the launcher runs on, in Node's words. */

@@ -1,4 +1,4 @@
-// Many fake nodes in one process: one connection and one watch a resource for all, each under its own name at the api-server.
+// Many fake nodes in one process. They share one connection and one watch per resource; each impersonates its own node identity.
 //
 // Owns:  the nodes, their server, the connection.
 

@@ -8,7 +8,7 @@ import { fakeNodeLabels, fakeNodeSelector } from "../labels.js";
 import type { FakeNodesOptions } from "../options.js";
 import { FakeNodeFleet } from "./fleet.js";
 
-/** On nodes that come and go with their pods, which are somebody else's. */
+/** Marks the nodes that the node autoscaler manages. */
 const groupLabel = "lenj.dev/node-group";
 const defaultCapacity = { cpu: "4", memory: "8Gi", pods: "110" };
 /** Between the starts of two nodes: neither they nor their leases then come all at once. */

@@ -1,4 +1,4 @@
-// A node whose control groups systemd makes: systemd itself, containerd with SystemdCgroup, and the kubelet.
+// A node whose cgroups systemd makes: systemd itself, containerd with SystemdCgroup, and the kubelet.
 
 import { itNeeding, type Need } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";

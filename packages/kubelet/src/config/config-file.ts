@@ -1,4 +1,4 @@
-// The file behind --config: a KubeletConfiguration, checked field by field. What is misspelt or has no effect is told and not minded.
+// Parses and validates the KubeletConfiguration of --config. Unknown and unsupported fields cause warnings, not errors.
 // Source: pkg/kubelet/kubeletconfig (codec.go, configfiles.go).
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { parseDuration } from "@lenj/component-base";
@@ -138,7 +138,7 @@ function taintText(taint: corev1.Taint | null, path: string): string {
   return text;
 }
 
-/** In the form of the flag --eviction-hard. Signals that nobody watches here are told, unless they are switched off anyway. */
+/** In the format of --eviction-hard. Warns about unsupported signals unless they are disabled anyway. */
 function thresholdsText(entries: readonly (readonly [signal: string, amount: string])[], path: string, idle: string[]): string {
   return entries
     .map(([signal, amount]) => {

@@ -1,4 +1,4 @@
-// What the kubelet runs with, decided once from flags, the KubeletConfiguration file and the machine.
+// The kubelet's effective configuration, computed once from flags, the KubeletConfiguration file and the host.
 import { parseDuration } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { milliUnits, wholeUnits } from "../cgroups/core/amount.js";
@@ -44,9 +44,9 @@ export interface KubeletConfig {
   readonly logRotation: { readonly maxBytes: number; readonly maxFiles: number };
   readonly eviction: EvictionThresholds;
   readonly softEviction: SoftEviction;
-  /** The node tells of a pressure for this long after it was last seen. */
+  /** How long the node keeps a pressure condition after it was last observed. */
   readonly pressureTransitionMs: number;
-  /** Undefined: all containers share all processors. */
+  /** Undefined: all containers share all CPUs. */
   readonly exclusiveCPUs: { readonly reserved: number | readonly number[]; readonly reconcileMs: number } | undefined;
   /** Undefined: the kernel decides from which memory nodes containers have their memory. */
   readonly reservedMemory: readonly MemoryReservation[] | undefined;
@@ -62,7 +62,7 @@ export interface KubeletConfig {
   readonly checks: RegularChecks;
 }
 
-/** How often things are looked at that nobody told any news of; undefined: never, since all news is told. */
+/** Polling intervals. Undefined disables polling, for a source that reports every change. */
 export interface RegularChecks {
   /** Whether the runtime can work. */
   readonly runtimeMs: number | undefined;

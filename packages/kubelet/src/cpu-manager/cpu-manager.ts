@@ -1,7 +1,7 @@
-// The policy `static` of the CPU manager: which containers have processors of their own, kept on disk, and the others kept off them.
+// The CPU manager's `static` policy: checkpoints exclusive CPU assignments and keeps other containers off those CPUs.
 //
-// V1. What is assigned is on disk before a container starts with it: a restarted kubelet gives it to nobody else.
-// V2. Pods that the runtime has, and a restarted kubelet has not heard of yet, keep what they have.
+// V1. An assignment is checkpointed before its container starts, so a restarted kubelet does not assign it again.
+// V2. A pod that the runtime has, but that a restarted kubelet has not seen yet, keeps its assignment.
 import { type Clock, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ContainerRuntime } from "../cri/container-runtime.js";
@@ -17,7 +17,7 @@ export interface CPUStore {
 
 export interface CPUManagerOptions {
   readonly processors: readonly Processor[];
-  /** So many are for the system and for pods without processors of their own, or these. */
+  /** The CPUs reserved for the system and for pods without exclusive CPUs: a count or a list. */
   readonly reserved: number | readonly number[];
   readonly store: CPUStore;
   readonly reconcileMs: number;
@@ -37,7 +37,7 @@ interface CPUManagerPorts {
 export class CPUManager {
   readonly #reserved: ReadonlySet<number>;
   readonly #changed = new Notifier();
-  /** By container, what it was told last. */
+  /** The last cpuset applied, by container. */
   readonly #told = new Map<string, string>();
   #assignments: CPUAssignments;
 

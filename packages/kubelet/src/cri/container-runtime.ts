@@ -63,8 +63,8 @@ export interface RuntimeObserver {
   get(uid: string): PodRuntimeState | undefined;
   /** Every pod the runtime holds anything of. */
   all(): readonly PodRuntimeState[];
-  /** Looks now. */
+  /** Fetches the current state from the runtime. */
   observe(uid: string, signal?: AbortSignal): Promise<PodRuntimeState>;
-  /** Monotonic time of the last complete look; undefined: there was none yet. */
+  /** Monotonic time of the last complete relist; undefined before the first. */
   readonly lastListMs: number | undefined;
 }

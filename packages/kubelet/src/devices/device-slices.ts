@@ -1,4 +1,4 @@
-// The devices that the api-server believes this node to have: those of drivers that are gone are taken back, so that no pod waits for them here.
+// Deletes the ResourceSlices of DRA drivers that have left this node, so that no pod is scheduled for their devices.
 //
 // D1. At the start no driver has registered yet, and none may come back: all of the node's slices go, and drivers publish theirs again.
 // D2. A driver that comes back in time, as in an update, keeps its slices.

@@ -1,4 +1,4 @@
-// Devices of pods: prepared by their drivers before the containers start, given back when the last pod that uses them has ended.
+// DRA devices of pods: prepared before the containers start, and unprepared when the last pod that uses them has terminated.
 //
 // D1. Which claims are prepared for whom is on the disk before a driver is asked: a later kubelet gives them back.
 // D2. A claim that several pods of the node share is prepared once, and given back with the last of them.

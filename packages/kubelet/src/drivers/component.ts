@@ -1,4 +1,4 @@
-// The kubelet on a machine: from its flags to its parts at work.
+// The kubelet as a component: its flags and how it starts.
 import { type ComponentDefinition, optimiseLate } from "@lenj/component-base";
 import { kubeletFlags, validateOptions } from "../options.js";
 

@@ -1,4 +1,4 @@
-// The kubelet on this machine: its disk, its control groups, and a container runtime behind a socket.
+// The kubelet on a real host, with its disk, its cgroups and a CRI socket.
 
 import { mkdir, readFile } from "node:fs/promises";
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
@@ -62,7 +62,7 @@ export interface MachineKubelet {
   readonly kubelet: Kubelet;
   readonly cri: CRIClient;
   readonly observer: PodObserver;
-  /** Undefined: this node manages no control groups. */
+  /** Undefined: this node manages no cgroups. */
   readonly cgroups: CgroupTree | undefined;
   /** How full the pod's claims are. */
   readonly claimUsage: (pod: corev1.Pod) => Promise<readonly VolumeUsage[]>;
@@ -137,7 +137,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     findPreloaded: config.preloadedImagesURL === undefined ? undefined : askForPreloadedImages(config.preloadedImagesURL, logger),
     nodeCredentials: async (image) => [
       ...((await programs?.configsFor(image)) ?? []),
-      // Read for each pull: logins expire.
+      // Read for each pull, because credentials expire.
       ...(await readFile(`${rootDirectory}/config.json`, "utf8").then(
         (text) => [text],
         () => [],

@@ -1,6 +1,6 @@
-// A node that runs short: it says so, removes images that nobody needs, and ends the pod that takes most beyond what it asked for.
+// The eviction manager: sets pressure conditions, removes unused images, and evicts the pod that most exceeds its requests.
 //
-// Owns:  the node's pressures and the loop that looks for them.
+// Owns:  the node's pressure conditions and the monitoring loop.
 // E1. One pod at a time: the next one goes only after the last has ended and what it held was counted again.
 // E2. For a full disk images go first, and pods only if that was not enough.
 // E3. Below a soft threshold the node has pressure at once, and pods go for it only when that lasts.
@@ -35,16 +35,16 @@ export interface NodePressureOptions {
   readonly meter: NodeMeter;
   readonly thresholds: EvictionThresholds;
   readonly soft: SoftEviction;
-  /** A pressure is told for this long after it was last seen. */
+  /** How long a pressure condition is kept after it was last observed. */
   readonly transitionMs: number;
-  /** Between two looks while nothing is short; undefined: only after `wake`. */
+  /** Interval between checks while there is no pressure; undefined: check only after `wake`. */
   readonly intervalMs: number | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly pods: () => readonly EvictablePod[];
   /** The runtime still has containers of the pod, with their files. */
   readonly hasRemains: (uid: string) => boolean;
-  /** Removes all images that nobody uses. */
+  /** Removes all unused images. */
   readonly removeImages: (signal: AbortSignal) => Promise<void>;
   readonly onChange: () => void;
   readonly warnNode: (reason: string, message: string) => void;
@@ -84,7 +84,7 @@ export class NodePressure {
     return this.#seen.has(pressure);
   }
 
-  /** Pods may use more or less than before: news for a node that does not look by itself. */
+  /** Signals that pod usage may have changed. Only a node that does not poll needs this. */
   wake(): void {
     if (this.options.intervalMs === undefined) this.#changed.notify();
   }
@@ -120,7 +120,7 @@ export class NodePressure {
     return this.#evict(worst, signal);
   }
 
-  /** Pods that write more to the disk than they may have to go, however much room there is. */
+  /** Evicts pods that exceed their ephemeral storage limits, regardless of free disk space. */
   async #endGreedy(signal: AbortSignal): Promise<boolean> {
     const limited = this.#running().filter(({ pod }) => hasStorageLimit(pod) && !isCriticalPod(pod));
     if (limited.length === 0) return false;

@@ -49,7 +49,7 @@ it("asks anew after a refusal, goes on with what it got, and waits for that one'
     },
     abort.signal,
   ).catch((error: unknown) => error);
-  /** Time goes on in steps, and everybody has their turn between them; keys are made in real time, for as many steps as that takes. */
+  /** Time continues in steps, and everybody has their turn between them; keys are made in real time, for as many steps as that takes. */
   const pass = async (ms: number, isDone: () => Promise<boolean>): Promise<void> => {
     for (let step = 0; step < 20_000; step += 1) {
       if (await isDone()) return;

@@ -1,4 +1,4 @@
-// A kubelet's certificate, replaced while it still counts.
+// Rotates a kubelet certificate before it expires.
 //
 // R1. The old one stays in use until the new one is written down: a kubelet that is killed at any time has a certificate that counts.
 // Source: k8s.io/client-go util/certificate, certificate_manager.go.
@@ -22,13 +22,13 @@ export interface RenewalPorts {
   readonly logger: Logger;
   /** Of the certificate in use; undefined: there is none, and nothing to do. */
   readonly validity: () => Validity | undefined;
-  /** Writes the new one down and goes on with it. */
+  /** Stores the new certificate and switches to it. */
   readonly use: (identity: KeyedCertificate) => Promise<void>;
   readonly onFailure?: () => void;
 }
 
 const retryMs = 60_000;
-/** Clocks are put right, and timers have their limits: it looks again after a day at most. */
+/** Checks at least once a day, because the clock may be corrected and timers have a maximum delay. */
 const lookMsMax = 24 * 3_600_000;
 
 /** Between 70 and 90 % of its life, so that nodes that were made together do not come together. */

@@ -21,7 +21,7 @@ export class ReplaceableClient extends InterceptedClient {
     this.#current = client;
   }
 
-  /** Calls go to `next` from now on. Those under way have a minute; watches end with it, and are opened anew by their informers. */
+  /** Sends new requests to `next`. The old client is closed after a minute; informers then reopen their watches. */
   replace(next: ApiClient): void {
     const old = this.#current;
     this.#current = next;

@@ -1,4 +1,4 @@
-// A certificate from the cluster's own signers: a CertificateSigningRequest, waited for until somebody approved or denied it.
+// Requests a certificate with a CertificateSigningRequest and waits until it is issued or denied.
 // Source: k8s.io/client-go util/certificate/csr.
 import { type Clock, delay } from "@lenj/base";
 import { type ApiClient, type KubeObject, resources } from "@lenj/client";
@@ -6,7 +6,7 @@ import type { KeyedCertificate, SigningRequest } from "@lenj/component-base/pki"
 import type { certificatesv1 } from "@lenj/proto/k8s";
 
 const pollMs = 250;
-/** What a controller does not approve at once, people do some time. */
+/** A request that no controller approves at once waits for a person, so it is polled less often. */
 const patientPollMs = 5_000;
 const quickPolls = 120;
 
@@ -23,7 +23,7 @@ export const clientCertificateOf = (nodeName: string): CertificateWish => ({
   subject: { commonName: `system:node:${nodeName}`, organizations: ["system:nodes"] },
 });
 
-/** What a kubelet's server shows. Nobody approves it by default: see the signer's documentation. */
+/** The kubelet's serving certificate. No controller approves it by default; see the signer's documentation. */
 export const servingCertificateOf = (nodeName: string, addresses: readonly string[]): CertificateWish => ({
   signerName: "kubernetes.io/kubelet-serving",
   usages: ["digital signature", "server auth"],

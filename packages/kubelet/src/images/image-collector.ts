@@ -1,4 +1,4 @@
-// Images that nobody needs any more, removed when the node's disk fills up.
+// Image garbage collection: removes unused images when the node's disk fills up.
 //
 // Owns:  since when each image is here, and when a pod last used it.
 // C1. An image stays while a pod of this node names it or a container was made from it, also when that has yet to start.
@@ -30,7 +30,7 @@ export class ImageCollector {
 
   constructor(readonly options: ImageCollectorOptions) {}
 
-  /** Notes what is in use, and makes room if the disk is fuller than the policy wants. True when images were removed. */
+  /** Records which images are in use, and removes others if disk usage exceeds the policy. Returns true if any were removed. */
   async onListed(images: readonly cri.Image[], signal: AbortSignal): Promise<boolean> {
     const uses = this.#note(images);
     const { meter, policy, warnNode } = this.options;

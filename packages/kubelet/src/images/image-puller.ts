@@ -190,7 +190,7 @@ export class ImagePuller implements PodImages {
       await records.end(image, recordPull(await records.read(imageRef), { image, imageRef, secret, now }));
       return { id: imageRef, status };
     } catch (error) {
-      // Interrupted, it may go on in the runtime: whether it was begun stays on disk.
+      // An interrupted pull may continue in the runtime, so the record that it began stays on disk.
       if (isNoted && !input.signal.aborted) await records.end(image, undefined);
       throw error;
     }

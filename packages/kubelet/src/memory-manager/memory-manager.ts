@@ -1,7 +1,7 @@
-// The policy `Static` of the memory manager: from which memory nodes containers of Guaranteed pods have their memory, kept on disk.
+// The memory manager's `Static` policy: assigns NUMA nodes to containers of Guaranteed pods and checkpoints the assignments.
 //
-// V1. What is assigned is on disk before a container starts with it: a restarted kubelet gives it to nobody else.
-// V2. Pods that the runtime has, and a restarted kubelet has not heard of yet, keep what they have.
+// V1. An assignment is checkpointed before its container starts, so a restarted kubelet does not assign it again.
+// V2. A pod that the runtime has, but that a restarted kubelet has not seen yet, keeps its assignment.
 import type { corev1 } from "@lenj/proto/k8s";
 import { wholeUnits } from "../cgroups/core/amount.js";
 import { podUID } from "../pods/core/identity.js";
@@ -14,7 +14,7 @@ export interface MemoryState {
 }
 
 export interface MemoryStore {
-  /** For people. */
+  /** For error messages. */
   readonly name: string;
   /** Undefined: nothing was written yet. */
   read(): MemoryState | undefined;
@@ -25,7 +25,7 @@ export class MemoryManager {
   readonly #nodes: readonly MemoryNode[];
   #assignments: MemoryAssignments;
 
-  /** Throws Error where the machine is not what `reserved` or the stored assignments say. */
+  /** Throws Error if the host does not match `reserved` or the checkpoint. */
   constructor(
     machine: readonly { readonly id: number; readonly totalBytes: number }[],
     reserved: readonly MemoryReservation[],

@@ -1,8 +1,8 @@
-// The Node object of this node and its Lease: made, kept alive, kept true.
+// Registers the Node object, updates its status and renews its Lease.
 //
 // Owns:  node registration, node status, the node's Lease.
 // Y1. The Lease is renewed every quarter of its duration whatever the node's state: it says the kubelet lives.
-// Y2. Status is looked at every --node-status-update-frequency and written when it changed or five minutes have passed.
+// Y2. The status is computed every --node-status-update-frequency, and written if it changed or five minutes have passed.
 // Source: pkg/kubelet/kubelet_node_status.go, k8s.io/component-helpers/apimachinery/lease.
 
 import { formatMicroTime, formatTime } from "@lenj/apimachinery";
@@ -72,7 +72,7 @@ export class NodeReporter {
     if (node === undefined || isTakenForDead(node) || hasNewResources(node.status ?? {})) this.wake();
   }
 
-  /** Looks at the status now. */
+  /** Syncs the status now. */
   wake(): void {
     this.#changed.notify();
   }
@@ -141,7 +141,7 @@ export class NodeReporter {
     }
   }
 
-  // Labels that describe the machine follow it; labels people set stay.
+  // Updates the labels that the kubelet owns and leaves all others.
   async #reconcileLabels(node: corev1.Node, signal: AbortSignal): Promise<void> {
     const wanted = { ...nodeLabels(this.options.facts()), ...this.options.labels };
     const missing = Object.fromEntries(Object.entries(wanted).filter(([key, value]) => node.metadata?.labels?.[key] !== value));

@@ -1,7 +1,7 @@
-// A node that goes down in order: it says so, takes no pods any more, and ends those that it has by their priority.
+// Graceful node shutdown: reports it, stops admitting pods, and terminates the running ones by priority.
 //
-// Z1. Once begun it is never taken back: the machine goes down.
-// Z2. A group gets its time, for its volumes too, and no more; what does not end in it goes down with the machine.
+// Z1. A shutdown is never cancelled.
+// Z2. Each priority group gets its grace period, including volume teardown, and no more. What remains stops with the host.
 import { type Clock, delay, type Logger } from "@lenj/base";
 import type { EvictablePod } from "../eviction/node-pressure.js";
 import { podKey } from "../pods/core/identity.js";

@@ -1,4 +1,4 @@
-// Runtimes that manage control groups in ways of their own, asked over a real socket.
+// Runtimes that manage cgroups in ways of their own, asked over a real socket.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { Server, ServerCredentials, type sendUnaryData, status, type UntypedServiceImplementation } from "@grpc/grpc-js";

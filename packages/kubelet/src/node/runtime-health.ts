@@ -1,8 +1,8 @@
-// Whether the container runtime can run pods, asked regularly.
+// Polls whether the container runtime can run pods.
 //
 // Owns:  what the node says of its runtime; telling the runtime the range of its pods' addresses.
-// H1. A runtime that does not answer is no news for half a minute: its containers run on, and it may only be restarting.
-// H2. A runtime without a range is told it before its answer counts, however often it has forgotten it.
+// H1. An unresponsive runtime is tolerated for half a minute: its containers keep running, and it may only be restarting.
+// H2. A runtime without a pod CIDR is sent it before its status is used, however often it has lost it.
 // Source: pkg/kubelet/runtime.go, updateRuntimeUp.
 import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -12,7 +12,7 @@ import { describeCRIError } from "../cri/core/errors.js";
 import type { cri as wire } from "../cri/core/messages.js";
 import type { NodeLimit } from "./core/node-status.js";
 
-/** A listing older than this means the runtime does not answer: the node is not ready. Upstream: relistThreshold. */
+/** The node is not ready if the last relist is older than this. Upstream: relistThreshold. */
 const listHealthyWithinMs = 180_000;
 /** While something is wrong. */
 const troubledIntervalMs = 900;
@@ -27,7 +27,7 @@ export class RuntimeHealth {
   #cgroupProblem: string | undefined;
   #networkProblem: string | undefined = "container runtime network not ready: the runtime's status has not been checked yet";
   #lastAnswerMs = Number.NEGATIVE_INFINITY;
-  /** The last question had no answer. */
+  /** The last status request got no response. */
   #isSilent = false;
   #toldPodCIDR = "";
   #name = "unknown";
@@ -42,13 +42,13 @@ export class RuntimeHealth {
       readonly observer: Pick<RuntimeObserver, "lastListMs">;
       readonly clock: Clock;
       readonly logger: Logger;
-      /** While nothing is wrong; undefined: only when somebody calls `check`. */
+      /** Polling interval while healthy; undefined: only when `check` is called. */
       readonly intervalMs: number | undefined;
-      /** Who makes the pods' control groups; undefined: they have none of the kubelet's. */
+      /** Who makes the pods' cgroups; undefined: they have none of the kubelet's. */
       readonly cgroupDriver: CgroupDriver | undefined;
       /** Ranges of the node's pods, joined by commas; empty while the node has none. */
       readonly podCIDR: () => string;
-      /** Readiness changed, in either direction, or the runtime answers again: what failed may work now. */
+      /** Called when readiness changes or the runtime responds again, so that failed work can be retried. */
       readonly onChange: () => void;
     },
   ) {}
@@ -67,7 +67,7 @@ export class RuntimeHealth {
     return this.#features;
   }
 
-  /** Conditions of the runtime that are false; undefined: it has not answered yet. */
+  /** The runtime's false conditions; undefined until it has responded. */
   get limits(): readonly NodeLimit[] | undefined {
     return this.#limits;
   }
@@ -150,7 +150,7 @@ export class RuntimeHealth {
     if (this.problems().join() !== before || (wasSilent && !this.#isSilent)) this.options.onChange();
   }
 
-  /** True when the runtime was told its range. H2. */
+  /** H2. Returns true if the pod CIDR was sent. */
   async #tellPodCIDR(hasNoNetwork: boolean, signal: AbortSignal | undefined): Promise<boolean> {
     const { cri, logger, podCIDR: range } = this.options;
     const podCIDR = range();

@@ -1,4 +1,4 @@
-// API objects that pods refer to, read when needed and remembered for a moment.
+// Fetches the API objects that pods refer to, and caches them briefly.
 //
 // Many containers of many pods ask for the same ConfigMaps when they start together; a refresh asks again. Upstream
 // watches each object instead, which costs a stream an object; a pod's regular sync brings changes here within its period.
@@ -35,7 +35,7 @@ export class ObjectSource implements APIObjects {
     const nowMs = this.clock.monotonicMs();
     const known = this.#entries.get(key);
     if (known !== undefined && nowMs - known.atMs < freshMs) return (await known.object) as T | undefined;
-    // Not bound to the caller's signal: others may wait for the same answer.
+    // Not bound to the caller's signal: others may wait for the same response.
     const object = this.client.get<T>(gvr, namespace === undefined ? { name } : { namespace, name }).catch((error: unknown) => {
       if (isNotFound(error)) return undefined;
       this.#entries.delete(key);

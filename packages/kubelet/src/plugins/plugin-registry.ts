@@ -1,8 +1,8 @@
-// Programs that make themselves known to the kubelet by a socket in its plugins_registry folder.
+// Registers the plugins that create a socket in the kubelet's plugins_registry directory.
 //
 // Owns:  which sockets were taken, and the tries with those that were not.
-// R1. A socket that is there again (a new file) is a program that started again: it is asked anew.
-// R2. Each program is told how it went: registrars end, and are started again, when it went wrong.
+// R1. A recreated socket means that the plugin has restarted, so it is registered again.
+// R2. Each plugin is notified of the result. A registrar exits on failure and is restarted.
 // Source: pkg/kubelet/pluginmanager.
 import { type Clock, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 
@@ -15,24 +15,24 @@ export interface PluginInfo {
 }
 
 export interface PluginKind {
-  /** Rejects with what the plugin is to be told. */
+  /** Rejects with the error to send to the plugin. */
   register(plugin: PluginInfo, signal: AbortSignal): Promise<void>;
   /** Its socket is gone. */
   deregister(name: string, signal: AbortSignal): Promise<void>;
 }
 
 export interface PluginSockets {
-  /** Path → what tells this file from a later one of the same name. */
+  /** Maps each path to an identity that differs when the file is recreated. */
   list(): Promise<ReadonlyMap<string, string>>;
   getInfo(socket: string, signal: AbortSignal): Promise<PluginInfo>;
   /** `error` undefined: it was taken. */
   notify(socket: string, error: string | undefined, signal: AbortSignal): Promise<void>;
-  /** Calls `onChange` whenever something in the folder may have changed. The result ends it. */
+  /** Calls `onChange` whenever something in the directory may have changed. The result ends it. */
   watch(onChange: () => void): () => void;
 }
 
 const retryMs = 1_000;
-/** For changes that nobody told of. */
+/** Rescan interval, for changes that the file watch missed. */
 const lookMs = 10_000;
 
 export class PluginRegistry {

@@ -22,7 +22,7 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
     await node?.close();
   });
 
-  /** `program`: below ./testing. Its folder gets the list of calls, and its process ID. */
+  /** `program`: below ./testing. Its directory gets the list of calls, and its process ID. */
   const startPlugin = (program: string, place: string, settings: string): Promise<unknown> => {
     const script = `mkdir -p "$3"; "$1" "$2" "$3" "$4" "$5" > "$3/log" 2>&1 & echo $! > "$3/pid"`;
     const file = fileURLToPath(new URL(`../testing/${program}.js`, import.meta.url));

@@ -1,4 +1,4 @@
-// What a container has mounted: its volumes, the pod's hosts file, a file for its last words. Upstream: makeMounts in kubelet_pods.go.
+// A container's mounts: its volumes, the pod's hosts file and the termination log. Upstream: makeMounts in kubelet_pods.go.
 import type { corev1 } from "@lenj/proto/k8s";
 import { type Draft, mountPropagation } from "../cri/core/draft.js";
 import type { cri } from "../cri/core/messages.js";

@@ -34,7 +34,7 @@ export interface StartInput {
   readonly devices: ReadonlyMap<string, readonly PreparedDevice[]>;
   /** Path of the hosts file made for the pod. */
   readonly hostsFile: string;
-  /** As the api-server has it: tells how often a container ran that the runtime has forgotten. */
+  /** The restart count from the pod's status, for a container that the runtime no longer has. */
   readonly previousRestarts: number | undefined;
   /** Containers whose preStop hook ran. */
   readonly hooked: Set<string>;

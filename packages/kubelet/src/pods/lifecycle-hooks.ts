@@ -38,7 +38,7 @@ export async function runHook(
     );
   }
   if (handler.httpGet !== undefined) {
-    // Any answer will do, as upstream.
+    // Any HTTP response counts as success, as upstream.
     await ports.getHTTP(handler.httpGet, input, {
       timeoutMs: input.timeoutMs === 0 ? 60_000 : input.timeoutMs,
       userAgent: `kube-lifecycle/${kubernetesRelease}`,

@@ -1,4 +1,4 @@
-// Mirrors: images of static pods at the api-server, so that people see them.
+// Mirror pods: the api-server's copies of static pods.
 //
 // Owns:  the mirrors of this node.
 // M1. A mirror shows the pod as the file has it; one that differs, or is being deleted, is replaced.
@@ -30,7 +30,7 @@ const refusedRetryMs = 10_000;
 
 export class MirrorPods {
   readonly #mirrors = new Map<string, corev1.Pod>();
-  /** Pod UID → when the next try is due, and what was said of the last. */
+  /** By pod UID: when to retry, and the last error logged. */
   readonly #refused = new Map<string, { readonly retryAtMs: number; readonly reason: string }>();
 
   readonly #changed = new Notifier();

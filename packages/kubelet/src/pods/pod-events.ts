@@ -7,7 +7,7 @@ import type { PodEventRecorder } from "./pod-ports.js";
 export class PodEvents implements PodEventRecorder {
   constructor(
     readonly recorder: EventRecorder,
-    /** UID of the mirror of a static pod: people look at the mirror. */
+    /** The UID of a static pod's mirror pod, which events must refer to. */
     readonly mirrorUID: (pod: corev1.Pod) => string | undefined,
   ) {}
 

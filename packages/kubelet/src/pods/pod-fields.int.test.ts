@@ -92,7 +92,7 @@ describeEachRuntime("fields of pods", (runtime, image) => {
 
   it("gives a pod users of its own, or does not start it where the runtime has none", async () => {
     const volumeMounts = [{ name: "data", mountPath: "/data" }];
-    // Who owns a file of the image, the pod's folder, its own process and its output; then what only the root of a network may do.
+    // Who owns a file of the image, the pod's directory, its own process and its output; then what only the root of a network may do.
     const script = `
 busybox stat -Lc %u /etc/passwd /data /proc/self/ /dev/stderr > /data/owners
 busybox ip link set lo mtu 1400 && echo rules >> /data/owners

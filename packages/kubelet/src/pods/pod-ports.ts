@@ -1,5 +1,5 @@
 // What pod workers need of the node: one record of ports, put together by assembly.ts. Interfaces only, so that the same workers run on a
-// machine, in a simulation and in a test.
+// host, in a simulation and in a test.
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -21,7 +21,7 @@ export interface PodSettings {
   readonly nodeIPs: readonly string[];
   readonly clusterDNS: readonly string[];
   readonly clusterDomain: string;
-  /** Root of the pods' log folders. */
+  /** Root of the pods' log directories. */
   readonly podLogRoot: string;
   readonly podPidsMax: number | undefined;
   readonly memoryCapacityBytes: number;
@@ -31,7 +31,7 @@ export interface PodSettings {
   readonly killsWholeOnOOM?: boolean | undefined;
   readonly seccomp: SeccompSettings;
   readonly allocatable: Readonly<Record<string, string>>;
-  /** Pods are looked at this often even when nothing happened. */
+  /** Pods are synced at least this often. */
   readonly syncIntervalMs: number;
 }
 
@@ -61,7 +61,7 @@ export interface PodVolumesPort {
   prepare(facts: DownwardFacts, signal: AbortSignal): Promise<PreparedVolumes>;
   /** Unmounts and removes everything of a pod. */
   remove(uid: string): Promise<void>;
-  /** UIDs of the pods that have something here, wanted or not. */
+  /** UIDs of the pods that have something here, including orphaned ones. */
   present(): Promise<readonly string[]>;
   /** Host path that shows `subPath` of the volume at `path` to one mount of a container. */
   mountSubPath(mount: SubPathMount): Promise<string>;
@@ -92,9 +92,9 @@ export interface PodIdentity {
   readonly uid: string;
 }
 
-/** Folders and small files of a pod, beside its volumes. Paths are the host's. */
+/** Directories and small files of a pod, beside its volumes. Paths are the host's. */
 export interface PodFiles {
-  /** Makes the pod's folders, that of its logs among them. */
+  /** Makes the pod's directories, that of its logs among them. */
   prepare(pod: PodIdentity): Promise<void>;
   /** The hosts file of the node itself. */
   nodeHosts(): Promise<string>;
@@ -138,10 +138,10 @@ export interface PodImages {
 }
 
 export interface PodProbes {
-  /** Starts the probes of a pod's containers; those already running go on. */
+  /** Starts the probes of a pod's containers. Running probes continue. */
   addPod(uid: string, pod: corev1.Pod): void;
   removePod(uid: string): void;
-  /** Looks at a pod's probes now: its containers changed. */
+  /** Re-evaluates a pod's probes now, because its containers changed. */
   poke(uid: string): void;
   /** The container is not probed until the result is called. */
   hold(uid: string, containerName: string): () => void;
@@ -150,11 +150,11 @@ export interface PodProbes {
 
 export interface PodCgroups {
   readonly driver: CgroupDriver;
-  /** The pod's group, as the runtime is told it. */
+  /** The pod's cgroup path, as passed to the runtime. */
   pathOf(pod: corev1.Pod): string;
-  /** Makes the pod's group and gives it room for the pod, and for `before`, as its containers still run. */
+  /** Creates the pod's cgroup, sized to fit both the pod and `before`, the resources that its containers still have. */
   ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before?: corev1.Pod): Promise<void>;
-  /** Bytes of memory that the pod, or one container of it, holds now; 0 where nobody counts. */
+  /** Current memory usage of the pod or of one of its containers, in bytes; 0 if it is not measured. */
   memoryInUse(pod: corev1.Pod, containerID?: string): number;
   /** Removes a pod's groups, which must hold no process any more. */
   removePod(uid: string): Promise<void>;
@@ -226,7 +226,7 @@ export interface PodPorts {
   readonly probes: PodProbes;
   readonly objects: APIObjects;
   readonly tokens: PodTokens;
-  /** Undefined: this node manages no control groups. */
+  /** Undefined: this node manages no cgroups. */
   readonly cgroups: PodCgroups | undefined;
   /** What a container may run on, in the kernel's form. Undefined: everything. */
   readonly cpus?: { processorsOf(pod: corev1.Pod, container: string): string } | undefined;
@@ -246,7 +246,7 @@ export interface PodPorts {
   readonly services: () => readonly corev1.Service[];
   /** Why pods cannot have a network now; undefined: they can. */
   readonly networkProblem: () => string | undefined;
-  /** A pod was looked at and brought closer to what is wanted, or closer to its end. */
+  /** Called after each sync or termination step of a pod. */
   readonly onSynced?: (operation: "sync" | "kill", seconds: number) => void;
   /** What the runtime can do with this handler. */
   readonly runtimeFeatures: (handler: string | undefined) => corev1.NodeRuntimeHandlerFeatures;

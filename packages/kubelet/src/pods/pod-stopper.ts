@@ -8,7 +8,7 @@ import { runHook } from "./lifecycle-hooks.js";
 import type { PodPorts } from "./pod-ports.js";
 
 export interface StopContainerInput {
-  /** Undefined for a pod nobody describes any more. */
+  /** Undefined for an orphaned pod. */
   readonly pod: corev1.Pod | undefined;
   readonly containerID: string;
   readonly name: string;
@@ -107,7 +107,7 @@ export async function stopPod(ports: PodPorts, input: StopPodInput): Promise<voi
       await ports.cri.stopPodSandbox(sandbox.id, { signal });
     } catch (error) {
       if (criErrorCode(error) === criNotFound) continue;
-      // A stop that was interrupted, for a shorter period or with the kubelet, begins anew and is no failure.
+      // A stop that was interrupted, by a shorter grace period or by the kubelet's exit, is retried and is not a failure.
       if (pod !== undefined && signal?.aborted !== true)
         ports.events.record(
           pod,

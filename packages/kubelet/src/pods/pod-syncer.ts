@@ -1,4 +1,4 @@
-// One sync of a pod that is to run: folders, cgroup, volumes, then the steps of its plan. Upstream: Kubelet.SyncPod, kuberuntime SyncPod.
+// One sync of a running pod: directories, cgroup, volumes, then the steps of its plan. Upstream: Kubelet.SyncPod, kuberuntime SyncPod.
 import type { Timer } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { containerResources } from "../cri/core/container-config.js";
@@ -44,7 +44,7 @@ export interface SyncInput {
   /** What the containers run with; kept current here. */
   readonly applied: Map<string, corev1.ResourceRequirements>;
   readonly signal: AbortSignal;
-  /** Called whenever the runtime changed under the pod's status. `seen`: what is to be told, if not the newest. */
+  /** Called when a runtime change affects the pod's status. `seen` is the state to report, if not the newest. */
   readonly onProgress: (waiting: ReadonlyMap<string, WaitingReason>, seen?: PodRuntimeState) => void;
 }
 
@@ -60,7 +60,7 @@ export interface SyncOutcome {
 /** Retry of a failed start that has no time of its own. Upstream: backOffPeriod. */
 const retryMs = 10_000;
 
-/** A pod that begins anew is in a hurry: its own grace period does not count, as upstream. */
+/** Restarting all containers ignores the pod's grace period, as upstream. */
 const resetGraceSeconds = 0;
 
 /**
@@ -107,7 +107,7 @@ export class PodSyncer {
     return { ...outcome, resize, retryAtMs: resize === undefined ? outcome.retryAtMs : earliest(outcome.retryAtMs, nowMs + retryMs) };
   }
 
-  /** The pod's cgroup first has room for both sizes, then its containers change, then it gets its own size. */
+  /** Grows the pod's cgroup to fit both sizes, resizes the containers, then sets the cgroup to the new size. */
   async #resize({ pod, runtime, applied, signal }: SyncInput): Promise<ResizeProblem | undefined> {
     const { cri, cgroups, settings } = this.ports;
     const steps = planResize(pod, runtime, applied);
@@ -126,7 +126,7 @@ export class PodSyncer {
       noteApplied(applied, pod, container);
     }
     const running = podContainers(pod).filter(({ container }) => latestContainer(runtime, container.name)?.state === "running");
-    // One that has to restart for it needs the room until then.
+    // A container that must restart for the resize keeps its old size until then, so the cgroup cannot shrink yet.
     if (running.some(({ container }) => restartsToResize(container, applied, pod))) return undefined;
     await cgroups?.ensurePod(pod, settings.podPidsMax);
     applied.set(wholePod, pod.spec?.resources ?? {});
@@ -283,7 +283,7 @@ export class PodSyncer {
     const { signal, hooked } = input;
     ports.events.record(pod, "Normal", "Killing", because, name);
     await stopContainers(ports, { pod, runtime, graceSeconds: resetGraceSeconds, hooked, signal });
-    // How each of them ended is told before the runtime forgets it.
+    // Report each container's exit status before the container is removed.
     await ports.observer.observe(podUID(pod), signal);
     const waiting = new Map<string, WaitingReason>(
       podContainers(pod)

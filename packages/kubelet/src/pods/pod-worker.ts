@@ -1,13 +1,13 @@
-// Pod worker: drives one pod from wanted to running to gone.
+// Pod worker: drives one pod through its lifecycle, from admission to removal.
 //
 // Owns:  the pod's stage, its back-offs, its loop. One step at a time; the loop's only wait is at its end.
 // Not:   what to do in the runtime (core/pod/plan.ts), how it is done (pod-syncer.ts, pod-stopper.ts).
 // K1. Stages only go forward: running → stopping → stopped.
-// K2. A pod that is told to stop interrupts what its worker does (a pull, a hook) at once.
+// K2. Terminating a pod immediately interrupts its worker's current operation, such as a pull or a hook.
 // K3. After `stopped` no container of the pod runs, its volumes are unmounted and its cgroup is gone.
 // K4. A worker interrupted at any point leaves nothing that a new worker does not find in the runtime again.
 // K5. After a failure the next try waits for its time; news of the runtime does not bring it forward, news of the pod does.
-// K6. A sync is not told of what it has caused. Whatever ends while it runs leads to the next one at once.
+// K6. A sync is not notified of the changes that it caused. A container exit during a sync triggers the next one at once.
 // Source: pkg/kubelet/pod_workers.go.
 import { delay, Notifier } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -35,7 +35,7 @@ const toStop = new Error("The pod is terminating");
 const closed = new Error("Pod worker closed");
 const firstRetryMs = 500;
 const maxRetryMs = 10_000;
-/** How often a resize that waits for room is tried again. */
+/** Retry interval of a deferred resize. */
 const deferredRetryMs = 5_000;
 /** That the node has seen a deletion is worth a write of its own only where stopping takes longer. */
 const quickStopMs = 1_000;
@@ -53,7 +53,7 @@ export class PodWorker {
   #interrupt = new AbortController();
   #wake = new Notifier();
   #retry = new Notifier();
-  /** Text of the last failure: the same one is said once. */
+  /** The last error message, so that a repeated error is logged only once. */
   #failure = "";
   #retryMs = firstRetryMs;
   #isCleaned = false;
@@ -118,12 +118,12 @@ export class PodWorker {
 
   #onNews(): void {
     this.#wake.notify();
-    // The loop waits for containers to end then, for minutes maybe; whether they still serve is told meanwhile.
+    // The loop may then wait minutes for containers to exit, so their readiness is reported from here.
     const runtime = this.#stage.name === "stopping" ? this.ports.observer.get(this.uid) : undefined;
     if (runtime?.containers.some(({ state }) => state === "running") === true && !this.#close.signal.aborted) this.#report(runtime);
   }
 
-  /** A probe has changed its mind. That is told at once: the loop may wait for a hook, a pull or the end of a container. */
+  /** A probe result has changed. It is reported at once, because the loop may be waiting for a hook, a pull or a container's exit. */
   onVerdict(): void {
     if (this.#stage.name === "running" && this.#shown !== undefined && !this.#close.signal.aborted) this.#report(this.#shown);
     this.#onNews();
@@ -198,7 +198,7 @@ export class PodWorker {
         await this.#syncStopping(this.#stage, signal).finally(() => tell("kill"));
         return 0;
       case "stopped":
-        // Told again after each update: the pod may have been marked for deletion since.
+        // Reported again after each update: the pod may have been marked for deletion since.
         this.ports.reporter.onCleaned(this.#pod);
         return this.#syncInterval();
     }
@@ -261,7 +261,7 @@ export class PodWorker {
     return isTerminalPhase(phase) || isTerminalPhase(podPhase(this.#pod, initContainerStatuses, containerStatuses, false));
   }
 
-  /** The pod as it is to run now: with the resources it has, while there is no room for those it asks for. */
+  /** The pod to run now: while a resize does not fit, it has its current resources. */
   #target(): corev1.Pod {
     this.#resize = undefined;
     if (!isResized(this.#pod, this.#applied)) return this.#pod;
@@ -270,7 +270,7 @@ export class PodWorker {
     return this.#resize === undefined ? this.#pod : before;
   }
 
-  /** Told with every status, so that nobody takes the resources before a resize for those after it. */
+  /** Part of every status, so that clients can tell whether the reported resources precede a resize. */
   #resizeState(runtime: PodRuntimeState): ResizeState | undefined {
     return this.#resize ?? (isResizing(this.#pod, runtime, this.#applied) ? { reason: "InProgress" } : undefined);
   }
@@ -303,7 +303,7 @@ export class PodWorker {
     });
   }
 
-  // The folder must go before the pod may (K3); the worker stays on it without taking a stopped pod back to stopping.
+  // The directory must go before the pod may (K3); the worker stays on it without taking a stopped pod back to stopping.
   async #removeVolumes(remove: () => Promise<void>): Promise<void> {
     for (let retryMs = firstRetryMs; !this.#close.signal.aborted; retryMs = Math.min(retryMs * 2, maxRetryMs)) {
       try {

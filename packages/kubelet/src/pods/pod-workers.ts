@@ -1,4 +1,4 @@
-// All pods of the node: admission, one worker each, and what remains of pods that nobody wants.
+// All pods of the node: admission, one worker per pod, and cleanup of orphaned pods.
 //
 // Owns:  the workers; the verdict on pods that are refused.
 // W1. A pod is admitted once, before anything of it is made; one that already runs here (after a restart) was admitted before.
@@ -21,7 +21,7 @@ import type { PodPorts } from "./pod-ports.js";
 import { stopPod } from "./pod-stopper.js";
 import { PodWorker } from "./pod-worker.js";
 
-/** Leftovers of pods nobody describes any more get one second. */
+/** Grace period of orphaned pods. */
 const orphanGraceSeconds = 1;
 const collectedAtOnceMax = 32;
 
@@ -49,7 +49,7 @@ export class PodWorkers {
     return [...this.#workers.values()];
   }
 
-  /** Pods that take up room here: wanted and not finished. The scheduler gives away the room of one that is said to be finished. */
+  /** Pods that count against the node's capacity. One that is reported as finished does not, because the scheduler reuses its resources. */
   active(): corev1.Pod[] {
     const { reporter } = this.ports;
     return this.all()
@@ -57,7 +57,7 @@ export class PodWorkers {
       .map((worker) => worker.granted);
   }
 
-  /** UIDs of pods that the runtime has containers of, and no source has told of yet. */
+  /** UIDs of pods that have containers in the runtime, but that no pod source has reported yet. */
   unmet(): string[] {
     return this.ports.observer.all().flatMap(({ uid, containers }) => (containers.length > 0 && !this.#workers.has(uid) ? uid : []));
   }
@@ -70,7 +70,7 @@ export class PodWorkers {
     });
   }
 
-  /** A pod is wanted here, or changed. */
+  /** A pod was added or updated. */
   onPod(pod: corev1.Pod): void {
     const uid = podUID(pod);
     const known = this.#workers.get(uid);
@@ -103,7 +103,7 @@ export class PodWorkers {
     else this.onPod(pod);
   }
 
-  /** A pod is not wanted any more: its source has dropped it. */
+  /** A pod was removed from its source. */
   onGone(uid: string): void {
     this.#queued.delete(uid);
     const worker = this.#workers.get(uid);
@@ -175,7 +175,7 @@ export class PodWorkers {
     );
   }
 
-  /** Ends all workers; containers go on. */
+  /** Stops all workers. Containers keep running. */
   async close(): Promise<void> {
     await Promise.allSettled([...this.all().map((worker) => worker.close()), ...this.#closing.values()]);
   }
@@ -253,14 +253,14 @@ export class PodWorkers {
     const state = observer.get(runtime.uid) ?? runtime;
     const garbage = planGarbage(state, wanted);
     for (const container of state.containers.filter(({ id }) => garbage.containerIDs.includes(id))) {
-      // In this order: nobody would know of the log of a container that is gone.
+      // The log goes first: after the container is removed, nothing refers to it.
       await files.removeLog(runtime, container);
       await ignoreGone(cri.removeContainer(container.id, { signal }));
     }
     for (const id of garbage.sandboxIDs) await ignoreGone(cri.removePodSandbox(id, { signal }));
     if (!wanted) await files.removeLogs(runtime);
     if (garbage.containerIDs.length + garbage.sandboxIDs.length === 0) return;
-    // What is observed here, its worker is told by nobody else.
+    // observe() sends no change notification, so the worker must be notified here.
     if (hasEndedBetween(state, await observer.observe(runtime.uid, signal))) worker?.onRuntimeChanged();
   }
 }

@@ -1,4 +1,4 @@
-// Kubelet and runtime may end at any time: what runs goes on, and nobody is told otherwise.
+// Kubelet and runtime may end at any time: what runs continues, and nobody is told otherwise.
 
 import { describeNeeding } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";

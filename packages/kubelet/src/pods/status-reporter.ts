@@ -1,4 +1,4 @@
-// Pod statuses on their way to the api-server, and the last word on deleted pods.
+// The status manager: writes pod statuses to the api-server, and deletes terminated pods there.
 //
 // Owns:  the newest status of each pod and whether the api-server has it.
 // U1. Writes of one pod happen one after the other, each with the newest status.
@@ -38,7 +38,7 @@ interface Entry {
   cleaned: boolean;
   writing: boolean;
   deleted: boolean;
-  /** What the last write answered: newer than the watch for a moment. */
+  /** The response to the last write, which is briefly newer than the watch. */
   written: corev1.Pod | undefined;
 }
 
@@ -180,7 +180,7 @@ export class StatusReporter implements PodStatuses {
 
   async #write(entry: Entry, signal: AbortSignal): Promise<void> {
     const current = this.#current(entry);
-    // Not there (any more): for a static pod the mirror's arrival brings us back, for others there is nobody to tell.
+    // The pod does not exist. A static pod is reported when its mirror pod appears; other pods need no status.
     if (current === undefined) return;
     const before = current.status ?? {};
     const after = merged(entry.status, before);

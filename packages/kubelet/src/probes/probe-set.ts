@@ -1,6 +1,6 @@
 // The probes of all pods: a timer and a state machine each.
 //
-// Owns:  the timers and the machines (core/probes).
+// Owns:  the timers and the state machines (core/probe-worker.ts).
 // Q1. One probe of a container runs at a time; a slow one delays its next, not others.
 // Q2. `onChange` is called after the new verdict can be read.
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
@@ -90,7 +90,7 @@ export class ProbeSet implements PodProbes {
 
   poke(uid: string): void {
     for (const entry of this.#pods.get(uid)?.values() ?? []) {
-      // Lets the machine meet a new container at once; the probe itself keeps its rhythm unless it never ran.
+      // Shows a new container to the state machine at once. The probe keeps its schedule unless it has never run.
       const subject = this.#subject(uid, entry);
       if (subject === undefined || subject.containerID === entry.probedID || entry.worker.verdict(subject.containerID) !== "unknown")
         continue;

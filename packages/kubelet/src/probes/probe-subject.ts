@@ -3,7 +3,7 @@ import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state
 import type { ProbeKind, ProbeSubject } from "./core/probe-worker.js";
 import type { ProbeSet } from "./probe-set.js";
 
-/** The container a probe looks at, as it is now; undefined while there is none. */
+/** The current state of the container to probe; undefined while there is none. */
 export function probeSubject(input: {
   readonly pod: corev1.Pod | undefined;
   readonly stage: "running" | "stopping" | "stopped" | undefined;

@@ -1,6 +1,6 @@
 import type { corev1 } from "@lenj/proto/k8s";
 
-/** `warning` counts as success and is told in an event; `error` is no outcome at all. */
+/** `warning` counts as success and is recorded as an event; `error` means that the probe had no result. */
 export interface ProbeOutcome {
   readonly result: "success" | "warning" | "failure" | "error";
   readonly output: string;

@@ -128,7 +128,7 @@ describeEachRuntime("streams of pods", (runtime, image) => {
     expect((await forward(9)).error).toContain("connection refused");
   });
 
-  // containerd looks "localhost" up, which not every machine knows for IPv6.
+  // containerd looks "localhost" up, which not every host knows for IPv6.
   if (runtime === "lenj")
     it("forwards to a port that only IPv6 has", async () => {
       const request = {

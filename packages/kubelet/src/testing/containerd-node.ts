@@ -1,4 +1,4 @@
-// A containerd of its own for a test's node: configuration, images and network, all under one folder, nothing pulled from outside.
+// A containerd of its own for a test's node: configuration, images and network, all under one directory, nothing pulled from outside.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { createWriteStream, existsSync, openSync } from "node:fs";
@@ -20,7 +20,7 @@ export interface ContainerdNode {
   readonly process: ChildProcess;
 }
 
-/** Starts containerd below `folder` and imports the test images. Needs to run inside a node sandbox. */
+/** Starts containerd below `directory` and imports the test images. Needs to run inside a node sandbox. */
 export async function startContainerd(folder: string, sandboxImage = "lenj.local/pause:1"): Promise<ContainerdNode> {
   const socket = join(folder, "containerd.sock");
   await mkdir(join(folder, "net.d"), { recursive: true });

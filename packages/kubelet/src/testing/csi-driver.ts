@@ -1,6 +1,6 @@
-// A small storage driver for tests: volumes are folders, staged and published by bind mounts. Runs as a program of its own.
+// A small storage driver for tests: volumes are directories, staged and published by bind mounts. Runs as a program of its own.
 //
-// Arguments: a folder for sockets, volumes and the list of calls; the kubelet's plugins_registry; JSON of DriverOptions.
+// Arguments: a directory for sockets, volumes and the list of calls; the kubelet's plugins_registry; JSON of DriverOptions.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

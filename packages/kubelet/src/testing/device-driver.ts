@@ -1,6 +1,6 @@
 // A small driver of devices for tests: each is /dev/null by another name. Runs as a program of its own.
 //
-// Arguments: a folder for its socket and the list of calls; the kubelet's plugins_registry; the driver's name.
+// Arguments: a directory for its socket and the list of calls; the kubelet's plugins_registry; the driver's name.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { dra, registration } from "@lenj/proto/plugins";
@@ -9,7 +9,7 @@ import { PluginServer } from "./plugin-server.js";
 const [folder = "", registry = "", name = ""] = process.argv.slice(2);
 const kind = `${name}/card`;
 
-/** Where container runtimes look; the folder is the node sandbox's own. */
+/** Where container runtimes look; the directory is the node sandbox's own. */
 const specs = "/var/run/cdi";
 mkdirSync(specs, { recursive: true });
 const device = (card: string): object => ({

@@ -10,11 +10,11 @@ import { eventually } from "@lenj/base/testing";
 /** An image with busybox in it, as the registry names it. */
 export const embeddedTestImage = "127.0.0.1:5000/test/busybox:1";
 
-/** An image of a registry that wants a login, and the login. */
+/** An image in a registry that requires credentials, and those credentials. */
 export const privateTestImage = { name: "127.0.0.1:5001/test/busybox:1", username: "alice", password: "open sesame" };
 
 /**
- * Starts both below `folder`; resolves with the runtime's socket. Needs to run inside a node sandbox, with which both end.
+ * Starts both below `directory`; resolves with the runtime's socket. Needs to run inside a node sandbox, with which both end.
  * A runtime that ends is started again half a second later.
  */
 export async function startEmbeddedRuntime(folder: string): Promise<string> {

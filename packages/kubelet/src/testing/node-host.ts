@@ -89,7 +89,7 @@ async function start(flags: readonly string[], api: ApiClient = client): Promise
     `--container-runtime-endpoint=${endpoint}`,
     "--cluster-dns=10.96.0.10",
     "--cluster-domain=cluster.local",
-    // The disk is the machine's own, and may be full.
+    // The disk is the host's own, and may be full.
     "--eviction-hard=memory.available<100Mi",
     ...flags,
   ]).values;

@@ -95,7 +95,7 @@ export class NodeSandbox {
     return this.call("run", program, ...args);
   }
 
-  /** Asks until `check` accepts the answer; rejects with the last answer after `timeoutMs`. */
+  /** Polls until `check` accepts the result; rejects with the last result after `timeoutMs`. */
   async until<T>(ask: () => Promise<T>, check: (value: T) => boolean, timeoutMs = 30_000): Promise<T> {
     const deadline = Date.now() + timeoutMs;
     for (;;) {

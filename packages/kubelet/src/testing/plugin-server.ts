@@ -1,4 +1,4 @@
-// Serves the methods of a test's plugin on sockets, and writes down every call in the file `calls` of its folder.
+// Serves the methods of a test's plugin on sockets, and writes down every call in the file `calls` of its directory.
 import { appendFileSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
@@ -10,7 +10,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 
-/** Answers by method; what one throws is the answer's error. */
+/** Handlers by method. An exception becomes the call's error. */
 export type PluginMethods = Readonly<Record<string, (request: never) => object>>;
 
 export class PluginServer {

@@ -1,4 +1,4 @@
-// What a node sandbox (sandbox-script.ts) leaves on the machine after its end.
+// What a node sandbox (sandbox-script.ts) leaves on the host after its end.
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { eventually } from "@lenj/base/testing";

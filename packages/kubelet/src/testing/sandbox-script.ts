@@ -1,6 +1,6 @@
 /**
  * Shell program that runs its arguments as the first process of a node sandbox: own network, mount, pid, uts, ipc and
- * cgroup namespaces, and a cgroup of its own that looks like a machine's root. $1 names the node sandbox. With NODE_SANDBOX_INIT=systemd
+ * cgroup namespaces, and a cgroup of its own that looks like a host's root. $1 names the node sandbox. With NODE_SANDBOX_INIT=systemd
  * in the environment, systemd is the first process, and they run beside it.
  */
 export const nodeSandboxScript = `

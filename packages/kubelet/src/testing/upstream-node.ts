@@ -1,6 +1,6 @@
 // Another kubelet than ours in a test's node sandbox: upstream's, with our store and api-server to work for.
 //
-// U1. It changes nothing outside of the node sandbox: the settings of the kernel and the folders that it would write to are covered first.
+// U1. It changes nothing outside of the node sandbox: the settings of the kernel and the directories that it would write to are covered first.
 import { execFileSync, spawn } from "node:child_process";
 import { openSync, writeFileSync } from "node:fs";
 import { programOf } from "@lenj/base/programs";
@@ -11,7 +11,7 @@ import { createAuthority, createServiceAccountKey, issueCertificate } from "@len
 /** It takes no address of the loopback range for its node. */
 const nodeIP = "10.200.1.1";
 
-/** What it sets for the whole machine unless it finds these values. */
+/** What it sets for the whole host unless it finds these values. */
 const kernelSettings = {
   "vm/overcommit_memory": 1,
   "vm/panic_on_oom": 0,

@@ -1,4 +1,4 @@
-// Claims: whatever the bound persistent volume is. A path or a disk of this node, or a storage driver's volume.
+// PVC volumes: sets up the bound PersistentVolume, which is a local path, a local disk or a CSI volume.
 import { limitCapacity, ownerProblem } from "@lenj/api/volume-matching";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -94,7 +94,7 @@ async function readBound(
   return { claim, volume: bound };
 }
 
-/** A volume that has grown gets its file system grown, and the claim told. */
+/** If the volume was expanded, expands its file system and updates the PVC's status. */
 async function setUpDriven(
   { csi: volumes, client }: Machine,
   { facts: { pod }, signal }: VolumeRequest,

@@ -2,7 +2,7 @@
 
 export interface FileSystemVolume {
   readonly path: string;
-  /** "limited": a folder whose capacity is a limit, and whose data is in a file beside it. */
+  /** "limited": a directory whose capacity is a limit, and whose data is in a file beside it. */
   readonly kind: "device" | "limited" | "folder";
   readonly fsType: string;
   readonly sizeBytes: number;

@@ -33,7 +33,7 @@ interface GroupEntry {
  */
 export function resolveUser(text: string, files: AccountFiles): Account {
   const [named = "", groupText] = text.split(":");
-  // Nobody named is root, with what the files say of root.
+  // The default user is root, with root's entries in the files.
   const userText = named === "" ? "0" : named;
   const accounts = parsePasswd(files.passwd);
   const groups = parseGroup(files.group);

@@ -13,7 +13,7 @@ export function appArmorProfileOf(wanted: SecurityProfile | undefined): string |
   return wanted.profileType === runtimeDefault ? defaultAppArmorName : wanted.localhostRef.replace(/^localhost\//, "");
 }
 
-/** All that capabilities allow, but for mounting, the machine's settings, and processes under other profiles. */
+/** Allows whatever the capabilities allow, except mounting, changing host settings and accessing processes under other profiles. */
 export const defaultAppArmorText = `profile ${defaultAppArmorName} flags=(attach_disconnected,mediate_deleted) {
   file,
   network,

@@ -1,4 +1,4 @@
-// What a server asks for when it refuses a request: one or more challenges in one line.
+// Parses the challenges of a WWW-Authenticate header.
 // Source: RFC 9110, section 11.6.1.
 
 export interface AuthChallenge {

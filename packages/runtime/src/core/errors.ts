@@ -1,4 +1,4 @@
-// What can go wrong in the runtime, as callers tell it apart.
+// The runtime's errors and their codes.
 
 export type RuntimeErrorCode =
   | "NOT_FOUND"

@@ -1,4 +1,4 @@
-// The second address of a pod: at the same place in the node's IPv6 range as the first in its IPv4 range, so that one pool gives out both.
+// A pod's IPv6 address has the same offset in the IPv6 CIDR as its IPv4 address in the IPv4 CIDR, so one pool allocates both.
 import { formatIP, type IPRange, parseIPRange } from "@lenj/base";
 import { RuntimeError } from "./errors.js";
 
@@ -11,7 +11,7 @@ export function parseIPv6Range(text: string): IPRange {
     const range = parseIPRange(text);
     if (range.family === "IPv6" && range.size >= addressesMin) return range;
   } catch {
-    // Said below.
+    // Reported below.
   }
   throw new RuntimeError("INVALID_ARGUMENT", `invalid pod CIDR "${text}": must be an IPv6 range of at least ${addressesMin} addresses`);
 }

@@ -87,7 +87,7 @@ export function formatTimestamp(nanoseconds: bigint): string {
   const fraction = String(nanoseconds % 1_000_000_000n)
     .padStart(9, "0")
     .replace(/0+$/, "");
-  // Not the machine's clock: only the calendar arithmetic of Date.
+  // Uses only Date's calendar arithmetic, not the clock.
   const text = new Date(Number(seconds) * 1000).toISOString().slice(0, 19);
   return `${text}${fraction === "" ? "" : `.${fraction}`}Z`;
 }

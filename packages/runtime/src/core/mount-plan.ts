@@ -38,7 +38,7 @@ export interface MountInputs {
   readonly requested: readonly RequestedMount[];
   /** Files of the sandbox shown unless the pod mounts its own: container path and node path. */
   readonly sandboxFiles: readonly { readonly containerPath: string; readonly source: string }[];
-  /** Folders that links of the image lead to on the way to a mount, and that it may lack. */
+  /** Directories that links of the image lead to on the way to a mount, and that it may lack. */
   readonly linkedFolders?: readonly string[];
   /** What the image calls its volumes, where the root is read-only. */
   readonly writablePaths?: readonly string[];

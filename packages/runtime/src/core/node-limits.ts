@@ -1,4 +1,4 @@
-// What containers lack where the runtime has fewer rights than root on a machine of its own, as conditions of its status. Pure.
+// Runtime conditions for the features that containers lack when the runtime is not root on its own host. Pure.
 import type { RuntimeCondition } from "@lenj/proto/cri";
 import { capabilityNames } from "./capabilities.js";
 import type { NodeRights } from "./process-plan.js";

@@ -1,16 +1,16 @@
 // Pieces of a container's output as its shim hands them over (core/launch/output-feeder.ts).
 //
-// A header of three 64-bit words (number of the piece, stream, length) and the bytes; length 0 is the stream's end. Each is answered by
-// "taken". A runtime that has just begun answers with a mark instead: everything before the mark's return is left over from others.
+// A header of three 64-bit words (number of the piece, stream, length) and the bytes; length 0 ends the stream. Each is acknowledged with
+// "taken". A newly started runtime sends a mark instead, and discards everything until the mark comes back.
 import type { LogStream } from "./log-format.js";
 
 export const frameHeaderBytes = 24;
 export const answerBytes = 32;
-/** First word of the answer "taken". A mark's first byte is 0, so that it is never this. */
+/** First word of the "taken" acknowledgement. A mark's first byte is 0, so the two differ. */
 export const takenAnswer = 1;
 
 export interface OutputFrame {
-  /** From 1, over both streams. A piece that was not answered comes again under its number. */
+  /** Starts at 1 and counts both streams. An unacknowledged piece is resent with the same number. */
   readonly sequence: bigint;
   readonly stream: LogStream;
   /** Empty: the stream has ended. */
@@ -23,7 +23,7 @@ export function encodeTaken(): Buffer {
   return answer;
 }
 
-/** `random`: answerBytes bytes that nobody can know before. */
+/** `random`: answerBytes unpredictable bytes. */
 export function encodeMark(random: Uint8Array): Buffer {
   const mark = Buffer.from(random);
   mark.writeUInt8(0);

@@ -1,4 +1,4 @@
-// What runs in a container, as whom and with which rights: the CRI's container config laid over the image's config.
+// A container's command, user and privileges: the CRI container config merged over the image config.
 // Upstream: containerd's CRI plugin (container_create, spec_opts), runc's defaults.
 import type { ContainerConfig, LinuxContainerSecurityContext } from "@lenj/proto/cri";
 import type { Architecture } from "@lenj/syscalls";
@@ -22,7 +22,7 @@ export interface ImageConfig {
   readonly Volumes?: Readonly<Record<string, unknown>> | null;
 }
 
-/** What this node's kernel and this process's rights allow. */
+/** What this node's kernel and this process's privileges allow. */
 export interface NodeRights {
   readonly architecture: Architecture;
   /** Capabilities of this process. */
@@ -77,7 +77,7 @@ export function planProcess(inputs: ProcessInputs): ProcessSpec {
   };
 }
 
-/** The same identity and rights for another command, as exec wants it. */
+/** The same identity and privileges for another command, as exec wants it. */
 export function planExecProcess(container: ProcessSpec, argv: readonly string[], terminal: boolean): ProcessSpec {
   if (argv.length === 0 || argv[0] === "") throw new RuntimeError("INVALID_ARGUMENT", "exec command is empty");
   const env = terminal && !container.env.some((entry) => entry.startsWith("TERM=")) ? [...container.env, "TERM=xterm"] : container.env;
@@ -156,7 +156,7 @@ function planSeccomp(context: LinuxContainerSecurityContext | undefined, granted
   const architecture = inputs.rights.architecture;
   if (context?.privileged === true) return undefined;
   const profile = context?.seccomp;
-  // Without any wish the CRI leaves the choice to the runtime: unconfined, as containerd does.
+  // Without a profile, the CRI leaves the choice to the runtime: unconfined, as in containerd.
   if (profile === undefined || profile.profileType === seccompUnconfined) return undefined;
   if (profile.profileType === seccompRuntimeDefault) {
     const names = new Set(capabilityNames.filter((_, number) => (granted >> BigInt(number)) & 1n));

@@ -6,7 +6,7 @@ import { invariant } from "@lenj/base";
 import type { ContainerConfig, PodSandboxConfig } from "@lenj/proto/cri";
 import type { NetworkList } from "./cni/network-list.js";
 
-/** What plugins were told, to be told to them again. */
+/** The input of CNI ADD, which CHECK and DEL need again. */
 export interface CNIRecord {
   readonly list: NetworkList;
   readonly ranges: readonly string[];
@@ -79,7 +79,7 @@ export const reasonStartError = "StartError";
 export const reasonUnknown = "Unknown";
 /** Exit code of a container that could not be started. */
 export const startErrorCode = 128;
-/** Exit code when nobody saw the process end. Upstream: containerd's unknownExitCode. */
+/** The exit code of a process whose exit was not observed. Upstream: containerd's unknownExitCode. */
 export const unknownExitCode = 255;
 
 export function containerStarted(

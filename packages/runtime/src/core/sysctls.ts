@@ -2,7 +2,7 @@
 import type { Sysctl } from "./launch/sandbox-program.js";
 
 /**
- * In a network of its own no port is worth protecting, and ping needs no rights: programs that are not root listen on port 80
+ * In a network of its own no port is worth protecting, and ping needs no privileges: programs that are not root listen on port 80
  * there. Source: containerd's enable_unprivileged_ports and enable_unprivileged_icmp.
  */
 const ownNetworkDefaults: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-// The runtime on a machine: from its flags to its parts at work.
+// The runtime as a component: its flags and how it starts.
 import { type ComponentContext, type ComponentDefinition, optimiseLate, type RunningComponent, serveHealth } from "@lenj/component-base";
 import { type RuntimeProcessOptions, runtimeFlags, socketPath, validateRuntimeOptions } from "../options.js";
 import { serveCRI } from "./cri/server.js";
@@ -28,7 +28,7 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
   optimiseLate();
   logger.info("Serving the CRI", { socket: options.listen });
   return {
-    // Containers go on; the next runtime finds them.
+    // Containers keep running; the next runtime adopts them.
     close: async () => {
       await closeCRI();
       await streaming.close();

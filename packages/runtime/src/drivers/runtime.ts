@@ -41,7 +41,7 @@ export interface RuntimeOptions {
   readonly mirrorsForwardCredentials?: boolean;
   /** Registries that may use plain HTTP or an unverified certificate. */
   readonly insecureRegistries?: readonly string[];
-  /** Folder of registries' CA certificates. */
+  /** Directory of registries' CA certificates. */
   readonly registryCertificates: string;
   /** Undefined: images belong to this node alone. */
   readonly sharedImageRoot: string | undefined;

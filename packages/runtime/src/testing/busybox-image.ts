@@ -1,8 +1,8 @@
-// An image of the machine's own busybox, as layers of a test's image.
+// An image of the host's own busybox, as layers of a test's image.
 import { existsSync, readFileSync } from "node:fs";
 import type { TestFile } from "./test-registry.js";
 
-/** Undefined on a machine without busybox. */
+/** Undefined on a host without busybox. */
 export const busyboxPath = ["/bin/busybox", "/usr/bin/busybox"].find((path) => existsSync(path));
 
 const applets = [

@@ -1,4 +1,4 @@
-// What every runtime behind the CRI owes a kubelet, asked over a real socket about real containers.
+// The contract that every CRI runtime must meet, tested over a real socket with real containers.
 // Source: cri-api's api.proto and the cases of cri-tools' validation suite.
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readdirSync, rmdirSync } from "node:fs";
@@ -16,7 +16,7 @@ import { createTestNode, type RuntimeStarter } from "./node-harness.js";
 
 export interface CRIContractFactory {
   readonly starter: RuntimeStarter;
-  /** ListImages answers with all images whatever is asked. */
+  /** ListImages ignores its filter. */
   readonly ignoresImageFilter?: boolean;
   /** What a container wrote while no runtime ran is lost when it ended in that time. */
   readonly losesLastWords?: boolean;

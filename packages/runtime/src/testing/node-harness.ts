@@ -49,7 +49,7 @@ export function spawnIn(enter: readonly string[], command: readonly string[]): C
   return spawn(program, args, { stdio: ["ignore", "ignore", "inherit"] });
 }
 
-/** Makes the node. Its network has a loopback interface and nothing else: nothing of the machine's can be reached. */
+/** Makes the node. Its network has a loopback interface and nothing else: nothing of the host's can be reached. */
 export async function createTestNode(starter: RuntimeStarter = startLenjRuntime()): Promise<TestNode> {
   const directory = mkdtempSync(join(tmpdir(), "lenj-runtime-"));
   const socket = join(directory, "runtime.sock");

@@ -124,7 +124,7 @@ export class TestRegistry {
     return digestOf(config);
   }
 
-  /** A manifest list: each named image for the architecture in the machine's own words; without one it may be a list, too. */
+  /** A manifest list: each named image for the architecture in the host's own words; without one it may be a list, too. */
   addIndex(name: string, images: readonly { readonly name: string; readonly architecture?: string }[]): void {
     const manifests = images.map((image) => {
       const manifest = this.#manifests.get(image.name) ?? Buffer.alloc(0);
@@ -149,7 +149,7 @@ export class TestRegistry {
     this.#manifests.set(`${name.split(":")[0]}:${digestOf(manifest)}`, manifest);
   }
 
-  /** Answers for the digest of one manifest with another's content. */
+  /** Serves another manifest's content for this digest. */
   swapManifest(name: string, digest: string): void {
     const repository = name.split(":")[0];
     this.#manifests.set(`${repository}:${digest}`, this.#manifests.get(name) ?? Buffer.alloc(0));

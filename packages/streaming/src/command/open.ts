@@ -1,11 +1,11 @@
-// The asking side of exec and attach over SPDY, and the translation of a client's session into one with the runtime.
+// The client side of exec and attach over SPDY, and the bridge from a client's session to the runtime's.
 import type { Readable, Writable } from "node:stream";
 import type { CommandStreams, WantedStreams } from "../drivers/accept-command.js";
 import type { SwitchedConnection } from "../drivers/dial.js";
 import { SPDYSession } from "../spdy/session.js";
 import { failureStatus, parseStatus } from "./status.js";
 
-/** The version this side speaks: the first that tells exit codes. */
+/** The protocol version used as a client: the first that reports exit codes. */
 export const commandProtocol = "v4.channel.k8s.io";
 
 /** Carries a client's session to a runtime that has switched to SPDY under commandProtocol. Resolves when the client has everything. */

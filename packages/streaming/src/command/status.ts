@@ -1,4 +1,4 @@
-// How a command ended, as the streaming protocols tell it. Source: k8s.io/cri-streaming remotecommand.
+// A command's exit status in the streaming protocols. Source: k8s.io/cri-streaming remotecommand.
 
 export interface CommandStatus {
   readonly metadata: Record<string, never>;
@@ -31,7 +31,7 @@ export function failureStatus(message: string): CommandStatus {
   };
 }
 
-/** What a runtime said at the end of a session. Saying nothing is no success: it is how a session looks that broke off. */
+/** Parses the status that ends a session. An empty one is a failure, because that is what a broken session looks like. */
 export function parseStatus(text: string): CommandStatus {
   if (text === "") return failureStatus("the container runtime closed the session without reporting the command's exit status");
   try {

@@ -63,7 +63,7 @@ function channelStreams(socket: WebSocket, protocol: string, wanted: WantedStrea
   const stderr = open(2, wanted.stderr && !wanted.tty);
   const status = channels.open(3);
   const resize = open(4, wanted.tty);
-  // An empty message tells clients that the session stands.
+  // An empty message signals to clients that the session is established.
   channels.send(stdout !== undefined ? 1 : stderr !== undefined ? 2 : 3, Buffer.alloc(0)).catch(() => undefined);
   return {
     stdin,

@@ -1,7 +1,7 @@
 // The serving side of port-forward: connections of a client to ports of a pod, whichever protocol carries them.
 //
-// F1. A connection's bytes wait until the port is connected, and its answer until the client reads it.
-// F2. A port that fails ends its own connection, with the reason on its error stream; the others go on.
+// F1. A connection's bytes wait until the port is connected, and its response waits until the client reads it.
+// F2. A failing port closes only its own connection, with the reason on its error stream.
 // Source: k8s.io/cri-streaming portforward.
 import type { Duplex } from "node:stream";
 import { createWebSocketStream, type WebSocket } from "ws";
@@ -11,7 +11,7 @@ import { WebSocketChannels } from "../web-socket/channels.js";
 import { acceptWebSocket } from "../web-socket/handshake.js";
 import { acceptSPDY, isWebSocketUpgrade, negotiate, type Upgrade } from "./upgrade.js";
 
-/** Joins `stream` to a port; resolves when the port has said everything and `stream` has taken it. Rejects with what to tell the client. */
+/** Connects `stream` to a port. Resolves when all of the port's output is written to `stream`; rejects with the error for the client. */
 export type ConnectPort = (port: number, stream: Substream) => Promise<void>;
 
 export const portForwardProtocol = "portforward.k8s.io";

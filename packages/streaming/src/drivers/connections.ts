@@ -1,4 +1,4 @@
-// Ending and joining connections without losing what is under way.
+// Closes and joins connections without losing data in flight.
 import type { Duplex } from "node:stream";
 
 /** How long a peer may take to hang up after it was sent everything. */
@@ -53,7 +53,7 @@ interface SocketLike extends Duplex {
 
 const keepAliveMs = 60_000;
 
-/** Carries bytes both ways until both connections are closed. What one has said reaches the other, also when the one is gone by then. */
+/** Pipes both ways until both connections are closed. Data from one side reaches the other even if the sender has disconnected. */
 export function joinConnections(first: Duplex, second: Duplex): Promise<void> {
   return new Promise((resolve) => {
     let open = 2;
@@ -66,7 +66,7 @@ export function joinConnections(first: Duplex, second: Duplex): Promise<void> {
       });
       from.pipe(to);
       from.once("close", () => {
-        // Nobody hears any more what the other side says.
+        // The other side's data has no reader any more.
         to.unpipe(from);
         to.resume();
         closeGently(to);

@@ -1,4 +1,4 @@
-// Asking another server to switch protocols, and passing a client's own request for that on.
+// Sends upgrade requests to another server, and proxies a client's upgrade request.
 import { type ClientRequest, type IncomingMessage, request } from "node:http";
 import { request as requestTLS } from "node:https";
 import type { Duplex } from "node:stream";
@@ -18,7 +18,7 @@ export function requestUpgrade(url: string, method: string, headers: Headers): C
   return make(url, { method, agent: false, headers: { ...headers }, rejectUnauthorized: false } as never);
 }
 
-/** Rejects when the server cannot be reached or answers without switching. */
+/** Rejects if the server cannot be reached or responds without upgrading. */
 export function connectSPDY(url: string, protocol: string): Promise<SwitchedConnection> {
   const asked = requestUpgrade(url, "POST", { connection: "Upgrade", upgrade: "SPDY/3.1", "x-stream-protocol-version": protocol });
   return new Promise((resolve, reject) => {
@@ -38,7 +38,7 @@ export function connectSPDY(url: string, protocol: string): Promise<SwitchedConn
 
 /**
  * Sends `asked` and gives the client whatever comes back: the switch and then the bytes of both sides, or the refusal.
- * Resolves when both connections are closed; rejects with the request's error while the client can still be told.
+ * Resolves when both connections are closed. Rejects with the request's error while a response can still be sent to the client.
  */
 export function relayUpgrade(client: Upgrade, asked: ClientRequest): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -65,7 +65,7 @@ function ignoreError(): void {
   // "close" follows.
 }
 
-/** The other side answered without switching: its answer is the client's. */
+/** The server responded without upgrading; relay its response to the client. */
 async function relayRefusal(socket: Duplex, response: IncomingMessage): Promise<void> {
   delete response.headers["transfer-encoding"];
   response.headers.connection = "close";

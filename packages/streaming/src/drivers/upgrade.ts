@@ -1,4 +1,4 @@
-// A request to change protocols, and the answers to it that change nothing.
+// Upgrade requests, and the responses that accept or refuse them.
 import { type IncomingMessage, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 
@@ -10,7 +10,7 @@ export interface Upgrade {
 }
 
 /**
- * Answers an upgrade request without switching. kubectl reads the answer as YAML before it takes it for a text: one with ": " in it
+ * Answers an upgrade request without switching. kubectl reads the response as YAML before it takes it for a text: one with ": " in it
  * would become an empty Status and be shown as nothing, so such a text travels inside a Status.
  */
 export function refuseUpgrade(socket: Duplex, code: number, text: string): void {
@@ -63,7 +63,7 @@ export function negotiate(
   return chosen;
 }
 
-/** Switches to SPDY/3.1; who offered no version is told none. */
+/** Upgrades to SPDY/3.1. A client that offered no protocol version gets none in the response. */
 export function acceptSPDY({ socket }: Upgrade, protocol: string): void {
   const version = protocol === "" ? "" : `X-Stream-Protocol-Version: ${protocol}\r\n`;
   socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n${version}\r\n`);

@@ -106,7 +106,7 @@ export class SPDYSession {
     this.#inOrder(() => this.#control(type.rstStream, body)).catch(() => undefined);
   }
 
-  /** Ends the connection once everything sent so far is out; what still comes in is not wanted any more. */
+  /** Closes the connection after everything sent has been flushed. Further input is discarded. */
   async finish(): Promise<void> {
     await this.#sending.catch(() => undefined);
     for (const stream of this.#streams.values()) stream.discard();
@@ -159,7 +159,7 @@ export class SPDYSession {
         return;
       }
       case type.ping:
-        // Whether the answer still goes out changes nothing for what comes in.
+        // Whether the reply can still be sent does not affect incoming data.
         return this.#inOrder(() => this.#control(type.ping, body)).catch(() => undefined);
       default:
         return;

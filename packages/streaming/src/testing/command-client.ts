@@ -33,7 +33,7 @@ export interface CommandOutcome {
   readonly status: string;
 }
 
-/** Runs one command. Rejects with the answer's text when the server does not switch. */
+/** Runs one command. Rejects with the response's text when the server does not switch. */
 export function talkToCommand(conversation: Conversation): Promise<CommandOutcome> {
   return conversation.transport === "spdy" ? talkOverSPDY(conversation) : talkOverWebSocket(conversation);
 }
@@ -88,7 +88,7 @@ export interface ForwardOutcome {
   readonly error: string;
 }
 
-/** Sends `input` to a port at once and reads the answer to its end. `url` names the port for WebSocket. */
+/** Sends `input` to a port at once and reads the response to its end. `url` names the port for WebSocket. */
 export async function talkToPort(conversation: Conversation, port: number): Promise<ForwardOutcome> {
   if (conversation.transport === "spdy") {
     const session = await connect(conversation);
@@ -96,7 +96,7 @@ export async function talkToPort(conversation: Conversation, port: number): Prom
     const error = await session.open({ ...headers, streamtype: "error" });
     const data = await session.open({ ...headers, streamtype: "data" });
     error.end();
-    // Ended only after the answer: containerd gives the other direction half a second once one has ended.
+    // Ended only after the response: containerd gives the other direction half a second once one has ended.
     data.write(conversation.input);
     const [answer, problem] = await Promise.all([readAll(data), readAll(error)]);
     data.end();

@@ -1,6 +1,6 @@
 // Numbered byte streams over one WebSocket: each message is a channel's number and bytes, in the base64 forms a digit and base64 text.
 //
-// H1. Messages for channels that nobody opened are dropped, as upstream does.
+// H1. Messages for unopened channels are dropped, as upstream.
 // H2. A reader that is behind pauses the socket, and a client that is behind makes writes wait.
 // Source: k8s.io/streaming httpstream/wsstream, KEP-4006.
 import type { RawData, WebSocket } from "ws";
@@ -22,7 +22,7 @@ export class WebSocketChannel extends Substream {
   }
 
   protected override async sendEnd(): Promise<void> {
-    // Only clients can tell the end of a channel, and only of what they send.
+    // Only clients can signal the end of a channel, and only of one that they write to.
   }
 
   protected override release(): void {
@@ -64,7 +64,7 @@ export class WebSocketChannels {
     return new Promise((resolve, reject) => this.socket.send(message, (error) => (error ? reject(error) : resolve())));
   }
 
-  /** Says goodbye after everything that was sent. What the client still says is not wanted any more. */
+  /** Sends the close frame after all pending data. Further input is discarded. */
   finish(): void {
     for (const channel of this.#open.values()) channel.discard();
     this.socket.close(1000);

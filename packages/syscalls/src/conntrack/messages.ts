@@ -1,4 +1,4 @@
-// Connections that the kernel keeps track of, in its own words (ctnetlink): asking for them, reading them, forgetting them. Pure.
+// ctnetlink messages that list and delete conntrack entries. Pure.
 // Source: linux/netfilter/nfnetlink_conntrack.h, linux/netfilter/nfnetlink.h, netlink(7).
 import type { IPFamily } from "@lenj/base";
 
@@ -64,7 +64,7 @@ export function decodeFlows(bytes: Uint8Array): FlowAnswer {
   return { flows, readBytes: Math.min(at, bytes.length), end: undefined };
 }
 
-// Attributes: 1 the client's direction, 2 that of the answers, 4 the protocol's own state.
+// Attributes: 1 the original direction, 2 the reply direction, 4 the protocol's state.
 function decodeFlow(bytes: Uint8Array): Flow | undefined {
   const attributes = attributesOf(bytes);
   const [asked, answered] = [decodeTuple(attributes.get(1)), decodeTuple(attributes.get(2))];

@@ -1,4 +1,4 @@
-// Programs that talk to the kernel's connection tracking for us: Node.js has no netlink sockets. Pure.
+// Launcher programs that talk to conntrack, because Node.js has no netlink sockets. Pure.
 import {
   AF_NETLINK,
   type Architecture,
@@ -15,7 +15,7 @@ import {
 /** The most that the kernel puts into one piece. */
 const pieceBytes = 65_536;
 
-/** Sends `request` and writes all that comes back to standard output, until somebody ends it. */
+/** Sends `request` and copies all replies to standard output until it is killed. */
 export function assembleListing(architecture: Architecture, request: Uint8Array): AssembledProgram {
   const program = new Program(architecture);
   const [again, end] = [program.label(), program.label()];
@@ -35,7 +35,7 @@ export function assembleListing(architecture: Architecture, request: Uint8Array)
   return program.assemble();
 }
 
-/** Sends one request after the other, each when the one before was answered; a refusal is an answer. */
+/** Sends the requests one at a time, each after the reply to the previous one. An error reply counts as a reply. */
 export function assembleRequests(architecture: Architecture, requests: readonly Uint8Array[]): AssembledProgram {
   const program = new Program(architecture);
   const end = program.label();

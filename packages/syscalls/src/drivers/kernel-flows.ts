@@ -1,11 +1,11 @@
-// Asks the kernel for the connections that it keeps track of, and has it forget some.
+// Lists and deletes the kernel's conntrack entries.
 import type { IPFamily } from "@lenj/base";
 import { decodeFlows, encodeFlowRequest, encodeForget, type Flow } from "../conntrack/messages.js";
 import { assembleListing, assembleRequests } from "../conntrack/programs.js";
 import { type AssembledProgram, formatErrno } from "../index.js";
 import { architecture, spawnProgram } from "./spawn.js";
 
-/** Flows forgotten by one program: it has room for more. */
+/** Entries deleted per program, well below the limit on a program's size. */
 const forgottenAtOnce = 1_000;
 const answerMs = 10_000;
 
@@ -28,7 +28,7 @@ export async function forgetFlows(family: IPFamily, flows: readonly Flow[]): Pro
   }
 }
 
-/** `onOutput` gets what was not read yet, and says how much it read, or that no more is wanted. */
+/** `onOutput` gets the unread output, and returns how much it consumed, or that it needs no more. */
 function runProgram(program: AssembledProgram, onOutput: (bytes: Uint8Array) => number | "done"): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = spawnProgram(program, { timeoutMs: answerMs });

@@ -16,7 +16,7 @@ export interface SpawnOptions {
   readonly hasInput?: boolean;
 }
 
-/** This machine's. Throws where there is no launcher for it. */
+/** The host's architecture. Throws if there is no launcher for it. */
 export function architecture(): Architecture {
   if (process.arch !== "x64" && process.arch !== "arm64") throw new Error(`no launcher for ${process.arch}`);
   return process.arch;
@@ -33,7 +33,7 @@ export function spawnProgram(program: AssembledProgram, { through = [], timeoutM
   }
 }
 
-/** Open files that no folder lists. */
+/** Open files that no directory lists. */
 function openNameless(contents: readonly Uint8Array[]): number[] {
   const folder = mkdtempSync(`${tmpdir()}/lenj-program-`);
   try {

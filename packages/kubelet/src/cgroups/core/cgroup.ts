@@ -5,7 +5,7 @@ import { isNodeCriticalPod } from "../../pods/core/identity.js";
 import { milliUnits, wholeUnits } from "./amount.js";
 import { podLimits, podRequests, qosClass } from "./pod-resources.js";
 
-/** Who makes control groups: the kubelet and the runtime, or systemd for both. */
+/** Who makes cgroups: the kubelet and the runtime, or systemd for both. */
 export type CgroupDriver = "cgroupfs" | "systemd";
 
 const minShares = 2;

@@ -1,4 +1,4 @@
-// Control groups as systemd names them: each level is a slice whose name repeats those above it. Pure.
+// systemd's names for cgroups: each level is a slice whose name includes those of its parents. Pure.
 // Source: systemd.slice(5); pkg/kubelet/cm/cgroup_manager_linux.go.
 import type { CgroupSettings } from "./cgroup.js";
 import { weightOf } from "./cgroup.js";
@@ -13,7 +13,7 @@ export function slicePath(path: string): string {
   return parts.map((_, level) => `/${parts.slice(0, level + 1).join("-")}.slice`).join("");
 }
 
-/** The pod whose group this folder is; undefined: it is none of a pod. */
+/** The pod whose group this directory is; undefined: it is none of a pod. */
 export function podOfFolder(name: string): string | undefined {
   const slice = /-pod([^-]+)\.slice$/.exec(name)?.[1];
   return slice === undefined ? /^pod(.+)$/.exec(name)?.[1] : slice.replaceAll("_", "-");
@@ -22,10 +22,10 @@ export function podOfFolder(name: string): string | undefined {
 /** A property of a unit: its type in D-Bus, and its value. */
 export type UnitProperty = readonly [name: string, type: "t" | "b", value: bigint | boolean];
 
-/** Systemd has to know the limits, too: it writes its own whenever it looks at a slice again. */
+/** systemd must know the limits too, because it rewrites them whenever it reloads a slice. */
 export function sliceProperties(settings: CgroupSettings, version: 1 | 2): UnitProperty[] {
   const { cpuShares, cpuQuotaUs, cpuPeriodUs = 1, memoryLimitBytes, pidsMax } = settings;
-  // In whole percents of a processor, rounded up: the containers below are to have all of theirs.
+  // In whole percent of a CPU, rounded up so that the containers get their full quotas.
   const quota = cpuQuotaUs === undefined ? undefined : Math.ceil((cpuQuotaUs * 100) / cpuPeriodUs) * 10_000;
   return [
     version === 1 ? ["CPUShares", "t", BigInt(cpuShares)] : ["CPUWeight", "t", BigInt(weightOf(cpuShares))],

@@ -28,7 +28,7 @@ export class CgroupTree implements PodCgroups {
   #hasListed = false;
 
   private constructor(
-    /** v1: one folder a controller; v2: the single root. Empty: not writable (G2). */
+    /** v1: one directory a controller; v2: the single root. Empty: not writable (G2). */
     readonly hierarchies: readonly string[],
     readonly version: 1 | 2,
     readonly driver: CgroupDriver,
@@ -40,11 +40,11 @@ export class CgroupTree implements PodCgroups {
     const candidates = unified ? [mountPoint] : (await readdir(mountPoint).catch(() => [])).map((name) => join(mountPoint, name));
     const writable: string[] = [];
     for (const folder of candidates) {
-      // systemd's own and the v2 side of a hybrid machine carry no controllers.
+      // systemd's own hierarchy and the v2 hierarchy of a hybrid host have no controllers.
       if (!unified && /\/(systemd|unified|elogind|misc)$/.test(folder)) continue;
       if (await isWritable(folder)) writable.push(folder);
     }
-    // Other kubelets look for a pod's group there, too, and take a pod without one for a broken one.
+    // Other kubelets also expect a pod's cgroup there, and consider a pod without one broken.
     const named = join(mountPoint, "systemd");
     if (!unified && writable.length > 0 && (await isWritable(named))) writable.push(named);
     return new CgroupTree(writable, unified ? 2 : 1, driver, logger);
@@ -69,7 +69,7 @@ export class CgroupTree implements PodCgroups {
     await this.#apply("/kubepods/besteffort", { cpuShares: 2 });
   }
 
-  /** The pod's group, as the runtime is told and as its files lie. */
+  /** The pod's cgroup path, as passed to the runtime and as it appears in the file system. */
   pathOf(pod: corev1.Pod): string {
     return this.#place(podCgroup(pod));
   }
@@ -82,7 +82,7 @@ export class CgroupTree implements PodCgroups {
     return `${path}/${scope ?? id}`;
   }
 
-  /** G1. `before`: the pod as its containers still run, for which there has to be room, too. */
+  /** G1. `before` is the pod with the resources that its containers still have. The cgroup must fit both. */
   async ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before: corev1.Pod = pod): Promise<void> {
     const path = podCgroup(pod);
     const settings = roomForBoth(podSettings(before, pidsMax), podSettings(pod, pidsMax));

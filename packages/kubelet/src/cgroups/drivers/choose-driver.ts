@@ -1,11 +1,11 @@
-// Who makes this node's control groups: what the runtime says wins over the configuration.
+// Chooses the node's cgroup driver. The runtime's choice overrides the configuration.
 // Source: cmd/kubelet/app/server.go, getCgroupDriverFromCRI.
 import { type Clock, delay, type Logger } from "@lenj/base";
 import type { RuntimeControl } from "../../cri/container-runtime.js";
 import type { CgroupDriver } from "../core/cgroup.js";
 import { runsSystemd } from "./systemd.js";
 
-/** A runtime that starts beside the kubelet gets this long to answer. */
+/** A runtime that starts together with the kubelet gets this many attempts to respond. */
 const attempts = 60;
 const attemptMs = 100;
 

@@ -1,4 +1,4 @@
-// Slices of systemd, made and removed over its own socket: a connection for each call.
+// Creates and removes systemd slices over systemd's private socket, with one connection per call.
 // Source: org.freedesktop.systemd1(5); github.com/opencontainers/cgroups/systemd.
 import { existsSync } from "node:fs";
 import { connectBus } from "../../node/drivers/dbus/connection.js";
@@ -8,7 +8,7 @@ import type { UnitProperty } from "../core/slices.js";
 const socketPath = "/run/systemd/private";
 const answerMs = 10_000;
 
-/** This machine's first process is systemd. */
+/** Whether PID 1 of this host is systemd. */
 export function runsSystemd(): boolean {
   return existsSync(socketPath);
 }

@@ -1,4 +1,4 @@
-// Sets of processors as the kernel writes them, and which ones to give away together. Pure.
+// CPU sets in the kernel's list format, and the choice of CPUs to assign together. Pure.
 // Source: cpuset(7); pkg/kubelet/cm/cpumanager/cpu_assignment.go.
 
 export interface Processor {
@@ -30,7 +30,7 @@ export function formatCPUSet(ids: Iterable<number>): string {
 }
 
 /**
- * `count` of the free processors, as close together as they can be: whole sockets, then whole cores, then what is left of a core that others
+ * `count` of the free CPUs, as close together as they can be: whole sockets, then whole cores, then what is left of a core that others
  * use already. Undefined: there are not so many.
  */
 export function chooseProcessors(all: readonly Processor[], free: ReadonlySet<number>, count: number): number[] | undefined {

@@ -1,6 +1,6 @@
-// Who has processors of its own: containers of Guaranteed pods that ask for a whole number of them. Pure.
+// Assigns exclusive CPUs to containers of Guaranteed pods that request whole CPUs. Pure.
 //
-// X1. No two pods have the same one, and nobody has a reserved one; all others share what is left, the reserved ones among it.
+// X1. No CPU is assigned to two pods, and no reserved CPU is assigned. All other containers share the rest, including the reserved CPUs.
 // X2. Init containers, which run alone, use those of their pod, and more where they ask for more.
 // Source: pkg/kubelet/cm/cpumanager/policy_static.go.
 import type { corev1 } from "@lenj/proto/k8s";
@@ -10,7 +10,7 @@ import { isRestartableInit } from "../../pods/core/containers.js";
 import { podUID } from "../../pods/core/identity.js";
 import { chooseProcessors, formatCPUSet, type Processor } from "./cpu-set.js";
 
-/** Processors by pod and container. */
+/** CPUs by pod and container. */
 export type CPUAssignments = Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>;
 
 /** How many it is to have for itself. */

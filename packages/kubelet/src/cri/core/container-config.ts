@@ -24,13 +24,13 @@ export interface ContainerConfigInput extends SecurityInput {
   readonly swapBytes?: number | undefined;
   /** A container that runs out of memory loses all its processes, not only the largest. */
   readonly killsWholeOnOOM?: boolean | undefined;
-  /** Processors that it may run on; absent: all. */
+  /** The CPUs that it may run on; absent: all. */
   readonly cpusetCpus?: string | undefined;
   /** Memory nodes (NUMA); empty: any. */
   readonly cpusetMems?: string | undefined;
 }
 
-/** Path of the log file under the pod's log folder. */
+/** Path of the log file under the pod's log directory. */
 export function containerLogPath(name: string, attempt: number): string {
   return `${name}/${attempt}.log`;
 }

@@ -1,4 +1,4 @@
-// Errors of the runtime interface, told apart by their gRPC code. A runtime without a wire uses the same codes.
+// CRI errors, distinguished by gRPC code. An in-memory runtime uses the same codes.
 
 /** What of grpc-js' ServiceError matters here. */
 interface CodedError {
@@ -17,7 +17,7 @@ export function criErrorCode(error: unknown): number | undefined {
   return typeof code === "number" ? code : undefined;
 }
 
-/** Whether the other side has said that it did not do it. After any other error it may have, or may yet. */
+/** Whether the server definitely did not perform the call. After any other error it may have, or still may. */
 export function isRefusal(error: unknown): boolean {
   const code = criErrorCode(error);
   return (
@@ -25,7 +25,7 @@ export function isRefusal(error: unknown): boolean {
   );
 }
 
-/** "rpc error: code = NotFound desc = ..." as Go clients word it: what people see in Events. */
+/** "rpc error: code = NotFound desc = ...", as Go clients format it in events. */
 export function describeCRIError(error: unknown): string {
   const code = criErrorCode(error);
   if (code === undefined) return error instanceof Error ? error.message : String(error);

@@ -14,7 +14,7 @@ export interface SandboxConfigInput {
   readonly dns: DNSSettings;
   /** The kernel's host name of the pod. */
   readonly hostname: string;
-  /** Root of the pods' log folders: /var/log/pods. */
+  /** Root of the pods' log directories: /var/log/pods. */
   readonly logRoot: string;
   /** Empty when this node manages no cgroups. */
   readonly cgroupParent: string;

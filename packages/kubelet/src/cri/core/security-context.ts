@@ -29,7 +29,7 @@ export interface ImageUser {
 }
 
 export interface SeccompSettings {
-  /** Folder of the node's profiles. */
+  /** Directory of the node's profiles. */
   readonly root: string;
   /** Where neither pod nor container says. */
   readonly byDefault: "RuntimeDefault" | "Unconfined";

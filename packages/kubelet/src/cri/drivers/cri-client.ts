@@ -34,7 +34,7 @@ interface Method<Request, Response> {
 
 const runtimeMethods = wire.RuntimeServiceService;
 const imageMethods = wire.ImageServiceService;
-/** The kernel tells when the other end of a unix socket is gone; upstream's servers take a PING every five minutes at most. */
+/** The kernel reports a closed unix socket, so keepalive can be rare. Upstream's servers accept at most one PING in five minutes. */
 const keepAlive = { timeMs: 600_000, timeoutMs: 60_000 };
 const connectTimeoutMs = 20_000;
 /** Of calls without a deadline of their own. */
@@ -72,7 +72,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     return this.#call(runtimeMethods.version, wire.VersionRequest.fromPartial({ version: "0.1.0" }), limits);
   }
 
-  /** How the runtime manages control groups; undefined when it does not say, as containerd before 2.0. */
+  /** How the runtime manages cgroups; undefined when it does not say, as containerd before 2.0. */
   async cgroupDriver(limits?: CallLimits): Promise<"cgroupfs" | "systemd" | undefined> {
     try {
       const request = wire.RuntimeConfigRequest.fromPartial({});
@@ -164,7 +164,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     );
   }
 
-  /** `timeoutSeconds` bounds the command; the runtime answers DEADLINE_EXCEEDED. */
+  /** `timeoutSeconds` limits the command; the runtime then returns DEADLINE_EXCEEDED. */
   execSync(containerId: string, cmd: readonly string[], timeoutSeconds: number, limits?: CallLimits): Promise<wire.ExecSyncResponse> {
     const request = { containerId, cmd: [...cmd], timeout: BigInt(Math.ceil(timeoutSeconds)) };
     const timeoutMs = timeoutSeconds === 0 ? defaultTimeoutMs * 10 : timeoutSeconds * 1000 + defaultTimeoutMs;
@@ -199,7 +199,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     );
   }
 
-  /** Tells of each change from now on, until the stream breaks (then it rejects) or `signal` is aborted (then it resolves). */
+  /** Reports every change from now on. Rejects when the stream breaks, and resolves when `signal` is aborted. */
   followEvents(onEvent: (event: RuntimeEvent) => void, signal: AbortSignal): Promise<void> {
     const { path, requestSerialize } = runtimeMethods.getContainerEvents;
     return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-// Events of the runtime from the wire. Each repeats all of its pod, most of which the last one has said: that is decoded once.
+// Decodes the runtime's events. Each event repeats its whole pod, so unchanged parts are decoded only once.
 import {
   ContainerEventResponse,
   ContainerEventType,

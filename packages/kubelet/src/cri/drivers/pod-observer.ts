@@ -1,12 +1,12 @@
-// Pod observer: what the runtime holds for each pod, kept fresh by listing and, where the runtime tells, by its events.
+// Pod observer (upstream's PLEG): the runtime state of each pod, updated by relisting and by the runtime's events, if it sends any.
 //
 // Owns:  the state of every pod in the runtime, the listing loop, the event stream.
 // Not:   acting on changes; `onChange` names the pods that changed and their workers decide.
 // L1. An observation that began before another never replaces it.
 // L2. With an event stream listing is only a safety net (every 10 s); without one it happens every second.
 // L3. What is kept of a container changes only with its state, as do addresses of sandboxes: both are asked for once,
-//     or not at all when an event has told them.
-// L4. Whoever asks while a listing is under way shares the next one with all who do: many pods at once cost few listings.
+//     or not at all when an event has already reported them.
+// L4. All callers that arrive during a relist share the next one, so many concurrent pods cost few relists.
 // Source: pkg/kubelet/pleg (generic and evented).
 import { setImmediate as turn } from "node:timers/promises";
 import { type Clock, delay, type Logger, Notifier, type TaskGroup } from "@lenj/base";
@@ -40,7 +40,7 @@ interface Round {
   readonly uids: Set<string>;
   /** Those of them that events have named. */
   readonly named: Set<string>;
-  /** Those that somebody wants to know of, and need not be told. */
+  /** The pods that a caller is waiting for. They need no change notification. */
   readonly asked: Set<string>;
   readonly done: Promise<{ readonly sequence: number; readonly listings: ReadonlyMap<string, Listing> }>;
 }
@@ -51,7 +51,7 @@ export class PodObserver implements ObservedRuntime {
   readonly #cache = new Map<string, Cached>();
   readonly #containers = new Map<string, ContainerRecord>();
   readonly #sandboxes = new Map<string, SandboxRecord>();
-  /** By ID: what events have told and nobody has read yet (L3). */
+  /** Statuses from events that have not been read yet, by ID (L3). */
   readonly #toldSandboxes = new Map<string, wire.PodSandboxStatus>();
   readonly #toldContainers = new Map<string, wire.ContainerStatus>();
   #round: Round | undefined;
@@ -94,7 +94,7 @@ export class PodObserver implements ObservedRuntime {
     tasks.run("container events", (signal) => this.#eventLoop(signal));
   }
 
-  /** The state of one pod asked for now. Does not call `onChange`: the caller is the one who wanted to know. */
+  /** Fetches the current state of one pod. Does not call `onChange`, because the caller gets the result. */
   async observe(uid: string, signal?: AbortSignal): Promise<PodRuntimeState> {
     const round = this.#join(uid);
     round.asked.add(uid);
@@ -110,7 +110,7 @@ export class PodObserver implements ObservedRuntime {
     if (this.#round === undefined) {
       const uids = new Set<string>();
       const done = this.#lastRound.then(async () => {
-        // A call's answer and the event about it come together.
+        // A call's response and its event arrive together.
         await turn();
         this.#round = undefined;
         const sequence = ++this.#sequence;
@@ -197,7 +197,7 @@ export class PodObserver implements ObservedRuntime {
     const uid = event.kind === "changed" ? (event.sandbox?.labels[labels.podUID] ?? event.sandbox?.metadata?.uid) : undefined;
     // What is removed is so by this kubelet, as a rule, which knows.
     if (event.kind !== "changed" || event.sandbox === undefined || uid === undefined) return this.#changed.notify();
-    // A runtime may tell of a sandbox before it has its address.
+    // A runtime may report a sandbox before it has an IP address.
     if (event.sandbox.network?.ip || event.sandbox.state !== PodSandboxState.SANDBOX_READY)
       this.#toldSandboxes.set(event.sandbox.id, event.sandbox);
     for (const container of event.containers) this.#toldContainers.set(container.id, container);
@@ -267,7 +267,7 @@ export class PodObserver implements ObservedRuntime {
   }
 }
 
-/** What an event has told of a listed item, if that is of the same state. */
+/** The status that an event reported for a listed item, if its state matches. */
 function take<Status extends { readonly state: number }>(
   told: Map<string, Status>,
   item: { readonly id: string; readonly state: number },
@@ -317,7 +317,7 @@ async function ignoreGone<T>(promise: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** Whoever does not want to know any more need not wait; others may. */
+/** Lets one caller stop waiting without cancelling the promise for the others. */
 function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-// Which pod has to go when the node runs short. Upstream: pkg/kubelet/eviction.
+// Chooses the pod to evict under node pressure. Upstream: pkg/kubelet/eviction.
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatBinary, wholeUnits } from "../../cgroups/core/amount.js";
 import { podRequests } from "../../cgroups/core/pod-resources.js";
@@ -22,7 +22,7 @@ export interface NodeSupply {
   readonly nodefsCapacityBytes: number;
   readonly nodefsInodesFree: number;
   readonly nodefsInodes: number;
-  /** Absent: nobody counts them. */
+  /** Absent if processes are not counted. */
   readonly processes?: { readonly count: number; readonly max: number } | undefined;
 }
 
@@ -74,7 +74,7 @@ export interface EvictionCandidate {
 
 /**
  * The pod to evict: using more of what is short than it requested first, then the lower priority, then by how far above its request.
- * Critical and static pods stay. Who uses inodes is not measured: there bytes on the disk count. Nobody requests processes: all are too many.
+ * Critical and static pods are never evicted. Inode pressure ranks pods by disk usage. PIDs have no request, so any usage exceeds it.
  */
 export function chooseVictim(candidates: readonly EvictionCandidate[], resource: Shortage["resource"]): EvictionCandidate | undefined {
   const [name, field] = resource === "memory" ? (["memory", "memoryBytes"] as const) : (["ephemeral-storage", "storageBytes"] as const);

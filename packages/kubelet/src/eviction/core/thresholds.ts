@@ -1,4 +1,4 @@
-// How little may be left of a node's resources before pods have to go. Upstream: pkg/kubelet/eviction/helpers.go.
+// Eviction thresholds. Upstream: pkg/kubelet/eviction/helpers.go.
 import { parseAmount, wholeUnits } from "../../cgroups/core/amount.js";
 
 export type ScarceResource = "memory" | "ephemeral-storage" | "inodes" | "pids";
@@ -35,7 +35,7 @@ export const isThreshold = (amount: string): boolean => /^\d+(\.\d+)?%$/.test(am
 /** Both ends of the scale switch a threshold off. */
 const isOff = (amount: string): boolean => Number.parseFloat(amount) === 0 || amount === "100%";
 
-/** It asks for something that nobody watches here. */
+/** Whether the threshold is set for a signal that this kubelet does not monitor. */
 export const isIdle = (signal: string, amount: string): boolean => !resourcesBySignal.has(signal) && !isOff(amount);
 
 /** In the units of `capacity`; 0 for none. */

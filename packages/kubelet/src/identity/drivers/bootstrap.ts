@@ -1,4 +1,4 @@
-// A kubelet that has no name yet gets one: with the token of --bootstrap-kubeconfig it asks for a certificate, and writes down its kubeconfig.
+// TLS bootstrapping: requests a client certificate with the token in --bootstrap-kubeconfig and writes the kubelet's kubeconfig.
 // Source: pkg/kubelet/certificate/bootstrap.
 
 import { X509Certificate } from "node:crypto";
@@ -16,7 +16,7 @@ import { type RenewalPorts, renewCertificates, type Validity } from "../certific
 import type { ReplaceableClient } from "../replaceable-client.js";
 import { clientCertificateOf, requestCertificate, servingCertificateOf } from "../request-certificate.js";
 
-/** Does nothing where there is a kubeconfig. Resolves when the certificate was issued, which may be for people to decide. */
+/** Does nothing if the kubeconfig exists. Resolves when the certificate is issued, which may need manual approval. */
 export async function bootstrapIdentity(
   options: KubeletOptions,
   { clock, logger, signal }: { readonly clock: Clock; readonly logger: Logger; readonly signal: AbortSignal },

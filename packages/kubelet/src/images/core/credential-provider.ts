@@ -1,4 +1,4 @@
-// Programs that know the credentials of registries: which one to ask for an image, and what it answers. Pure.
+// Credential provider plugins: which one matches an image, and how its response is parsed. Pure.
 // Source: pkg/credentialprovider/plugin; kubelet.config.k8s.io/v1 CredentialProviderConfig.
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { parseDuration } from "@lenj/component-base";
@@ -6,7 +6,7 @@ import { registryOf } from "./image-name.js";
 import { isForImage } from "./pull-credentials.js";
 
 export interface CredentialProvider {
-  /** Of the program, in the folder of --image-credential-provider-bin-dir. */
+  /** Of the program, in the directory of --image-credential-provider-bin-dir. */
   readonly name: string;
   readonly matchImages: readonly string[];
   readonly defaultCacheMs: number;
@@ -58,7 +58,7 @@ export interface ProvidedCredentials {
   readonly cacheMs: number;
 }
 
-/** Throws Error when the program's answer is none. */
+/** Throws Error if the plugin's response is invalid. */
 export function readAnswer(provider: CredentialProvider, image: string, text: string): ProvidedCredentials {
   const { kind, apiVersion, cacheKeyType, cacheDuration, auth } = JSON.parse(text) as Readonly<Record<string, unknown>>;
   if (kind !== "CredentialProviderResponse" || apiVersion !== provider.apiVersion)

@@ -1,4 +1,4 @@
-// Who may use an image that is on the node: those who can show what it was pulled with. Upstream: pkg/kubelet/images/pullmanager.
+// Decides whether a pod may use a cached image: it needs the credentials that the image was pulled with. Upstream: pkg/kubelet/images/pullmanager.
 //
 // R1. An image that this node's kubelets never pulled was put there by its administrator, for everyone.
 // R2. One pulled without credentials is open to all pods; one pulled with a secret to pods that have that secret, or one with
@@ -17,7 +17,7 @@ export interface PullAccess {
   readonly nodePodsAccessible?: boolean;
 }
 
-/** A file of upstream's form, so that either kubelet goes on with what the other one wrote. */
+/** Upstream's file format, so that either kubelet can take over from the other. */
 export interface PulledRecord {
   readonly kind: "ImagePulledRecord";
   readonly apiVersion: "kubelet.config.k8s.io/v1beta1";

@@ -1,4 +1,4 @@
-// Runs the programs that know credentials of registries, and keeps what they said for as long as it holds.
+// Runs credential provider plugins and caches their responses.
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { registryOf } from "../core/image-name.js";
 const answerMsMax = 60_000;
 
 export interface CredentialPrograms {
-  /** Texts in the form of docker config files. A program that fails is passed over, and said. */
+  /** Returns documents in docker's config format. A plugin that fails is logged and skipped. */
   configsFor(image: string): Promise<readonly string[]>;
 }
 

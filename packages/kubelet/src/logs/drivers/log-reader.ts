@@ -1,6 +1,6 @@
 // Reads a container's log for a client: from where it was asked to, as far as it was asked to, or as it grows.
 //
-// Owns:  the open files and the watch on their folder (log-successors.ts), until the reader is done with.
+// Owns:  the open files and the watch on their directory (log-successors.ts), until the reader is done with.
 // R1. Following ends when the container has ended and everything was read, or with the signal.
 // R2. A rotated file is read to its end once more after its successor was seen: it may have grown until then.
 // R3. Without following, reading ends where the log ended when it was opened: the last line is one line however fast it grows.

@@ -18,7 +18,7 @@ export interface LogRotationPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly containers: () => readonly ContainerRecord[];
-  /** Tells the runtime to go on in a new file of the same name. */
+  /** Makes the runtime reopen the log file. */
   readonly reopen: (id: string, signal: AbortSignal) => Promise<void>;
   readonly maxBytes: number;
   /** Including the one being written; at least 2. */

@@ -1,13 +1,13 @@
 // The files that take a log's place as it is rotated, for a reader that may be far behind.
 //
-// Owns:  the watch on the log's folder and the files opened for the reader.
+// Owns:  the watch on the log's directory and the files opened for the reader.
 // N1. A new file is opened as soon as it is seen: an open file can be read also after it was compressed or removed.
 import { once } from "node:events";
 import { type FSWatcher, watch } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 
-/** A change may go untold; the log and the state of its container are looked at this often. Upstream: stateCheckPeriod is 5 s. */
+/** A file watch can miss changes, so the log and the container state are also polled. Upstream: stateCheckPeriod is 5 s. */
 const quietCheckMs = 1_000;
 
 export class LogSuccessors {
@@ -27,7 +27,7 @@ export class LogSuccessors {
       if (kind === "rename" && (name === null || name === basename(path))) this.#look();
     });
     this.#watcher.on("error", () => {
-      // The folder was removed with its pod: the regular look finds that the container is gone.
+      // The directory was removed with its pod. The next poll finds that the container is gone.
     });
   }
 
@@ -52,7 +52,7 @@ export class LogSuccessors {
     for (const file of this.#waiting) await file.close();
   }
 
-  // One look after another: each compares with the newest file known by then.
+  // Scans are serialized: each compares with the newest file known so far.
   #look(): void {
     this.#newest = this.#newest.then(async (newest) => {
       if (this.#isClosed) return newest;

@@ -25,7 +25,7 @@ export async function readLogTail(path: string, limits: { readonly lines: number
       await file.close();
     }
   } catch {
-    // The log is gone or was never written: there is nothing to tell.
+    // The log is gone or was never written.
     return "";
   }
 }

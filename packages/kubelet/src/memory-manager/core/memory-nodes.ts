@@ -1,4 +1,4 @@
-// Which memory nodes (NUMA) a Guaranteed pod's containers have their memory from. Pure.
+// Chooses the NUMA nodes for the memory of a Guaranteed pod's containers. Pure.
 //
 // N1. A container has its memory from as few nodes as hold it.
 // N2. A node serves containers that need it alone, or one group of nodes; never both.

@@ -1,4 +1,4 @@
-// Memory of each memory node (NUMA) that is not for pods: "0:memory=1Gi;1:memory=512Mi". Pure.
+// Parses the reserved memory per NUMA node: "0:memory=1Gi;1:memory=512Mi". Pure.
 // Source: pkg/util/flag (ReservedMemoryVar), pkg/kubelet/apis/config/validation, pkg/kubelet/cm/memorymanager/memory_manager.go.
 import { formatBinary, parseAmount, wholeUnits } from "../../cgroups/core/amount.js";
 

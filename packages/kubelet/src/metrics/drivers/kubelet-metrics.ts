@@ -1,6 +1,6 @@
-// The kubelet_* series that dashboards and alerts of the field ask for. Source: pkg/kubelet/metrics/metrics.go.
+// The kubelet_* metrics that common dashboards and alerts use. Source: pkg/kubelet/metrics/metrics.go.
 //
-// Owns:  the instruments; what they count is told by their users, what they show of the present is asked at each scrape.
+// Owns:  the metrics. Callers update counters and histograms; gauges are computed at each scrape.
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
 import type { EndedContainer } from "../../pods/core/terminated-containers.js";

@@ -1,4 +1,4 @@
-// Whether this node takes a pod. Upstream: pkg/kubelet/lifecycle/predicate.go, noderesources fit.
+// Pod admission on this node. Upstream: pkg/kubelet/lifecycle/predicate.go, noderesources fit.
 import { matchesRequiredAffinity, tolerates } from "@lenj/api/node-selection";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podRequests, qosClass, type ResourceAmounts } from "../../cgroups/core/pod-resources.js";
@@ -20,7 +20,7 @@ export interface AdmitInput {
   readonly pidPressure?: boolean;
   readonly diskPressure: boolean;
   readonly isShuttingDown?: boolean;
-  /** Gives the pod processors of its own where it asks for them; says why it cannot. Undefined: nobody has any. */
+  /** Assigns exclusive CPUs if the pod requests them, or returns why it cannot. Undefined: the node assigns none. */
   readonly giveProcessors?: ((pod: corev1.Pod, others: readonly corev1.Pod[]) => string | undefined) | undefined;
   /** The same for memory of few memory nodes. Undefined: the kernel decides. */
   readonly giveMemory?: ((pod: corev1.Pod, others: readonly corev1.Pod[]) => string | undefined) | undefined;

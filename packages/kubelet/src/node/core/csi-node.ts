@@ -2,7 +2,7 @@
 // Source: pkg/volume/csi/nodeinfomanager.
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 
-/** As the driver told it of this node. */
+/** As the driver reported it for this node. */
 export interface StorageDriver {
   readonly name: string;
   /** What the driver calls the node. */
@@ -65,7 +65,7 @@ function knownIDs(metadata: corev1.Node["metadata"]): Record<string, string> {
   try {
     return JSON.parse(metadata?.annotations?.[nodeIDs] ?? "{}") as Record<string, string>;
   } catch {
-    // Somebody wrote into it; what the drivers say now counts.
+    // The annotation was overwritten with invalid content; rebuild it from the drivers.
     return {};
   }
 }

@@ -1,4 +1,4 @@
-// Node object and status from what is known of this machine. Upstream: pkg/kubelet/nodestatus/setters.go, kubelet_node_status.go.
+// Node object and status from what is known of this host. Upstream: pkg/kubelet/nodestatus/setters.go, kubelet_node_status.go.
 //
 // N1. lastTransitionTime of a condition moves only with its status; lastHeartbeatTime moves at every report.
 // N2. Pressure, once seen, is reported for the transition period after it was last seen, so that it does not flap.
@@ -44,7 +44,7 @@ export interface NodeLimit {
 export interface NodeHealth {
   /** Why pods cannot run, empty when they can. */
   readonly notReady: readonly string[];
-  /** What pods lack here; undefined: the runtime has not said yet. */
+  /** Features that pods lack on this node; undefined until the runtime has reported them. */
   readonly limits?: readonly NodeLimit[] | undefined;
   readonly memoryPressure: boolean;
   readonly diskPressure: boolean;
@@ -143,7 +143,7 @@ export function nodeStatus(facts: NodeFacts, health: NodeHealth, current: corev1
   };
 }
 
-/** Resources of other kinds that somebody has added to the node's capacity, or taken from it, are not allocatable so yet. */
+/** Whether extended resources were added to or removed from the node's capacity, and allocatable does not reflect that yet. */
 export function hasNewResources({ capacity: all = {}, allocatable: offered = {} }: corev1.NodeStatus): boolean {
   return Object.keys({ ...all, ...offered }).some((name) => name.includes("/") && all[name] !== offered[name]);
 }

@@ -1,4 +1,4 @@
-// Which pods make room for a critical one that the node has none for. Upstream: pkg/kubelet/preemption.
+// Chooses the pods to preempt for a critical pod that does not fit. Upstream: pkg/kubelet/preemption.
 import type { corev1 } from "@lenj/proto/k8s";
 import { podRequests, qosClass } from "../../cgroups/core/pod-resources.js";
 import { isCriticalPod } from "../../pods/core/identity.js";

@@ -1,4 +1,4 @@
-// In which order a node ends its pods when it goes down, and how long each may take. Pure.
+// The order and the grace periods in which pods terminate at node shutdown. Pure.
 // Source: pkg/kubelet/nodeshutdown/nodeshutdown_manager.go; KEP-2000, KEP-2712.
 import type { corev1 } from "@lenj/proto/k8s";
 

@@ -42,7 +42,7 @@ export function forbiddenSysctl(pod: corev1.Pod, allowedUnsafe: readonly string[
   return undefined;
 }
 
-/** The kernel namespace that keeps the setting apart, or undefined when it is the whole machine's. */
+/** The kernel namespace that isolates the sysctl, or undefined if it applies to the whole host. */
 function namespaceOf(name: string): "IPC" | "Net" | undefined {
   if (name.startsWith("net.")) return "Net";
   if (name.startsWith("fs.mqueue.")) return "IPC";

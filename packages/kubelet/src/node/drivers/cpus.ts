@@ -1,4 +1,4 @@
-// The machine's processors, and the file that remembers who has which.
+// The host's CPU topology, and the CPU manager's checkpoint file.
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { type Processor, parseCPUSet } from "../../cpu-manager/core/cpu-set.js";
 import type { CPUAssignments } from "../../cpu-manager/core/exclusive-cpus.js";

@@ -57,7 +57,7 @@ export async function readStorageBytes(path: string): Promise<number> {
   return fs.blocks * fs.bsize;
 }
 
-/** Memory of the node's cgroup that cannot be reclaimed at once; where there is no such cgroup, of the machine. */
+/** Memory of the node's cgroup that cannot be reclaimed at once; where there is no such cgroup, of the host. */
 export async function readWorkingSet(memoryBytes: number): Promise<number> {
   const usage = (await readNumber("memory/memory.usage_in_bytes")) ?? (await readNumber("memory.current"));
   const statistics = (await readText(`${cgroupRoot}/memory/memory.stat`)) ?? (await readText(`${cgroupRoot}/memory.stat`)) ?? "";
@@ -86,7 +86,7 @@ async function readText(path: string): Promise<string | undefined> {
   return readFile(path, "utf8").catch(() => undefined);
 }
 
-/** What pods may share of the machine's; undefined where its cgroups cannot limit it, which is said to who wants it limited. */
+/** The swap that pods may share. Undefined if cgroups cannot limit it, with a warning if limits were requested. */
 export async function readSwapBytes(canLimit: boolean, isLimited: boolean, logger: Logger): Promise<number | undefined> {
   if (!canLimit) {
     if (isLimited) logger.warn("Swap is not limited: memory.swap.max needs cgroup v2");
@@ -96,7 +96,7 @@ export async function readSwapBytes(canLimit: boolean, isLimited: boolean, logge
   return Number(/^SwapTotal:\s+(\d+)/m.exec((await readText("/proc/meminfo")) ?? "")?.[1] ?? 0) * 1024;
 }
 
-/** The kernel enforces AppArmor profiles and lets them be looked at. */
+/** Whether the kernel enforces AppArmor and exposes its profiles. */
 export async function enforcesAppArmor(): Promise<boolean> {
   const present = await stat("/sys/kernel/security/apparmor").catch(() => undefined);
   const enabled = await readFile("/sys/module/apparmor/parameters/enabled", "utf8").catch(() => "");

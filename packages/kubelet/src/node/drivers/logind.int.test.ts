@@ -36,7 +36,7 @@ itNeeding(needs, "has a shutdown wait until the pods have ended, and says when l
   for (const [name, text] of Object.entries(units))
     await shell('printf "[Unit]\\nDefaultDependencies=no\\n%s\\n" "$2" > /run/lenj-units/$1', name, text);
   await shell('mkdir -p /run/systemd/logind.conf.d; printf "[Login]\\nInhibitDelayMaxSec=600\\n" > /run/systemd/logind.conf.d/lenj.conf');
-  // Neither the machine's keys and screens nor its notes of users are for this logind.
+  // Neither the host's keys and screens nor its notes of users are for this logind.
   await shell(
     "mkdir -p /run/lenj-none; for d in /dev/input /dev/dri /var/lib/systemd; do [ ! -d $d ] || mount --bind /run/lenj-none $d; done",
   );

@@ -1,4 +1,4 @@
-// A machine that systemd shuts down waits for its pods: logind is asked for a delay, and tells when it has begun.
+// Delays a systemd shutdown with a logind inhibitor lock, and reports when the shutdown begins.
 //
 // Owns:  a connection to the system bus, and a process that holds the lock, which is a descriptor. Both end with this process.
 // Source: org.freedesktop.login1(5), "Inhibitor Locks".

@@ -1,10 +1,10 @@
-// The machine's memory nodes (NUMA), and the file that remembers who has memory of which.
+// The host's NUMA nodes, and the memory manager's checkpoint file.
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { MemoryState, MemoryStore } from "../../memory-manager/memory-manager.js";
 
 const folder = "/sys/devices/system/node";
 
-/** `memoryBytes`: of the machine, or of the part of it that this node may use. */
+/** `memoryBytes`: of the host, or of the part of it that this node may use. */
 export function readMemoryNodes(memoryBytes: number): { id: number; totalBytes: number }[] {
   const ids = (existsSync(folder) ? readdirSync(folder) : []).flatMap((name) => (/^node\d+$/.test(name) ? [Number(name.slice(4))] : []));
   const nodes = ids

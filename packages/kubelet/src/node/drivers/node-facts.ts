@@ -1,4 +1,4 @@
-// What the node tells of its machine and settings, and the resolvers that its pods may use.
+// The host properties that the node reports, and the DNS servers that its pods may use.
 import { readFileSync } from "node:fs";
 import type { KubeletConfig } from "../../config/config.js";
 import { amountOf } from "../../eviction/core/thresholds.js";

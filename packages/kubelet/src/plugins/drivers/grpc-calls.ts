@@ -1,4 +1,4 @@
-// Calls to programs beside the kubelet, over gRPC on unix sockets.
+// gRPC calls to kubelet plugins on unix sockets.
 import type { CallOptions, ClientUnaryCall, ServiceError } from "@grpc/grpc-js";
 import { Metadata } from "@grpc/grpc-js";
 

@@ -1,4 +1,4 @@
-// Sockets of plugins below the kubelet's folder: found, watched, and asked who is behind them.
+// Finds and watches the sockets in the kubelet's plugin directory, and queries the plugins behind them.
 import { watch } from "node:fs";
 import { lstat, mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";

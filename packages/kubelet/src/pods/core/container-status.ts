@@ -16,7 +16,7 @@ export interface WaitingReason {
   readonly isCertain?: boolean;
 }
 
-/** Reason of containers that ended, or were ended, and begin anew with their pod. */
+/** The reason of containers that exited or were stopped because all containers of the pod restart. */
 export const restartingAllContainers = "RestartingAllContainers";
 
 export interface ContainerStatusInput {
@@ -62,7 +62,7 @@ function seen(
   previous: corev1.ContainerStatus | undefined,
   input: ContainerStatusInput,
 ): corev1.ContainerStatus {
-  // Why the last start failed tells why it waits for the next one, if there is one.
+  // If the container will start again, the last start error is its waiting reason.
   const told = input.waiting.get(container.name);
   const waiting = told?.isCertain === true || shouldStart(input.pod, container, latest) ? told : undefined;
   const status: corev1.ContainerStatus = {
@@ -85,7 +85,7 @@ function seen(
   } else if (ended !== undefined) status.state = { terminated: ended };
   else status.state = { waiting: { reason: input.defaultWaiting.reason } };
   if (before?.state === "exited") status.lastState = { terminated: terminated(before, input.runtimeName) };
-  // Remains of the run before may have been removed from the runtime; the API still tells.
+  // The runtime may have removed the previous instance, but the API status still has it.
   else if (previous?.restartCount === latest.restartCount && previous.lastState !== undefined) status.lastState = previous.lastState;
   else if (previous?.restartCount === latest.restartCount - 1) {
     const last = previous.state?.terminated === undefined ? previous.lastState : previous.state;

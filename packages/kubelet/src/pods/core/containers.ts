@@ -40,7 +40,7 @@ export function restartsAfterExit(pod: corev1.Pod, container: corev1.Container, 
   return policy === "Always" || exitCode !== 0;
 }
 
-/** Whether the whole pod begins anew after this exit, in the sandbox it has. */
+/** Whether this exit restarts all containers of the pod, in the same sandbox. */
 export function restartsPodAfterExit(container: corev1.Container, exitCode: number): boolean {
   return ruleFor(container, exitCode)?.action === "RestartAllContainers";
 }

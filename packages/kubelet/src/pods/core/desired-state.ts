@@ -1,4 +1,4 @@
-// What of a pod object decides what this node does. Upstream: checkAndUpdatePod in pkg/kubelet/config, NeedToReconcilePodReadiness.
+// The parts of a Pod that are desired state for the kubelet. Upstream: checkAndUpdatePod in pkg/kubelet/config, NeedToReconcilePodReadiness.
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** Whether `after` asks for anything else than `before`. What the kubelet itself wrote into the status does not count. */

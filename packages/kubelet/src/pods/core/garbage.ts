@@ -1,4 +1,4 @@
-// Containers and sandboxes of the past that the runtime may forget. Upstream: kuberuntime_gc.go.
+// Chooses the dead containers and sandboxes to garbage-collect. Upstream: kuberuntime_gc.go.
 import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
 
 export interface Garbage {
@@ -7,8 +7,8 @@ export interface Garbage {
 }
 
 /**
- * Of a pod that is wanted: all dead containers but the newest of each name, which lastState and `logs --previous` are
- * told from, those that never started and have a successor, and dead sandboxes without containers but the newest.
+ * For an active pod: all dead containers except the newest of each name, which lastState and `logs --previous`
+ * need; those that never started and have a successor; and empty dead sandboxes except the newest.
  * Of a pod that is gone: everything that does not run.
  */
 export function planGarbage(runtime: PodRuntimeState, wanted: boolean): Garbage {

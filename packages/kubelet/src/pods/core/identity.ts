@@ -71,7 +71,7 @@ export function isNodeCriticalPod(pod: corev1.Pod): boolean {
   return isCriticalPod(pod) && pod.spec?.priorityClassName === "system-node-critical";
 }
 
-/** Name of the pod's folder under the pod log root. */
+/** Name of the pod's directory under the pod log root. */
 export function podLogDirectory(logRoot: string, pod: { namespace: string; name: string; uid: string }): string {
   return `${logRoot}/${pod.namespace}_${pod.name}_${pod.uid}`;
 }

@@ -9,7 +9,7 @@ export function isTerminalPhase(phase: string | undefined): boolean {
   return phase === "Succeeded" || phase === "Failed";
 }
 
-/** `ending`: the pod is told to stop and nothing of it will be restarted. */
+/** `ending`: the pod is terminating, so no container will be restarted. */
 export function podPhase(
   pod: corev1.Pod,
   initStatuses: readonly corev1.ContainerStatus[],

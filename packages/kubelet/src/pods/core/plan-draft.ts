@@ -39,7 +39,7 @@ export interface KillStep {
   readonly reason: "changed" | "resize" | "liveness" | "startup" | "unknown";
 }
 
-/** The container whose end makes the pod begin anew, and when that was. */
+/** The container whose exit restarts all containers of the pod, and the time of that exit. */
 export interface ResetStep {
   readonly name: string;
   readonly because: string;
@@ -58,7 +58,7 @@ export interface PodPlan {
   /** Stop everything of the pod first, sandbox included; undefined: nothing of the kind. */
   readonly killPod: { readonly because: string } | undefined;
   readonly createSandbox: { readonly attempt: number; readonly because: string } | undefined;
-  /** Remove all containers and plan again: the pod begins anew in its sandbox. */
+  /** Remove all containers and plan again: the pod restarts in the same sandbox. */
   readonly reset: ResetStep | undefined;
   readonly kill: readonly KillStep[];
   readonly start: readonly StartStep[];

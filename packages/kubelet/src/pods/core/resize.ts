@@ -1,7 +1,7 @@
 // Resizing a running pod: (resources it is to have, resources its containers run with) → updates and restarts. Pure.
 //
 // Z1. What a container runs with is what it was started with or last updated to, never what the pod merely asks for.
-// Z2. A pod that has to wait for room runs on with what it has, also when one of its containers restarts meanwhile.
+// Z2. While a resize is deferred, the pod keeps its current resources, even if one of its containers restarts.
 // Z3. Containers that give back memory come before those that get some.
 // Z4. A container without a limit of its own has the pod's, and is resized with it.
 // Source: computePodResizeAction in kuberuntime_manager.go, pkg/kubelet/allocation.
@@ -38,7 +38,7 @@ export function noteApplied(applied: Map<string, corev1.ResourceRequirements>, p
 
 const resizedNames = ["cpu", "memory"] as const;
 
-/** What the containers ran with as the api-server was last told: what a restarted kubelet goes on from. */
+/** The resources in the pod's last reported status, from which a restarted kubelet resumes. */
 export function appliedBefore(status: corev1.PodStatus | undefined, hasOwnResources = false): Map<string, corev1.ResourceRequirements> {
   const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const started = statuses.filter((entry) => (entry.containerID ?? "") !== "");

@@ -79,7 +79,7 @@ export function isMirrorOf(mirror: corev1.Pod, pod: corev1.Pod): boolean {
 
 /**
  * A static pod with the status its mirror shows, as pods of the api-server come with theirs: what a restarted kubelet
- * goes on from. A finished one starts afresh: nobody else would bring it back.
+ * resumes from. A finished static pod starts afresh, because no controller would recreate it.
  */
 export function withMirrorStatus(pod: corev1.Pod, mirror: corev1.Pod | undefined): corev1.Pod {
   if (mirror?.status === undefined || !isMirrorOf(mirror, pod) || isTerminalPhase(mirror.status.phase)) return pod;

@@ -35,7 +35,7 @@ export interface PodStatusInput {
   /** Addresses of this node, primary first. */
   readonly hostIPs: readonly string[];
   readonly nowMs: number;
-  /** Told to stop; `stopped` once no container runs any more. */
+  /** `stopping` while the pod terminates; `stopped` once no container is running. */
   readonly stage: "running" | "stopping" | "stopped";
   readonly verdict?: PodVerdict | undefined;
   /** What the containers run with; absent: as the pod says. */

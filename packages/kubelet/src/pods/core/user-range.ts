@@ -1,4 +1,4 @@
-// Users of their own for pods with hostUsers: false: user 0 of the pod is an ordinary one of the node. Upstream: pkg/kubelet/userns.
+// User namespace ID ranges for pods with hostUsers: false. UID 0 in the pod is an unprivileged user on the node. Upstream: pkg/kubelet/userns.
 
 /** How many users a pod has: what images expect, "nobody" among them. */
 export const usersPerPod = 65_536;

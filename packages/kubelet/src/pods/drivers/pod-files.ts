@@ -1,4 +1,4 @@
-// Folders and small files of the pods on this machine's disk. Waking a thread for each call would cost more than the call.
+// Pod directories and small pod files. The calls are synchronous, because a thread pool round trip would cost more than each call.
 import { randomBytes } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { readdir, readFile, readlink, rm } from "node:fs/promises";
@@ -82,7 +82,7 @@ export async function removeDeadLogLinks(containerLogRoot: string): Promise<void
     if (!entry.isSymbolicLink() || !entry.name.endsWith(".log")) continue;
     const link = join(containerLogRoot, entry.name);
     const target = await readlink(link).catch(() => undefined);
-    // By the folder: the file itself is absent before a container starts, and in the middle of a rotation.
+    // By the directory: the file itself is absent before a container starts, and in the middle of a rotation.
     if (target !== undefined && !existsSync(dirname(resolve(containerLogRoot, target)))) await rm(link, { force: true });
   }
 }

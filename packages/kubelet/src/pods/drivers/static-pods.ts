@@ -2,7 +2,7 @@
 //
 // Owns:  the pods read from there. Their images at the api-server are mirror-pods.ts's.
 // S1. A file's pod has the same UID as long as the file has the same content, so a kubelet restart changes nothing.
-// S2. A file that cannot be used is said once for each reason, and touches no other.
+// S2. An invalid manifest is logged once per error, and does not affect other pods.
 // Source: pkg/kubelet/config/file.go.
 import { type FSWatcher, watch } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
@@ -79,7 +79,7 @@ export class StaticPods implements StaticPodSource {
         this.#refused.delete(file);
       } catch (error) {
         this.#refuse(file, (error as Error).message);
-        // Half-written, perhaps: what it was before goes on until the file is whole again or gone.
+        // The file may be half-written. The previous pod keeps running until the file is valid again or removed.
         for (const [uid, pod] of this.#pods) if (pod.metadata?.annotations?.["lenj.dev/manifest"] === file) found.set(uid, pod);
       }
     }

@@ -1,7 +1,7 @@
 // Which pod has which of the node's users (core/pod/user-range.ts).
 //
-// N1. A pod's range is on disk, in its folder, before anything runs in it: a restarted kubelet goes on with it, and it is free
-//     again when the folder is gone.
+// N1. A pod's range is on disk, in its directory, before anything runs in it: a restarted kubelet continues with it, and it is free
+//     again when the directory is gone.
 import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freeUserRange, type UserRange, usersPerPod } from "../core/user-range.js";
@@ -13,7 +13,7 @@ export class UserRanges {
 
   constructor(readonly podsFolder: string) {}
 
-  /** The pod's range. Its folder has to be there. Rejects when all ranges are taken. */
+  /** The pod's range. Its directory has to be there. Rejects when all ranges are taken. */
   rangeOf(uid: string): Promise<UserRange> {
     const range = this.#last.then(() => this.#find(uid));
     this.#last = range.catch(() => undefined);

@@ -1,4 +1,4 @@
-// How many probes of each container ended how: the page /metrics/probes. Upstream: pkg/kubelet/prober/prober_manager.go.
+// Probe result counters for /metrics/probes. Upstream: pkg/kubelet/prober/prober_manager.go.
 //
 // Owns:  a count per pod, container, kind and result; it goes with its pod.
 import type { MetricFamily } from "../../stats/core/exposition.js";

@@ -21,7 +21,7 @@ export interface ProbeSubject {
   /** Startup probe passed, or there is none. */
   readonly started: boolean;
   readonly podEnding: boolean;
-  /** The api-server was told that this very container passed this probe: holds across a restart of the kubelet. */
+  /** The pod's status says that this container passed this probe, which survives a kubelet restart. */
   readonly passedBefore: boolean;
 }
 

@@ -1,4 +1,4 @@
-// The four ways to ask a container how it is. Outcomes are worded as upstream words them: they become Events.
+// The four probe handlers. Their messages become events, so they match upstream's.
 
 import { connect } from "node:net";
 import { kubernetesRelease } from "@lenj/base";

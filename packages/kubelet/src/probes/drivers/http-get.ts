@@ -3,7 +3,7 @@ import { type IncomingMessage, type RequestOptions, request as requestHTTP } fro
 import { request as requestHTTPS } from "node:https";
 import type { corev1, IntOrString } from "@lenj/proto/k8s";
 
-/** What is read of an answer; the rest is of no interest and may never end. */
+/** The most that is read of a response body, which may be endless. */
 export const bodyBytesMax = 10 * 1024;
 const redirectsMax = 10;
 const redirectCodes = new Set([301, 302, 303, 307, 308]);
@@ -26,7 +26,7 @@ export interface GetTarget {
 
 /**
  * The status code and the start of the body; rejects in Go's words. Redirects are followed on the same host; one that leads
- * elsewhere is the answer itself, for a pod must not send the node's requests to others.
+ * elsewhere is the final response, because a pod must not redirect the node's requests to other hosts.
  */
 export async function getHTTP(
   action: corev1.HTTPGetAction,

@@ -1,7 +1,7 @@
-// Who asks the kubelet something, and whether they may: certificates are checked here, tokens and rights by the api-server.
+// Authenticates and authorizes requests to the kubelet. Certificates are verified here; tokens and permissions by the api-server.
 //
-// Owns:  what the api-server answered lately, so that a collector that asks every few seconds does not double the api-server's load.
-// C1. An answer that could not be had is a refusal, and is not remembered.
+// Owns:  a cache of the api-server's reviews, so that frequent scrapes do not double its load.
+// C1. A failed review denies the request and is not cached.
 // Source: cmd/kubelet/app/auth.go; times: KubeletConfiguration authentication.webhook.cacheTTL, authorization.webhook.
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
@@ -26,9 +26,9 @@ export interface Refusal {
 
 export interface GateOptions {
   readonly nodeName: string;
-  /** Requests without credentials are system:anonymous's, instead of nobody's. */
+  /** Treat requests without credentials as system:anonymous instead of rejecting them. */
   readonly allowAnonymous: boolean;
-  /** Bearer tokens are shown to the api-server; off: nobody has one. */
+  /** Verify bearer tokens with TokenReview. If false, no token is accepted. */
   readonly reviewTokens: boolean;
   /** Everyone who is known may do everything. */
   readonly alwaysAllow: boolean;
@@ -48,7 +48,7 @@ export class Gate {
     readonly ports: { readonly client: ApiClient; readonly clock: Clock },
   ) {}
 
-  /** Undefined: go on. */
+  /** Resolves with undefined if the request is allowed. */
   async refusal(request: IncomingMessage, path: string): Promise<Refusal | undefined> {
     const caller = await this.#caller(request);
     if (caller === undefined) return { code: 401, text: "Unauthorized" };

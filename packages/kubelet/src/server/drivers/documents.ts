@@ -1,4 +1,4 @@
-// What the kubelet's server answers with one document: pods, usage, metrics, configuration, the node's own logs.
+// The kubelet's non-streaming endpoints: pods, usage, metrics, configuration and node logs.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
@@ -15,12 +15,12 @@ export interface DocumentPorts {
   readonly pods: () => readonly corev1.Pod[];
   readonly runtimeOf: (uid: string) => PodRuntimeState | undefined;
   readonly nodeUsage: () => Promise<NodeUsage>;
-  /** Rejects when the runtime does not tell. */
+  /** Rejects if the runtime does not respond. */
   readonly podUsage: () => Promise<readonly PodUsage[]>;
   readonly claimUsage: (pod: corev1.Pod) => Promise<readonly VolumeUsage[]>;
   readonly probeMetrics: () => readonly MetricFamily[];
   readonly configuration: () => unknown;
-  /** Folder of the node's logs. */
+  /** Directory of the node's logs. */
   readonly logRoot: string;
   readonly nowMs: () => number;
 }
@@ -57,7 +57,7 @@ const documents: Readonly<Record<string, Answer>> = {
     sendJSON(response, summary(await nodeUsage(), await Promise.all(used)));
   },
   "/metrics/resource": async ({ nodeUsage, podUsage }, response) => {
-    // A node whose runtime does not answer still tells of itself.
+    // The node's own usage is reported even if the runtime does not respond.
     const pods = await podUsage().catch(() => undefined);
     sendMetrics(response, resourceMetrics(await nodeUsage(), pods ?? [], pods === undefined));
   },

@@ -1,7 +1,7 @@
-// The kubelet's HTTPS server: what the api-server, metrics collectors and people with a client certificate ask a node.
+// The kubelet's HTTPS server, used by the api-server, metrics collectors and other authenticated clients.
 //
 // Owns:  the listening socket and every connection; close() ends them.
-// S1. Nothing but /healthz is answered before the gate let the request pass: who asks, and whether they may.
+// S1. Every request except /healthz is authenticated and authorized first.
 // Source: pkg/kubelet/server/server.go, auth.go.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
@@ -34,7 +34,7 @@ export interface KubeletServerPorts extends LogHandlerPorts, DocumentPorts {
 export interface KubeletServerOptions {
   readonly address: string;
   readonly port: number;
-  /** PEM texts. Without `ca` nobody is known. */
+  /** PEM. Without `ca`, no client certificate is accepted. */
   readonly tls: { readonly cert: string; readonly key: string; readonly ca?: string | undefined };
 }
 

@@ -1,11 +1,11 @@
-// /logs/: the files of the node's log folder, a folder as a page of links. Source: pkg/kubelet/kubelet_server_journal.go, ServeLogs.
+// /logs/: the files of the node's log directory, a directory as a page of links. Source: pkg/kubelet/kubelet_server_journal.go, ServeLogs.
 import { createReadStream } from "node:fs";
 import { open, readdir, realpath, stat } from "node:fs/promises";
 import type { ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { sendText } from "./responses.js";
 
-/** `path`: what follows "/logs/", below the folder `root`. Links that lead out of the folder are followed: logs of pods may lie elsewhere; names with ".." are not. */
+/** `path`: what follows "/logs/", below the directory `root`. Links that lead out of the directory are followed: logs of pods may lie elsewhere; names with ".." are not. */
 export async function answerNodeLogs(root: string, path: string, response: ServerResponse): Promise<void> {
   const parts = path.split("/").filter((part) => part !== "" && part !== ".");
   if (parts.includes("..")) return sendText(response, 400, "invalid URL path\n");
@@ -23,9 +23,9 @@ export async function answerNodeLogs(root: string, path: string, response: Serve
     return;
   }
   if (!found.isFile()) return sendText(response, 404, "404 page not found\n");
-  // Opened before the head is sent, so that a file that may not be read is an error and not an empty answer.
+  // Opened before the headers are sent, so that an unreadable file gives an error and not an empty response.
   const handle = await open(file);
-  // A log grows while it is read: what is there now is the answer.
+  // A log grows while it is read, so the response ends at its current size.
   response.writeHead(200, { "content-type": "text/plain; charset=utf-8", "content-length": found.size });
   if (found.size === 0) {
     await handle.close();

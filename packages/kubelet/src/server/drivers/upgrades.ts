@@ -1,6 +1,6 @@
 // Upgraded requests: exec, attach and port-forward, passed on to the runtime's streaming server.
 //
-// U1. A request is refused with a plain answer while it still can be; after the switch failures travel in the protocol.
+// U1. Before the upgrade, a failure is a plain HTTP response. After it, failures are sent in the streaming protocol.
 // U2. A client and a runtime that share a protocol talk to each other: the kubelet carries their bytes as they are.
 // U3. Two newer forms that not every runtime has are translated to SPDY: v5 of commands, and SPDY inside a WebSocket.
 // Source: pkg/kubelet/server (getExec, getAttach, getPortForward), KEP-4006.
@@ -29,7 +29,7 @@ import { describeCRIError } from "../../cri/core/errors.js";
 export class Upgrades {
   constructor(private readonly logger: Logger) {}
 
-  /** `makeURL` asks the runtime for a URL of one use; its failure is told to the client. */
+  /** `makeURL` requests a single-use URL from the runtime; its error is passed to the client. */
   async serveCommand(upgrade: Upgrade, wanted: WantedStreams, makeURL: () => Promise<string>): Promise<void> {
     if (!isWebSocketUpgrade(upgrade) || !offeredProtocols(upgrade, "sec-websocket-protocol").includes("v5.channel.k8s.io"))
       return this.#passOn(upgrade, makeURL);

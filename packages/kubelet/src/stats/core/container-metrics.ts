@@ -1,5 +1,5 @@
-// /metrics/cadvisor: the container_* and machine_* series that dashboards and alerts of the field are written for.
-// A pod's own cgroup has an empty `container` label, the machine's root the id "/". Source: google/cadvisor metrics/prometheus.go,
+// /metrics/cadvisor: the container_* and machine_* metrics that common dashboards and alerts use.
+// A pod's own cgroup has an empty `container` label, the host's root the id "/". Source: google/cadvisor metrics/prometheus.go,
 // labels as pkg/kubelet/server/server.go gives them.
 import { type MetricFamily, type Sample, sample } from "./exposition.js";
 import type { CPUUsage, GroupCounters, LinkUsage, MemoryUsage, NodeUsage, PodUsage } from "./usage.js";

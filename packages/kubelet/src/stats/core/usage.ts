@@ -1,5 +1,5 @@
 // What the node and its pods use, as measured at one moment. Filled by drivers/usage, shown by the documents beside this file.
-// A number that the machine or the runtime does not tell is undefined and left out of every document.
+// A value that the host or the runtime does not report is undefined and omitted from every document.
 
 export interface CPUUsage {
   readonly atMs: number;

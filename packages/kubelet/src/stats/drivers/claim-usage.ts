@@ -1,4 +1,4 @@
-// How full the volumes of claims are, as their drivers tell. Alerts on volumes that fill up stand on it.
+// PVC usage as reported by CSI drivers, which alerts on full volumes depend on.
 import { claimNamesOf } from "@lenj/api/volume-matching";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podNamespace, podUID } from "../../pods/core/identity.js";
@@ -12,7 +12,7 @@ export interface ClaimUsagePorts {
   readonly wallMs: () => number;
 }
 
-/** A driver that does not answer leaves its pod without numbers. */
+/** If a driver does not respond, its pod has no volume statistics. */
 export async function readClaimUsage({ volumes, csi, wallMs }: ClaimUsagePorts, pod: corev1.Pod): Promise<VolumeUsage[]> {
   const claims = claimNamesOf(pod);
   if (claims.length === 0) return [];

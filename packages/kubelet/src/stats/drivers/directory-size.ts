@@ -1,4 +1,4 @@
-// How much of the disk folders take, measured again and again without keeping the disk busy.
+// Measures the disk usage of directories repeatedly, without keeping the disk busy.
 import { lstat, opendir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "@lenj/base";

@@ -1,4 +1,4 @@
-// Measures the node itself: its cgroup where it has one, else the machine.
+// Measures the node itself: its cgroup where it has one, else the host.
 import { readdir, readFile, statfs } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { readCPUUsage, readWorkingSet } from "../../node/drivers/host-info.js";

@@ -1,4 +1,4 @@
-// Measures the pods: what the runtime tells of their sandboxes, with times, images and limits that the kubelet knows.
+// Measures pods: the runtime's sandbox statistics, with the start times, images and limits that the kubelet knows.
 import { stat } from "node:fs/promises";
 import type * as wire from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -14,11 +14,11 @@ export interface PodUsagePorts {
   readonly cri: Pick<CRIClient, "listPodSandboxStats">;
   readonly pods: () => readonly corev1.Pod[];
   readonly runtimeOf: (uid: string) => PodRuntimeState | undefined;
-  /** Undefined: this node manages no control groups. */
+  /** Undefined: this node manages no cgroups. */
   readonly groups: { pathOf(pod: corev1.Pod): string; containerPath(pod: corev1.Pod, id: string): string } | undefined;
 }
 
-/** Rejects when the runtime does not answer. Sandboxes without a pod of this node are left out. */
+/** Rejects if the runtime does not respond. Sandboxes without a pod on this node are omitted. */
 export async function readPodUsage(ports: PodUsagePorts): Promise<PodUsage[]> {
   const measured = (await ports.cri.listPodSandboxStats()).filter(({ attributes }) => attributes?.labels[labels.podName] !== undefined);
   const pods = new Map(ports.pods().map((pod) => [podUID(pod), pod]));

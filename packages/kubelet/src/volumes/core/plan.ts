@@ -7,7 +7,7 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { podContainers } from "../../pods/core/containers.js";
 
-/** Named as their folders are: kubernetes.io~<plugin>. "claim": whatever the bound persistent volume is. */
+/** Named as their directories are: kubernetes.io~<plugin>. "claim": whatever the bound persistent volume is. */
 export type VolumePluginName = "host-path" | "empty-dir" | "configmap" | "secret" | "downward-api" | "projected" | "csi" | "claim";
 
 export interface VolumeStep {

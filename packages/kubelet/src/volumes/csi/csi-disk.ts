@@ -9,7 +9,7 @@ export interface PublishedVolume extends StagedVolume {
   readonly target: string;
 }
 
-/** Folders and records are those of upstream's kubelet, which can take over a node, and leave one. */
+/** Directories and records are those of upstream's kubelet, which can take over a node, and leave one. */
 export interface CSIDisk {
   stagingPath(source: StagedVolume): string;
   targetPath(source: Pick<CSISource, "specName" | "isBlock">, uid: string): string;
@@ -17,17 +17,17 @@ export interface CSIDisk {
   isSetUp(target: string): Promise<boolean>;
   /** From now on it counts as set up. */
   finish(target: string): Promise<void>;
-  /** Makes the folder to stage into, and remembers whose it is. */
+  /** Makes the directory to stage into, and remembers whose it is. */
   prepareStaging(source: CSISource): Promise<void>;
-  /** Makes the folder that the driver makes the target in, and remembers whose it is. */
+  /** Makes the directory that the driver makes the target in, and remembers whose it is. */
   preparePublishing(source: CSISource, uid: string): Promise<void>;
   /** Of one pod, or of all. */
   published(uid?: string): Promise<readonly PublishedVolume[]>;
-  /** All that have a folder to stage into. */
+  /** All that have a directory to stage into. */
   staged(): Promise<readonly StagedVolume[]>;
   hasStaged(volume: StagedVolume): Promise<boolean>;
   forgetPublished(volume: PublishedVolume): Promise<void>;
   forgetStaged(volume: StagedVolume): Promise<void>;
-  /** Gives everything in the volume to the group. `always` false: only where the volume's own folder is not the group's yet. */
+  /** Gives everything in the volume to the group. `always` false: only where the volume's own directory is not the group's yet. */
   giveToGroup(path: string, group: number, always: boolean): Promise<void>;
 }

@@ -1,9 +1,9 @@
-// Volumes of storage drivers, step by step: attached, staged once a node, published once a pod, grown; and back.
+// CSI volumes: attached, staged once per node, published once per pod, expanded, and torn down in reverse.
 //
 // Owns:  which of these volumes the node says are in use.
 // C1. Steps of one volume never overlap, whichever pods they are for.
 // C2. What is to be undone is on the disk before it is done: a later kubelet undoes it.
-// C3. A volume counts as in use from before it is attached until after it is unstaged, so that nobody takes it away.
+// C3. A volume is in use from before it is attached until after it is unstaged, so that it is not detached meanwhile.
 // C4. A pod may go once its volumes are unpublished. Unstaging follows, and is tried until it succeeds or another pod has staged the volume.
 // Source: pkg/volume/csi.
 import { createHash } from "node:crypto";
@@ -34,7 +34,7 @@ export interface CSIVolumesOptions {
   readonly disk: CSIDisk;
 }
 
-/** Between looks at a volume that is being attached. */
+/** Polling interval while a volume is being attached. */
 const attachLookMs = 500;
 /** After a failure, twice as long each time. */
 const [unstageRetryMsMin, unstageRetryMsMax] = [500, 120_000];
@@ -293,7 +293,7 @@ export class CSIVolumes {
     this.onChange();
   }
 
-  /** Resolves with what the one who attached it tells the node. */
+  /** Resolves with the attacher's publish context. */
   async #waitForAttachment(source: CSISource, signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
     const { driver, volumeHandle } = source;
     const { client, clock, nodeName } = this.options;

@@ -1,4 +1,4 @@
-// The storage drivers that run on this node, and what the cluster is told of them.
+// The CSI drivers registered on this node, and their entries in the CSINode and Node objects.
 //
 // Owns:  the connection to each driver, this node's CSINode, the driver's part of the Node's metadata.
 import { type ApiClient, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";

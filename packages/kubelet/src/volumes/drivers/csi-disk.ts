@@ -1,4 +1,4 @@
-// Folders and records of storage drivers' volumes, where upstream's kubelet has them.
+// Directories and records of storage drivers' volumes, where upstream's kubelet has them.
 //
 // Files:  <root>/plugins/kubernetes.io/csi/<driver>/<digest of the handle>/{vol_data.json,globalmount}
 //         <root>/pods/<uid>/volumes/kubernetes.io~csi/<name>/{vol_data.json,mount}
@@ -95,7 +95,7 @@ export function openCSIDisk(rootDirectory: string, nodeName: string): CSIDisk {
     async staged() {
       const found: StagedVolume[] = [];
       const note = async (folder: string, specName: string, isBlock: boolean): Promise<void> => {
-        // Nobody could be told to unstage what a broken record stands for, and it must not keep the kubelet from starting.
+        // A corrupt record cannot be unstaged, and it must not prevent the kubelet from starting.
         const record = await readRecord(folder).catch(() => undefined);
         if (record !== undefined) found.push({ driver: record.driverName, volumeHandle: record.volumeHandle, specName, isBlock });
       };

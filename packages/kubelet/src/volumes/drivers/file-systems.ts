@@ -1,4 +1,4 @@
-// Makes, mounts and grows file systems on block devices and in files, by the programs of util-linux and e2fsprogs.
+// Creates, mounts and expands file systems on block devices and in files, using util-linux and e2fsprogs.
 //
 // F1. Nothing is formatted that has any known content.
 // F2. Nodes of a lab share a kernel. They take turns by a lock on the volume's path, so that `mount` finds the loop device that another one
@@ -27,7 +27,7 @@ device=$(losetup -n -O NAME -j "$file")
 if [ -n "$device" ]; then losetup -c "$device"; else e2fsck -fp "$file" || [ $? = 1 ]; fi
 resize2fs "\${device:-$file}"`;
 
-/** It begins with what the folder holds. e2fsck ends with 1 when it has mended something, as in a copy of one that was in use; a copy may be too small, too. */
+/** It begins with what the directory holds. e2fsck ends with 1 when it has mended something, as in a copy of one that was in use; a copy may be too small, too. */
 const mountFile = `
 if [ ! -e "$file" ]; then
   rm -f "$file.new"

@@ -4,10 +4,10 @@ import { openPath } from "./mounts.js";
 
 const readWrite = 0o660;
 const enter = 0o110;
-/** What is made in the folder belongs to its group. */
+/** What is made in the directory belongs to its group. */
 const setGID = 0o2000;
 
-/** `always` false: only where the volume's own folder is not the group's yet. It is changed last, so that a kill leaves work to be seen. */
+/** `always` false: only where the volume's own directory is not the group's yet. It is changed last, so that a kill leaves work to be seen. */
 export async function giveToGroup(path: string, group: number, always: boolean): Promise<void> {
   if (!always) {
     const { gid, mode } = await lstat(path);
@@ -40,5 +40,5 @@ const passOver =
     if (!codes.includes(error.code ?? "")) throw error;
   };
 
-/** Servers that do not trust root, folders of snapshots, file systems without owners: the pod starts with them as they are. */
+/** Servers that do not trust root, directories of snapshots, file systems without owners: the pod starts with them as they are. */
 const unchangeable = passOver("EPERM", "EACCES", "EROFS", "EINVAL", "ENOTSUP", "ENOSYS");

@@ -1,4 +1,4 @@
-// Mounts of this mount namespace, through the machine's mount and umount programs.
+// Mounts in this mount namespace, using the host's mount and umount commands.
 import { constants, existsSync, readFileSync, realpathSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -13,7 +13,7 @@ let nextReading: Promise<Mount[]> | undefined;
 
 interface Mount {
   readonly point: string;
-  /** The file system, and the folder in it. */
+  /** The file system, and the directory in it. */
   readonly shown: string;
 }
 
@@ -29,7 +29,7 @@ function readMounts(): Promise<Mount[]> {
   return nextReading;
 }
 
-/** As the kernel names it: the kubelet's folder may be relative, or lie behind a link. What is mounted at `path` itself is not touched. */
+/** As the kernel names it: the kubelet's directory may be relative, or lie behind a link. What is mounted at `path` itself is not touched. */
 function canonical(path: string): string {
   const parent = dirname(path);
   return existsSync(parent) ? join(realpathSync.native(parent), basename(path)) : path;
@@ -57,7 +57,7 @@ export async function isMountPoint(path: string): Promise<boolean> {
   return (await mountsBelow(path)).includes(canonical(path));
 }
 
-/** `sizeBytes` 0 or absent: the kernel's own bound, half of the machine's memory. */
+/** `sizeBytes` 0 or absent: the kernel's own bound, half of the host's memory. */
 export function mountTmpfs(
   path: string,
   options: { readonly mode: number; readonly gid?: number | undefined; readonly sizeBytes?: number },
@@ -81,8 +81,8 @@ export async function unmount(point: string): Promise<void> {
   try {
     await runCommand("umount", ["--no-canonicalize", point]);
   } catch {
-    // umount looks at what is mounted first, and refuses where that is a dangling link or a file system that has gone.
-    // A handle on the mount itself needs no look; being one more user of the mount, it lets go only lazily.
+    // umount inspects the mount first, and fails if it is a dangling symlink or its file system is gone.
+    // A file descriptor on the mount avoids that inspection. It also keeps the mount busy, so the unmount must be lazy.
     const handle = await open(point, openPath | constants.O_NOFOLLOW);
     try {
       await runCommand("umount", ["--no-canonicalize", "--no-mtab", "--internal-only", "--lazy", "/proc/self/fd/3"], { fd: handle.fd });

@@ -9,7 +9,7 @@ import { chmod, type FileHandle, lstat, mkdir, open, readFile, readlink, realpat
 import { dirname, join, relative } from "node:path";
 import { bindDescriptor, isMountPoint, openPath, unmount } from "./mounts.js";
 
-/** Mounts `volume/subPath` at `target`. A sub-path that does not exist becomes a folder with the volume's own mode. */
+/** Mounts `volume/subPath` at `target`. A sub-path that does not exist becomes a directory with the volume's own mode. */
 export async function mountSubPath(volume: string, subPath: string, target: string): Promise<void> {
   const base = await realpath(volume);
   const wanted = join(base, subPath);
@@ -72,7 +72,7 @@ async function openInside(base: string, path: string): Promise<FileHandle> {
   throw leaves();
 }
 
-/** Makes the folders of `path` that are missing below `base`, one by one from the handle of the one before (P2). */
+/** Makes the directories of `path` that are missing below `base`, one by one from the handle of the one before (P2). */
 async function makeFolders(base: string, path: string): Promise<FileHandle> {
   const mode = (await stat(base)).mode & 0o7777;
   let parent = await openInside(base, base);

@@ -1,7 +1,7 @@
-// Folders in memory for volumes that must not reach the disk: one file system for all of them, since mounting one each costs a pod more
+// Directories in memory for volumes that must not reach the disk: one file system for all of them, since mounting one each costs a pod more
 // than its files do.
 //
-// Owns:  <root>/memory, a tmpfs, with a folder for each pod; at a volume's own place is a link into it.
+// Owns:  <root>/memory, a tmpfs, with a directory for each pod; at a volume's own place is a link into it.
 
 import { lstatSync, mkdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -16,7 +16,7 @@ export class MemoryFolders {
     this.#root = join(rootDirectory, "memory");
   }
 
-  /** Where the content of the volume at `folder` goes; made when it is not there. */
+  /** Where the content of the volume at `directory` goes; made when it is not there. */
   async ensure(uid: string, folder: string): Promise<string> {
     const present = lstatSync(folder, { throwIfNoEntry: false });
     // Earlier kubelets mounted one file system a volume.

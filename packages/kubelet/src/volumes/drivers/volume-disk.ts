@@ -1,7 +1,7 @@
-// Where the volumes of a machine's pods lie.
+// The location of pod volumes on the host.
 //
 // Owns:  <root>/pods/<uid> and every mount below it.
-// V4. A pod's folder is removed only when nothing is mounted below it any more.
+// V4. A pod's directory is removed only when nothing is mounted below it any more.
 import { existsSync, mkdirSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -1,4 +1,4 @@
-// Networks of others, as the Container Network Interface describes them: what a configuration says, and what each plugin is told. Pure.
+// CNI network configuration lists: parsing, and the input for each plugin. Pure.
 // Source: containernetworking/cni SPEC.md (1.1.0) and libcni.
 import type { PodSandboxConfig } from "@lenj/proto/cri";
 
@@ -112,7 +112,7 @@ export function describeFailure(type: string, command: Command, output: string):
   return `${head}: netplugin failed: ${JSON.stringify(output.slice(0, 1_000))}`;
 }
 
-/** "0.4.0" is where plugins began to know CHECK, and DEL to hear what ADD had given. */
+/** CNI 0.4.0 added CHECK, and passes the result of ADD to DEL. */
 export function isSince(list: Pick<NetworkList, "cniVersion">, version: string): boolean {
   const [own = [], other = []] = [list.cniVersion, version].map((text) => text.split(".").map(Number));
   const place = other.findIndex((part, position) => part !== own[position]);

@@ -1,7 +1,7 @@
 // The program of a container: a shim that outlives the runtime, and the container's first process.
 //
 // Owns:  the order of calls from fork to execve, and the shim's duties afterwards.
-// Not:   what is mounted (mount-steps.ts), identity and rights (process-steps.ts), files read back (drivers/launcher.ts).
+// Not:   what is mounted (mount-steps.ts), identity and privileges (process-steps.ts), files read back (drivers/launcher.ts).
 // C1. Output that the runtime has not written to the log stays with the shim: a runtime that dies and comes back gets it again.
 // C2. The exit file appears atomically (written beside, renamed) and after that the container's process is gone.
 // C3. The status descriptor closes when execve has succeeded and the pid file is complete, or carries a failure report.
@@ -63,7 +63,7 @@ export interface ContainerIO {
   readonly stdin: string | undefined;
   /** Carries the container's output to the runtime (output-feeder.ts). */
   readonly output: string;
-  /** Carries the runtime's answers to it. */
+  /** Carries the runtime's acknowledgements of the output. */
   readonly outputAnswers: string;
   /** Carries control messages (relay-steps.ts). */
   readonly control: string;

@@ -218,7 +218,7 @@ export function assembleForward(launch: ForwardLaunch): AssembledProgram {
   return program.assemble();
 }
 
-/** By IPv4, else by IPv6. Where neither works the first is tried again: its error is the one to tell. */
+/** Tries IPv4, then IPv6. If both fail, it retries IPv4 in order to report that error. */
 function emitConnect(program: Program, port: number): Variable {
   const [socket, connected] = [program.variable(), program.label()];
   const head = (family: number): number[] => [family, 0, port >> 8, port & 0xff];

@@ -262,7 +262,7 @@ function emitSkipIfMissing(program: Program, label: ReturnType<Program["label"]>
   program.jumpIfEqual(program.lastError, -2n, label);
 }
 
-/** Makes each folder once. */
+/** Makes each directory once. */
 class Folders {
   readonly #made = new Set<string>();
 
@@ -272,7 +272,7 @@ class Folders {
   emitMake(path: string): void {
     if (path === "/" || this.#made.has(path)) return;
     this.emitMake(parentOf(path));
-    // Existing ones, and links to directories, answer EEXIST; a real problem shows at the mount.
+    // Existing directories, and symlinks to them, give EEXIST. A real problem shows at the mount.
     this.program.call("mkdirat", [AT_FDCWD, this.program.text(path), 0o755], { onError: "ignore" });
     this.#made.add(path);
   }

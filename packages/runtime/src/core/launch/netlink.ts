@@ -42,7 +42,7 @@ const RT_TABLE_MAIN = 254;
 const RTPROT_BOOT = 3;
 const IFF_UP = 1;
 
-/** Usable at once: nobody else on the link can have it. */
+/** Skips duplicate address detection: no other host on the link can have the address. */
 const IFA_F_NODAD = 2;
 
 export type IPv4 = readonly [number, number, number, number];
@@ -64,7 +64,7 @@ export interface VethLink {
 }
 
 export function encodeNewVeth(link: VethLink): Uint8Array {
-  // Unless told, the kernel makes queues for each processor, and takes all but one pair away again.
+  // By default the kernel creates queues for each CPU and then removes all but one pair.
   const sizes = concat([
     attribute(IFLA_MTU, uint32(link.mtuBytes)),
     attribute(IFLA_NUM_TX_QUEUES, uint32(1)),

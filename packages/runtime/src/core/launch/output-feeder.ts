@@ -1,8 +1,8 @@
 // The shim's helper that hands a container's output to the runtime, and keeps each piece until the runtime has it in the log.
 //
-// A piece goes out as a header and its bytes; then the helper waits for an answer before it reads on. The runtime may be killed at any
-// time: the next one answers with a mark of its own, gets the mark back and after it the same piece again (core/output-frames.ts).
-// G1. A byte leaves this helper's memory only after the runtime has said that it is in the log.
+// A piece is sent as a header and its bytes; the helper then waits for an acknowledgement. The runtime may be killed at any
+// time: its successor sends a mark instead, and gets the mark back, followed by the same piece again (core/output-frames.ts).
+// G1. The helper discards a byte only after the runtime has acknowledged that it is in the log.
 // G2. The helper ends when nothing holds the container's output any more and all of it was taken.
 
 import { type Argument, O_CLOEXEC, offsetPointer, POLLIN, type Program, type Variable } from "@lenj/syscalls";
@@ -67,7 +67,7 @@ function emitFeedLoop(program: Program, count: number, end: ReturnType<Program["
   program.call("read", [from, scratchAddress, scratchBytes], { into: length, onError: unreadable });
   program.jump(send);
   program.place(unreadable);
-  // A terminal whose other side is closed answers with an error.
+  // Reading a terminal whose other side is closed returns an error.
   program.set(length, 0);
   emitSend(program, { send, header, length });
   program.add(sequence, 1);

@@ -1,4 +1,4 @@
-// The last steps of every container process: identity, rights, filter, execve. Used by containers and exec alike.
+// The last steps of every container process: identity, privileges, filter, execve. Used by containers and exec alike.
 //
 // The order is that of runc's init: bounding set, then identity with kept capabilities, then the final sets; the
 // filter goes in early when it needs CAP_SYS_ADMIN and as late as possible under no_new_privs.
@@ -80,7 +80,7 @@ export function emitProcess(program: Program, spec: ProcessSpec, diesWithParent:
     const next = program.label();
     program.call("execve", [program.text(executable), argv, env], { note: executable, ...(isLast ? {} : { onError: next }) });
     program.place(next);
-    // It is there, but no program for this machine.
+    // The file exists, but cannot be executed on this host.
     if (!isLast && program.failure !== undefined) program.jumpIfEqual(program.lastError, -enoexec, program.failure);
   }
 }

@@ -132,7 +132,7 @@ export function emitPipe(program: Program): PipeEnds {
   return { read: { kind: "variable", cell: pair }, write: { kind: "variable", cell: offsetPointer(pair, 4) } };
 }
 
-/** Forks; the parent goes on at `parent`, the child with the next record, dying when its parent does. */
+/** Forks. The parent continues at `parent`; the child continues with the next record and dies with its parent. */
 export function emitFork(program: Program, pid: Variable, parent: ReturnType<Program["label"]>): void {
   const child = program.label();
   program.call("clone", [SIGCHLD, 0, 0, 0, 0], { into: pid, note: "helper" });

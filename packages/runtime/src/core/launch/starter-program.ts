@@ -1,7 +1,7 @@
 // The program of the starter: a process of a few pages that starts all others for the runtime.
 //
-// A fork copies the page tables of who forks: from here it costs a tenth of what it costs from Node.js, and the runtime goes on meanwhile.
-// For each request a helper starts the launcher with the wanted program, passes on what that reports, and ends when it has no more to say.
+// A fork copies the caller's page tables, so it costs a tenth as much here as in Node.js, and does not block the runtime.
+// For each request, a helper runs the launcher with the requested program, forwards its reports, and exits after the last one.
 // T1. News of one program come in order: spawned, its reports, silent. That it has ended may come at any time between them.
 // T2. What was started is the starter's child, not the helper's, and outlives both. The starter ends when the runtime does: its
 //     requests end.
@@ -84,7 +84,7 @@ export function assembleStarter(architecture: Architecture, launcher: string): A
   program.jumpIfEqual32(offsetPointer(polls, 4), POLLIN, reap);
   program.call("recvfrom", [requests, request, requestBytes, MSG_WAITALL, 0, 0], { into: count });
   program.jumpIfEqual(count, 0, end);
-  // A helper that cannot be made leaves its request without an answer: the runtime ends the starter then, and begins anew.
+  // If a helper cannot be forked, its request gets no response. The runtime then restarts the starter.
   program.call("clone", [SIGCHLD, 0, 0, 0, 0], { into: pid });
   program.jumpIfEqual(pid, 0, helper);
   program.place(reap);

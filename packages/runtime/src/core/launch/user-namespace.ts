@@ -1,4 +1,4 @@
-// Users of a pod's own: its root is nobody on the node.
+// A pod's user namespace: its root user is unprivileged on the node.
 //
 // U1. Namespaces that the pod's root is to rule over (network, host name, IPC) are made together with its user namespace.
 // U2. Trees are mounted by the node's root and with shifted owners, so that files keep the owners that they have on the node's disk.
@@ -39,7 +39,7 @@ export interface OwnUsers {
   readonly uids: readonly IDMapping[];
 }
 
-/** What a user of the pod is on the node. IDs without one belong to nobody. */
+/** The host ID of a pod's user or group. Unmapped IDs belong to "nobody". */
 export function hostIDOf(mappings: readonly IDMapping[], id: number): number {
   const mapping = mappings.find(({ containerID, length }) => id >= containerID && id < containerID + length);
   return mapping === undefined ? 65_534 : mapping.hostID + id - mapping.containerID;

@@ -1,7 +1,7 @@
 // Compiles a seccomp profile (the OCI runtime specification's form) to the kernel's classic BPF.
 //
 // S1. A call of a foreign architecture, or of the x32 interface, is refused with EPERM.
-// S2. A call newer than every call the table knows answers ENOSYS, so that programs fall back to an older one.
+// S2. A call newer than the table returns ENOSYS, so that programs fall back to an older one.
 // S3. Rules are tried in order; unconditional ones of equal action are merged into ranges of numbers.
 // Source: seccomp(2), linux/filter.h; runc's libcontainer/seccomp/patchbpf for S2.
 import { type Architecture, highestSyscallNumber, syscallNumber } from "@lenj/syscalls";
@@ -178,7 +178,7 @@ function conditionalRule(rule: SeccompRule, architecture: Architecture): Instruc
 
 const failTarget = -1;
 
-/** Falls through when the comparison holds, else goes to failTarget. Arguments are 64 bit, the machine is 32 bit: high half first. */
+/** Falls through if the comparison holds, else jumps to failTarget. Arguments have 64 bits and BPF has 32, so the high half comes first. */
 function argumentCheck(argument: SeccompArgument): Instruction[] {
   const value = BigInt.asUintN(64, BigInt(argument.value));
   const high = Number(value >> 32n);

@@ -1,4 +1,4 @@
-// The vendors' files about devices, read when a container wants one.
+// Reads the CDI specs when a container requests a device.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseYAML } from "@lenj/apimachinery/yaml";

@@ -67,7 +67,7 @@ export function observeDevices(config: ContainerConfig): (DeviceNode & { permiss
 export interface LaunchSurroundings {
   /** First process of the container whose pid namespace is to be shared. */
   readonly targetPID: number | undefined;
-  /** The folder of a layer that has these mount points; undefined: the container makes them itself. */
+  /** The directory of a layer that has these mount points; undefined: the container makes them itself. */
   readonly layerWith: (points: readonly MountPoint[]) => string | undefined;
 }
 
@@ -164,7 +164,7 @@ function planNamespaces(
     join_.push({ path: `${pause}/uts`, type: CLONE_NEWUTS });
     join_.push({ path: `${pause}/net`, type: CLONE_NEWNET });
   }
-  // The container's own wish decides; the pod's is the kubelet's default for it.
+  // The container's setting takes precedence; the pod's is the kubelet's default for it.
   const pid = context?.namespaceOptions?.pid ?? pod?.pid ?? NamespaceMode.POD;
   if (pid === NamespaceMode.POD) join_.push({ path: `${pause}/pid`, type: CLONE_NEWPID });
   if (pid === NamespaceMode.TARGET) {
@@ -180,7 +180,7 @@ function observeMount(environment: Environment, mount: Mount): RequestedMount {
   if (mount.image !== undefined && mount.image.image !== "") {
     const image = environment.images.find(mount.image.image);
     if (image === undefined) throw new RuntimeError("NOT_FOUND", `failed to mount image volume: image "${mount.image.image}" not found`);
-    // Links of an image lead to places in it, and its content is nobody's to add to.
+    // An image's symlinks resolve inside the image, and nothing may be created in it.
     source = resolveInRoot(image.rootfs, mount.imageSubPath);
     if (!existsSync(source))
       throw new RuntimeError(

@@ -64,7 +64,7 @@ export class ContainerOutput {
     return () => this.#listeners.delete(listener);
   }
 
-  /** After the log file was renamed: goes on in a new one. Throws the file system's error. */
+  /** Reopens the log file after it was rotated. Throws the file system's error. */
   reopenLog(): void {
     this.#log?.reopen();
   }
@@ -82,7 +82,7 @@ export class ContainerOutput {
     try {
       answers = openSync(answersPipe, constants.O_WRONLY | constants.O_NONBLOCK);
     } catch (error) {
-      // Nobody waits for answers: the shim is gone, and with it everything it had.
+      // Nothing reads acknowledgements any more: the shim has exited, and its buffered output is lost.
       logger.debug("The container's output has ended", { error });
       return;
     }
@@ -114,7 +114,7 @@ export class ContainerOutput {
     journal.close();
   }
 
-  // No await between journal, log and answer: O1.
+  // O1: there is no await between the journal, the log and the acknowledgement.
   #onFrame({ sequence, stream, bytes }: OutputFrame, journal: OutputJournal, last: JournalEntry | undefined): void {
     if (sequence === this.#lastSequence && last !== undefined) return this.#finish(bytes, last);
     this.#lastSequence = sequence;
@@ -179,7 +179,7 @@ export class ContainerOutput {
   }
 
   #onLogError(error: unknown): void {
-    // A full disk must not stop the container: its output is dropped until there is room again.
+    // A full disk must not stop the container: its output is dropped until there is space again.
     this.#options.logger.warn("Writing container log failed", { logPath: this.#options.logPath, error });
   }
 

@@ -1,8 +1,8 @@
-// Containers: their records, processes, output and ends.
+// Containers: their records, processes, output and exits.
 //
 // Owns:  container records, shims of containers, output of running ones.
 // Not:   the sandbox they are in (sandboxes.ts), images (images/).
-// K1. A record says running before the caller hears of it, and exited only after the output was read to its end.
+// K1. A record is running before the start call returns, and exited only after all output has been read.
 // K2. Operations on one container run one after another (lock); an exit is noted whenever it comes.
 // K3. Whatever a killed runtime left half-done is finished by recover(): a started shim is taken over, an exit file counted.
 
@@ -268,7 +268,7 @@ export class Containers {
     if (isGone && this.records.has(record.id)) this.#cleaned.add(record.id);
   }
 
-  /** Stop signal, up to `timeoutMs` of grace, SIGKILL. Idempotent; NOT_FOUND is for the caller to tell. */
+  /** Sends the stop signal, waits up to `timeoutMs`, then sends SIGKILL. Idempotent; the caller reports NOT_FOUND. */
   async stop(id: string, timeoutMs: number): Promise<void> {
     const record = this.get(id);
     const running = this.#running.get(record.id);

@@ -43,7 +43,7 @@ export class LogFile {
     }
   }
 
-  /** After the file was renamed: goes on in a new one. Throws the file system's error. */
+  /** Reopens the file after it was rotated. Throws the file system's error. */
   reopen(): void {
     const next = open(this.path);
     closeSync(this.#descriptor);

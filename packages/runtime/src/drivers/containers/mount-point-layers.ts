@@ -1,7 +1,7 @@
 // Layers below an image that hold nothing but empty places to mount on. Containers with the same mounts share one; else each would make a
-// dozen files in its writable layer, and copy their folders there.
+// dozen files in its writable layer, and copy their directories there.
 //
-// Owns:  one folder a layer, named after its content.
+// Owns:  one directory a layer, named after its content.
 // P1. A layer only saves work: a container's program makes what it does not find, and what the image has hides the layer's.
 // P2. A layer appears whole, and stays while a container's record names it.
 import { createHash } from "node:crypto";

@@ -1,6 +1,6 @@
-// What a runtime was about to append to a container's log, so that one that is killed over it is followed by one that ends the work.
+// A journal of the pending append to a container's log, so that the next runtime can complete it after a crash.
 //
-// J1. An entry is written before the log is touched, and the shim is answered after that: each piece of output is in the log once.
+// J1. The order is journal, log, acknowledgement to the shim, so each piece of output is logged exactly once.
 // J2. Entries take turns in two places of the file; one that was cut short lacks its last word and the entry before it counts.
 import { closeSync, constants, fstatSync, openSync, readSync, writeSync } from "node:fs";
 import type { LogStream } from "../../core/log-format.js";
@@ -17,7 +17,7 @@ export interface JournalEntry {
   readonly heldAfter: Readonly<Record<LogStream, Uint8Array>>;
 }
 
-/** Room for an entry: three times a line (log-format.ts) and some. */
+/** Size of an entry: a little more than three log lines (log-format.ts). */
 const placeBytes = 64 * 1024;
 const wordBytes = 8;
 

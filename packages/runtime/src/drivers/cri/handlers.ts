@@ -1,10 +1,10 @@
-// How a CRI handler answers: plain functions in, errors translated at this one place.
+// Adapts plain functions to CRI handlers, and translates their errors to gRPC statuses.
 import { type handleUnaryCall, status } from "@grpc/grpc-js";
 import type { Logger } from "@lenj/base";
 import type { RpcCall, RpcStatus, UnaryHandler } from "@lenj/grpc";
 import { isRuntimeError, type RuntimeErrorCode } from "../../core/errors.js";
 
-/** The methods of a generated service but `Other`, which do not answer once, with what they take and give. */
+/** The unary handlers of a generated service, except for the methods in `Other`. */
 export type UnaryHandlers<Service, Other = never> = {
   readonly [Name in keyof Service as string extends Name ? never : Exclude<Name, Other>]: Service[Name] extends handleUnaryCall<
     infer Request,

@@ -1,4 +1,4 @@
-// Records in the words of the Container Runtime Interface.
+// Converts records to CRI messages.
 import {
   type Container,
   ContainerState,

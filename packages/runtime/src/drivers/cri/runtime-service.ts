@@ -29,7 +29,7 @@ import { Stats } from "./stats.js";
 
 export const runtimeName = "lenj";
 export const runtimeVersion = "0.1.0";
-/** What one stream of ExecSync may answer. Upstream: containerd's defaultDrainExecIOTimeout sibling, 16 MiB. */
+/** The most output that ExecSync returns per stream: 16 MiB, as in containerd. */
 const execOutputBytesMax = 16 * 1024 * 1024;
 const eventBacklogMax = 1_000;
 const eventTypes = {
@@ -39,7 +39,7 @@ const eventTypes = {
   deleted: ContainerEventType.CONTAINER_DELETED_EVENT,
 } as const;
 
-/** Methods that answer once, and the stream of events. Lists and events are of records, which the server encodes. */
+/** The unary methods and the event stream. Lists and events carry records, which the server encodes. */
 type RuntimeHandlers = UnaryHandlers<RuntimeServiceServer, "getContainerEvents" | "listPodSandbox" | "listContainers"> & {
   readonly listPodSandbox: UnaryHandler<ListPodSandboxRequest, SandboxRecord[]>;
   readonly listContainers: UnaryHandler<ListContainersRequest, ContainerRecord[]>;

@@ -1,6 +1,6 @@
 // The CRI's gRPC server on its unix socket.
 //
-// C1. The socket belongs to whoever listens: one that a killed process left is replaced, one that answers is not.
+// C1. A stale socket left by a killed process is replaced; one that accepts connections is not.
 import { chmodSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
@@ -14,7 +14,7 @@ import { statusOf } from "./handlers.js";
 import { createImageService } from "./image-service.js";
 import { createRuntimeService } from "./runtime-service.js";
 
-/** ExecSync may answer two streams of 16 MiB. */
+/** An ExecSync response can contain two streams of 16 MiB. */
 const messageBytesMax = 64 * 1024 * 1024;
 const drainMsMax = 2_000;
 
@@ -25,7 +25,7 @@ const runtimeService = {
   listContainers: { ...RuntimeServiceService.listContainers, responseSerialize: encodeContainerList },
 };
 
-/** Serves on `path`; resolves with the function that stops. Rejects when another runtime answers there. */
+/** Serves on `path` and resolves with the function that stops the server. Rejects if another runtime listens there. */
 export async function serveCRI(path: string, runtime: Runtime, streaming: StreamingServer): Promise<() => Promise<void>> {
   mkdirSync(dirname(path), { recursive: true });
   if (existsSync(path)) {

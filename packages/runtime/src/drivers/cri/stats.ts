@@ -90,7 +90,7 @@ function walk(directory: string): { usedBytes: number; usedInodes: number } {
       } else if (entry.isFile()) usedBytes += (statSync(path, { throwIfNoEntry: false })?.blocks ?? 0) * 512;
     }
   } catch {
-    // The container changes it or went away: what was counted is the answer.
+    // The container changed the tree or was removed. Return what has been counted.
   }
   return { usedBytes, usedInodes };
 }

@@ -67,7 +67,7 @@ export class Cgroups {
     );
   }
 
-  /** Of processor and memory. */
+  /** Whether CPU and memory can be limited. */
   get hasLimits(): boolean {
     return this.#controllers.includes("cpu") && this.#controllers.includes("memory");
   }
@@ -98,7 +98,7 @@ export class Cgroups {
     }
   }
 
-  /** Files by which a process of one thread enters the group. By `tasks` it does so without halting every fork of the machine. */
+  /** The files that move a single-threaded process into the cgroup. Using `tasks` avoids a lock that blocks every fork on the host. */
   procsFiles(path: string): string[] {
     const file = `${fromRoot(path)}/${this.kind === "v1" ? "tasks" : "cgroup.procs"}`;
     return this.#hierarchies.map((hierarchy) => hierarchy.mountPoint + file);

@@ -10,10 +10,10 @@ import { type DeviceRule, planDeviceRules } from "../../core/cgroup-files.js";
 import { emitJoinCgroups } from "../../core/launch/container-program.js";
 import { emitDeviceFilter } from "../../core/launch/device-filter.js";
 
-// Devices need no controller: the empty hierarchy of a machine with both versions will do.
+// Devices need no controller: the empty hierarchy of a host with both versions will do.
 const unified = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/self/mounts", "utf8"))?.[1];
 
-/** What a script prints in a group with these rules, in a folder with the files of devices that no driver has. */
+/** What a script prints in a group with these rules, in a directory with the files of devices that no driver has. */
 async function outputUnder(rules: readonly DeviceRule[], script: string): Promise<string> {
   const folder = mkdtempSync(`${tmpdir()}/lenj-devices-`);
   const directory = `${unified}/${basename(folder)}`;

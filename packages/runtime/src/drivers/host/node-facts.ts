@@ -1,4 +1,4 @@
-// What this machine and this process's rights allow, read once at start.
+// What this host and this process's privileges allow, read once at startup.
 import { readFileSync } from "node:fs";
 import { release } from "node:os";
 import type { Architecture } from "@lenj/syscalls";

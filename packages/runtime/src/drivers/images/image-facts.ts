@@ -17,7 +17,7 @@ export function accountsOf({ config, rootfs }: StoredImage): AccountFiles {
   return files;
 }
 
-/** The folder that has to be there for a mount whose path leads through a link of the image; undefined: there is no link. */
+/** The directory that has to be there for a mount whose path leads through a link of the image; undefined: there is no link. */
 export function linkedFolder(
   image: StoredImage,
   mount: { readonly containerPath: string; readonly isDirectory?: boolean },

@@ -1,4 +1,4 @@
-// A proxy and an authority of the machine's own, as in a company's network: the registry's name is known to the proxy alone.
+// A proxy and an authority of the host's own, as in a company's network: the registry's name is known to the proxy alone.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, request, type Server } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
@@ -58,7 +58,7 @@ describeNeeding(["openssl"], "registries behind a proxy", () => {
       try {
         const url = registry.url.replace("127.0.0.1", "registry.test");
         expect((await fetch(`${url}/v2/a/manifests/b`, { dispatcher: connections.dispatcher })).status).toBe(404);
-        // What is on the machine itself is not the proxy's to reach.
+        // What is on the host itself is not the proxy's to reach.
         expect((await fetch(`${registry.url}/v2/a/manifests/c`, { dispatcher: connections.dispatcher })).status).toBe(404);
         expect(registry.requests).toEqual(["GET /v2/a/manifests/b", "GET /v2/a/manifests/c"]);
         expect(seen).toEqual([scheme === "https" ? "CONNECT registry.test" : "GET http://registry.test/v2/a/manifests/b"]);

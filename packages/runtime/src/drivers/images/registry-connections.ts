@@ -1,4 +1,4 @@
-// How registries are reached: by way of the machine's proxies, trusting the certificate authorities that the machine trusts.
+// Connections to registries, using the host's proxy settings and CA certificates.
 //
 // Source: Go's net/http ProxyFromEnvironment and crypto/x509, whose rules operators know from docker and containerd.
 import { lookup } from "node:dns";
@@ -19,7 +19,7 @@ const certificateFiles = [
   "/etc/ssl/cert.pem",
 ];
 
-/** The authorities that the machine trusts, PEM; those that come with Node.js where it names none. */
+/** The host's CA certificates as PEM, or those of Node.js if the host has none. */
 export function systemAuthorities(environment: Environment = process.env): readonly string[] {
   const named = environment["SSL_CERT_FILE"];
   const file = named === undefined || named === "" ? certificateFiles.find((path) => existsSync(path)) : named;
@@ -92,7 +92,7 @@ export class RegistryConnections {
   readonly #plain = new Agent({ connect: { lookup: lookupHost } });
   /** By the proxy that they go through; "" for none. */
   readonly #agents = new Map<string, Dispatcher>();
-  /** Chooses the way anew for each request: a redirect may lead to where another one counts. */
+  /** Selects the proxy for each request, because a redirect may lead to a host with another one. */
   readonly dispatcher: Dispatcher;
 
   constructor(
@@ -119,7 +119,7 @@ export class RegistryConnections {
   #agent(proxy: string): Dispatcher {
     const known = this.#agents.get(proxy);
     if (known !== undefined) return known;
-    // Only now: reading the machine's authorities takes a sixth of a second, and a lab's mirror needs none.
+    // Loaded lazily: reading the host's CAs takes a sixth of a second, and a lab's mirror needs none.
     const { authority, environment } = this;
     const { client, isInsecure = false } = this.tls;
     const secureContext = createSecureContext({

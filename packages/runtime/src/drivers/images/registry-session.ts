@@ -137,7 +137,7 @@ export class RegistrySession {
         bodyTimeout: silenceMsMax,
         headers: { "user-agent": "lenj/0.1", ...headers },
       });
-      // Whoever reads the body sees its errors. One that is never read must not crash the process.
+      // A reader of the body sees its errors. An unread body must not crash the process.
       response.body.on("error", () => {});
       return response;
     } catch (error) {

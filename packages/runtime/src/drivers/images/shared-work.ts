@@ -8,7 +8,7 @@ const touchMs = 500;
 const silentMsMax = 3_000;
 const lookMs = 20;
 
-/** `file` is there while somebody works, and changes its time as long as that goes on. */
+/** `file` exists while a process does the work, and that process keeps updating its modification time. */
 export async function shareWork(
   file: string,
   { isDone, work, signal }: { readonly isDone: () => boolean; readonly work: () => Promise<void>; readonly signal: AbortSignal },
@@ -44,7 +44,7 @@ async function keepTouched(file: string, work: () => Promise<void>): Promise<voi
     try {
       utimesSync(file, new Date(), new Date());
     } catch {
-      // Somebody took over.
+      // Another process took over.
     }
   }, touchMs);
   try {

@@ -1,4 +1,4 @@
-// The launcher's machine code for arm64, on whatever machine this is: by QEMU's user mode (Debian package qemu-user).
+// The launcher's machine code for arm64, on whatever host this is: by QEMU's user mode (Debian package qemu-user).
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

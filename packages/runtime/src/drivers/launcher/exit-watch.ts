@@ -1,7 +1,7 @@
-// Notices ends: a shim writes a file named after its container or sandbox into one directory.
+// Detects exits: each shim writes a file named after its container or sandbox into one directory.
 //
-// W1. Every exit file is reported once, also one that was written while nobody watched.
-// W2. A shim that died without writing its file is reported as lost. Those whose end the starter does not tell are found by a sweep.
+// W1. Every exit file is reported once, including those written while no runtime was watching.
+// W2. A shim that died without writing its file is reported as lost. A sweep finds those whose exit the starter does not report.
 import { existsSync, type FSWatcher, mkdirSync, readdirSync, readFileSync, watch } from "node:fs";
 import { exitFileBytes } from "../../core/launch/container-program.js";
 import { exitCodeOf } from "../../core/launch/reports.js";
@@ -14,7 +14,7 @@ export interface ObservedExit {
 
 export interface WatchedShim {
   readonly shimPID: number;
-  /** Resolves when it has ended; with false when nobody will tell any more. Undefined: an earlier runtime started it. */
+  /** Resolves when the shim has exited, or with false if that can no longer be observed. Undefined: an earlier runtime started it. */
   readonly ended?: Promise<boolean>;
 }
 

@@ -21,7 +21,7 @@ export interface StartedShim {
   /** The process the shim waits for. */
   readonly pid: number;
   readonly shimPID: number;
-  /** Resolves when the shim itself has ended; with false when nobody will tell any more. */
+  /** Resolves when the shim has exited, or with false if that can no longer be observed. */
   readonly ended: Promise<boolean>;
 }
 
@@ -82,7 +82,7 @@ export class Launcher {
     const { pid: shimPID, reports, ended } = await this.#start(program);
     const failure = reports.find((report) => report.kind === "failed");
     if (failure !== undefined) {
-      // It would wait for somebody to take the output that there is none of.
+      // Otherwise it would wait forever for a reader of its output.
       endProcess(shimPID);
       await ended;
       throw new LaunchError(program.describe(failure.recordAddress), failure.errno);

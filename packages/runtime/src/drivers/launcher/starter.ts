@@ -1,6 +1,6 @@
-// The runtime's side of the starter (core/launch/starter-program.ts): asks for programs, hears what becomes of them.
+// The runtime's client of the starter (core/launch/starter-program.ts): requests programs and receives their reports.
 //
-// Owns:  the starter's process, made when the first program is wanted, and again should it have been killed.
+// Owns:  the starter process, which is spawned for the first program and respawned if it was killed.
 import { type ChildProcess, spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
 import { RuntimeError } from "../../core/errors.js";
@@ -11,7 +11,7 @@ import { decodeNews, encodeRequest, type News, newsBytes } from "../../core/laun
 export interface StartedProgram {
   readonly pid: number;
   readonly reports: readonly Report[];
-  /** Resolves when its process has ended; with false when the starter was killed before, and nobody knows. */
+  /** Resolves when the process has exited, or with false if the starter was killed first. */
   readonly ended: Promise<boolean>;
 }
 
@@ -47,7 +47,7 @@ export class Starter {
     });
   }
 
-  /** Ends the starter, which keeps this process alive. What was started goes on. */
+  /** Stops the starter, which keeps this process alive. Started programs keep running. */
   close(): void {
     (this.#process?.stdio[4] as Writable | undefined)?.end();
   }
@@ -65,7 +65,7 @@ export class Starter {
       held = held.length === 0 ? chunk : Buffer.concat([held, chunk]);
       for (; held.length >= newsBytes; held = held.subarray(newsBytes)) this.#onNews(decodeNews(held.subarray(0, newsBytes)));
     });
-    // Its end says what is to be said.
+    // The exit handler reports the failure.
     for (const stream of [news, starter.stdio[4] as Writable]) stream.on("error", () => {});
     const onGone = (why: string): void => {
       if (this.#process === starter) this.#process = undefined;

@@ -1,6 +1,6 @@
-// Calls the plugins of a network that somebody else configured.
+// Invokes the CNI plugins of an external network configuration.
 //
-// N1. What ADD was told is told again to CHECK and DEL, whatever the configuration says by then.
+// N1. CHECK and DEL get the same input as ADD, even if the configuration has changed.
 // Source: containernetworking/cni SPEC.md (1.1.0), libcni.
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";

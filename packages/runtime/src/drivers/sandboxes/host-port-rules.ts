@@ -26,7 +26,7 @@ export class HostPortRules {
     return turn;
   }
 
-  /** As sync(), for callers that have nobody to tell: the next change repairs it. */
+  /** Like sync(), but only logs a failure. The next change repairs it. */
   async trySync(): Promise<void> {
     await this.sync().catch((error: unknown) => this.logger.warn("Cannot update host ports", { error }));
   }

@@ -49,7 +49,7 @@ export class Sandboxes {
   readonly #hostPorts: HostPortRules;
   #addresses: AddressPool | undefined;
   #ipv6: IPRange | undefined;
-  /** Of the node's pods, as plugins are told them. */
+  /** The node's pod CIDRs, as passed to CNI plugins. */
   podRanges: readonly string[] = [];
 
   constructor(
@@ -186,7 +186,7 @@ export class Sandboxes {
     return { sandboxID: id, config, namespace: existsSync(pin) ? pin : "" };
   }
 
-  /** A pod whose network was damaged while no runtime ran is no longer ready, so that the kubelet makes it anew. */
+  /** A pod whose network was damaged while no runtime ran becomes not ready, so that the kubelet recreates it. */
   async #check(id: string, cni: CNIRecord): Promise<void> {
     const { logger, cni: plugins } = this.environment;
     try {

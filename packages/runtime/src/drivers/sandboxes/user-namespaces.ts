@@ -1,4 +1,4 @@
-// User namespaces of pods: who wants one, and the process that makes it.
+// User namespaces of pods: which pods need one, and the process that creates it.
 import { writeFileSync } from "node:fs";
 import { NamespaceMode, type PodSandboxConfig, type IDMapping as WireMapping } from "@lenj/proto/cri";
 import { RuntimeError } from "../../core/errors.js";
@@ -31,7 +31,7 @@ export interface NamespaceHolder {
   end(): void;
 }
 
-/** Makes the pod's user namespace with `types` (CLONE_NEW…) in it. They last as long as the holder, or whoever joined them. */
+/** Creates the pod's user namespace, and the namespaces `types` (CLONE_NEW…) in it. They last while the holder or any process that joined them runs. */
 export async function holdNamespaces(
   { launcher, rights }: Pick<Environment, "launcher" | "rights">,
   config: PodSandboxConfig,

@@ -1,4 +1,4 @@
-// Where the runtime keeps what. `root` survives a reboot of the node, `state` must not.
+// The runtime's files on disk. `root` survives a reboot of the node; `state` must not.
 
 export interface Layout {
   readonly root: string;

@@ -13,7 +13,7 @@ import { LaunchError } from "../launcher/launcher.js";
 import type { Runtime } from "../runtime.js";
 import { pipe } from "../state/layout.js";
 
-/** A client whose input has ended, where the container's stays open, is let go as containerd does; but it hears an answer that comes so soon. */
+/** As in containerd, a client is detached when its input ends while the container's stays open. It still gets output for this long. */
 const lastAnswerMs = 1_000;
 
 /** The process dies when its client goes away. */
@@ -113,7 +113,7 @@ export async function serveAttach(runtime: Runtime, request: AttachRequest, clie
   );
 }
 
-/** A listener that stays behind by more than this is told so and let go rather than stopping the container. */
+/** A client that falls further behind than this gets an error and is detached, so that it cannot block the container. */
 const attachedBacklogBytesMax = 8 * 1024 * 1024;
 
 function openInput(path: string): Socket {
@@ -122,14 +122,14 @@ function openInput(path: string): Socket {
   return socket;
 }
 
-/** How long a port may go on after its client has gone. */
+/** How long a forwarded connection may continue after its client has disconnected. */
 const abandonedMs = 10_000;
 
-/** Joins a client's connection to a port on the pod's loopback. Rejects in upstream's words when the port does not answer. */
+/** Connects a client to a port on the pod's loopback. Rejects with upstream's message if the connection fails. */
 export async function forwardPort(runtime: Runtime, sandbox: SandboxRecord, port: number, client: Substream): Promise<void> {
   const connection = runtime.forward(sandbox, port);
   let timer: NodeJS.Timeout | undefined;
-  // What the client had said still reaches the port; nobody hears the answer.
+  // Data that the client already sent still reaches the port; the response is discarded.
   const abandon = (): void => void (timer ??= setTimeout(() => connection.kill(), abandonedMs));
   client.once("cut", abandon);
   if (client.isCut) abandon();

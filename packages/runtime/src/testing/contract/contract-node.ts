@@ -47,7 +47,7 @@ export class ContractNode {
   untilReady(): Promise<unknown> {
     return eventually("a ready runtime", async () => {
       const answer = await call(this.client.runtime, this.client.runtime.status, { verbose: false }).catch(() => undefined);
-      // As a kubelet has it: other conditions tell of limits, and keep no pod away.
+      // As in the kubelet, other conditions only report limitations and do not block pods.
       const holds = (wanted: string): boolean => answer?.status?.conditions.some(({ type, status }) => type === wanted && status) === true;
       return holds("RuntimeReady") && holds("NetworkReady");
     });

@@ -2,7 +2,7 @@
 import { connect, type Socket } from "node:net";
 import { type Answer, type Call, decodeAnswer, encodeCall } from "./message.js";
 
-/** Makes `calls` in order, and tells of all that comes. Errors and the end are the socket's, which is the caller's to destroy. */
+/** Sends `calls` in order and reports every incoming message. The caller handles the socket's errors and destroys it. */
 export function connectBus(path: string, calls: readonly Call[], onMessage: (message: Answer) => void): Socket {
   const socket = connect(path);
   let received = Buffer.alloc(0);
@@ -10,7 +10,7 @@ export function connectBus(path: string, calls: readonly Call[], onMessage: (mes
   socket.on("data", (chunk: Buffer) => {
     received = Buffer.concat([received, chunk]);
     if (!isGreeted) {
-      // A line of text says that we may talk. What comes in one piece with our greeting is never looked at.
+      // One line of text completes authentication. Data that arrives in the same chunk is ignored.
       const greetingEnd = received.indexOf("\r\n");
       if (greetingEnd === -1) return;
       isGreeted = true;

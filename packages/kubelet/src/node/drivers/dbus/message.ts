@@ -32,7 +32,7 @@ export interface Answer {
   /** Bytes of it; more may follow. */
   readonly length: number;
   readonly isError: boolean;
-  /** Signals answer nothing. */
+  /** False for signals. */
   readonly isAnswer: boolean;
   /** Header and body as text, for names and messages in it. */
   readonly text: string;

@@ -3,7 +3,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { parseAmount } from "../../../cgroups/core/amount.js";
 import { KubeletCoreError } from "../errors.js";
 
-/** What the downward API may tell besides the pod object itself. */
+/** What the downward API exposes besides the Pod object. */
 export interface DownwardFacts {
   readonly pod: corev1.Pod;
   readonly podIPs: readonly string[];

@@ -24,7 +24,7 @@ function truncate(name: string): string {
   return name.slice(0, maxHostnameCharacters).replace(/[-.]+$/, "");
 }
 
-/** What gethostname() answers in the pod: its FQDN with setHostnameAsFQDN. */
+/** What gethostname() returns in the pod: its FQDN with setHostnameAsFQDN. */
 export function kernelHostname(pod: corev1.Pod, clusterDomain: string): string {
   const { hostname, domain } = podHostname(pod, clusterDomain);
   return pod.spec?.setHostnameAsFQDN === true && domain !== "" ? `${hostname}.${domain}` : hostname;

@@ -6,7 +6,7 @@ import { podName, podNamespace, podUID } from "../../../pods/core/identity.js";
 export interface CSISource {
   readonly driver: string;
   readonly volumeHandle: string;
-  /** Names its folders: the persistent volume's name, or the pod's for a volume of its own. */
+  /** Names its directories: the persistent volume's name, or the pod's for a volume of its own. */
   readonly specName: string;
   readonly fsType: string;
   readonly attributes: Readonly<Record<string, string>>;
@@ -21,7 +21,7 @@ export interface CSISource {
     readonly publish?: corev1.SecretReference | undefined;
     readonly expand?: corev1.SecretReference | undefined;
   };
-  /** What the volume offers, in bytes as text; undefined: nobody said. */
+  /** The volume's capacity in bytes, as a string; undefined if unknown. */
   readonly capacity: string | undefined;
 }
 
@@ -74,7 +74,7 @@ export function lifecycleProblem(source: CSISource, driver: storagev1.CSIDriver 
   return modes.includes(mode) ? undefined : `${refused} (only supports ${JSON.stringify(modes)})`;
 }
 
-/** What the driver is told of the volume; of the pod only where it wants that. */
+/** The volume context for the driver. It includes pod information only if the driver asks for that. */
 export function volumeContext(source: CSISource, driver: storagev1.CSIDriver | undefined, pod: corev1.Pod): Record<string, string> {
   if (driver?.spec?.podInfoOnMount !== true) return { ...source.attributes };
   return {
@@ -91,7 +91,7 @@ export function volumeContext(source: CSISource, driver: storagev1.CSIDriver | u
 const accessModes: Readonly<Record<string, number>> = { ReadWriteOnce: 1, ReadOnlyMany: 3, ReadWriteMany: 5, ReadWriteOncePod: 1 };
 const finerAccessModes: Readonly<Record<string, number>> = { ...accessModes, ReadWriteOnce: 7, ReadWriteOncePod: 6 };
 
-/** `isFine`: the driver tells several writers of one node from a single one. */
+/** `isFine`: the driver distinguishes single-writer from multi-writer access on one node. */
 export function accessModeNumber({ accessModes: modes }: CSISource, isFine: boolean): number {
   return (isFine ? finerAccessModes : accessModes)[modes[0] ?? "ReadWriteOnce"] ?? 0;
 }

@@ -1,6 +1,6 @@
 // Writes a set of files so that readers see either all of the old or all of the new ones.
 //
-// A1. User-visible names are symlinks to ..data/<name>; ..data is a symlink to one timestamped folder.
+// A1. User-visible names are symlinks to ..data/<name>; ..data is a symlink to one timestamped directory.
 // A2. The switch is one rename of ..data; a crash before it leaves the old set, after it the new one, and the next
 //     write removes what is left over.
 // A3. Nothing is written when the content is what is there already.
@@ -28,7 +28,7 @@ import { dirname, join } from "node:path";
 import { removeFile, removeTree } from "@lenj/component-base";
 import type { Payload, PayloadFile } from "../../core/payload.js";
 
-/** The link that names the folder whose content is shown. */
+/** The link that names the directory whose content is shown. */
 const dataLink = "..data";
 
 export interface Ownership {
@@ -36,7 +36,7 @@ export interface Ownership {
   readonly gid?: number | undefined;
 }
 
-/** The name of the folder whose content is shown; undefined before the first write. */
+/** The name of the directory whose content is shown; undefined before the first write. */
 export function shownIn(folder: string): string | undefined {
   const link = join(folder, dataLink);
   return lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(link) : undefined;
@@ -96,7 +96,7 @@ function updateVisibleLinks(folder: string, payload: Payload): void {
     const link = join(folder, name);
     const status = lstatSync(link, { throwIfNoEntry: false });
     if (status?.isSymbolicLink() === true) continue;
-    // A sub-path that was mounted before its key existed left a folder, which is empty: volumes like these are read-only.
+    // A sub-path that was mounted before its key existed left a directory, which is empty: volumes like these are read-only.
     if (status?.isDirectory() === true) rmdirSync(link);
     symlinkSync(join(dataLink, name), link);
   }

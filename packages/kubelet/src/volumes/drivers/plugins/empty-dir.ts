@@ -1,4 +1,4 @@
-// Folders that live as long as their pod, on disk or in memory.
+// Directories that live as long as their pod, on disk or in memory.
 import { chmod, chown, mkdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { wholeUnits } from "../../../cgroups/core/amount.js";
@@ -20,7 +20,7 @@ export const emptyDirPlugin: VolumePlugin = {
       await mountTmpfs(folder, plan);
       return { path: folder };
     }
-    // It appears with its owner and mode or not at all: a folder that is there is never touched again.
+    // It appears with its owner and mode or not at all: a directory that is there is never touched again.
     const draft = join(dirname(folder), "..", "..", `new-${basename(folder)}`);
     await rm(draft, { recursive: true, force: true });
     await mkdir(draft);

@@ -1,4 +1,4 @@
-// Files and folders of the node itself.
+// Files and directories of the node itself.
 import type { Stats } from "node:fs";
 import { mkdir, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
