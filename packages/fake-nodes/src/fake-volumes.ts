@@ -13,20 +13,20 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { GeneratedSecrets } from "./generated-secrets.js";
 
 /** Every pod mounts this ConfigMap and nothing reads it here, so it is not fetched. */
-const rootAuthority = "kube-root-ca.crt";
+const rootCA = "kube-root-ca.crt";
 
 export function fakeVolumePlace(objects: APIObjects, generatedSecrets?: GeneratedSecrets): VolumePlace {
-  const folders = new Set<string>();
+  const directories = new Set<string>();
   const empty: VolumePlugin = {
     find: () => Promise.resolve(undefined),
-    setUp: ({ folder }) => Promise.resolve({ path: folder }),
+    setUp: ({ directory }) => Promise.resolve({ path: directory }),
   };
-  const sources = { objects: withRootAuthority(objects), tokens: { token: () => Promise.resolve("") } };
+  const sources = { objects: withRootCA(objects), tokens: { token: () => Promise.resolve("") } };
   const content: VolumePlugin = {
     ...empty,
     async setUp(request) {
       volumePayload(request.volume, await payloadSources(sources, request));
-      return { path: request.folder, isReadOnly: true };
+      return { path: request.directory, isReadOnly: true };
     },
   };
   return {
@@ -38,7 +38,7 @@ export function fakeVolumePlace(objects: APIObjects, generatedSecrets?: Generate
         ...content,
         setUp: (request) =>
           generatedSecrets?.has(request.facts.pod.metadata?.namespace, request.volume.secret?.secretName) === true
-            ? Promise.resolve({ path: request.folder, isReadOnly: true })
+            ? Promise.resolve({ path: request.directory, isReadOnly: true })
             : content.setUp(request),
       },
       "downward-api": content,
@@ -46,30 +46,30 @@ export function fakeVolumePlace(objects: APIObjects, generatedSecrets?: Generate
       csi: empty,
       claim: claimPlugin({ objects, preparePath: () => Promise.resolve(true) }),
     },
-    folderOf: (uid) => `/var/lib/kubelet/pods/${uid}/volumes`,
+    directoryOf: (uid) => `/var/lib/kubelet/pods/${uid}/volumes`,
     makeParent: (path) => {
-      folders.add(path.split("/")[5] ?? "");
+      directories.add(path.split("/")[5] ?? "");
       return Promise.resolve();
     },
     remove: (uid) => {
-      folders.delete(uid);
+      directories.delete(uid);
       return Promise.resolve();
     },
-    present: () => Promise.resolve([...folders]),
+    present: () => Promise.resolve([...directories]),
     mountSubPath: ({ path, subPath }) => Promise.resolve(`${path}/${subPath}`),
     readFile: () => Promise.resolve(undefined),
   };
 }
 
-function withRootAuthority(objects: APIObjects): APIObjects {
-  const authority: corev1.ConfigMap = { metadata: { name: rootAuthority }, data: { "ca.crt": "" } };
+function withRootCA(objects: APIObjects): APIObjects {
+  const authority: corev1.ConfigMap = { metadata: { name: rootCA }, data: { "ca.crt": "" } };
   return {
     get: (...asked) => objects.get(...asked),
     async getAll<T extends KubeObject>(...[gvr, namespace, names, signal]: Parameters<APIObjects["getAll"]>): Promise<Map<string, T>> {
       const wanted = [...names];
-      const others = wanted.filter((name) => name !== rootAuthority || gvr.resource !== "configmaps");
+      const others = wanted.filter((name) => name !== rootCA || gvr.resource !== "configmaps");
       const found = others.length === 0 ? new Map<string, T>() : await objects.getAll<T>(gvr, namespace, others, signal);
-      if (others.length < wanted.length) found.set(rootAuthority, authority as unknown as T);
+      if (others.length < wanted.length) found.set(rootCA, authority as unknown as T);
       return found;
     },
   };

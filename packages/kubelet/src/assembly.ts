@@ -90,7 +90,7 @@ const tidyAfterMs = 2_000;
 /** How long static pods wait for the status in their mirror pods. It must be short: the api-server may itself be a static pod. */
 const mirrorsAwaitedMs = 2_000;
 /** How long a node that shuts down waits for its last pod statuses to reach the api-server. */
-const lastWordsMs = 5_000;
+const finalStatusMs = 5_000;
 
 export class Kubelet {
   readonly #tasks = new TaskGroup();
@@ -218,7 +218,7 @@ export class Kubelet {
       diskPressure: this.#pressure.has("DiskPressure"),
       pidPressure: this.#pressure.has("PIDPressure"),
       isShuttingDown: this.#shutdown.hasBegun,
-      giveProcessors: ports.cpus && ((pod, others) => ports.cpus?.admit(pod, others, this.workers.unmet())),
+      assignCPUs: ports.cpus && ((pod, others) => ports.cpus?.admit(pod, others, this.workers.unmet())),
       giveMemory: ports.memory && ((pod, others) => ports.memory?.admit(pod, others, this.workers.unmet())),
       allowedUnsafeSysctls: config.allowedUnsafeSysctls,
       hasAppArmor: ports.hasAppArmor,
@@ -256,7 +256,7 @@ export class Kubelet {
     await this.#shutdown.begin();
     // What became of the pods is the last word of this node.
     const { clock } = this.ports;
-    await Promise.race([this.#reporter.settled(), delay(clock, lastWordsMs)]);
+    await Promise.race([this.#reporter.settled(), delay(clock, finalStatusMs)]);
   }
 
   /** The pods this node is to run, with the newest status known here. */

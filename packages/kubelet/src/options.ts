@@ -115,7 +115,7 @@ export function validateOptions(options: KubeletOptions): string[] {
   }
   if (options.maxPods < 0) problems.push("--max-pods must not be negative");
   problems.push(...intervalProblems(options), ...amountProblems(options), ...evictionProblems(options), ...shutdownProblems(options));
-  problems.push(...processorProblems(options), ...memoryProblems(options));
+  problems.push(...cpuProblems(options), ...memoryProblems(options));
   if ((options.imageCredentialProviderConfig === "") !== (options.imageCredentialProviderBinDir === ""))
     problems.push("--image-credential-provider-config and --image-credential-provider-bin-dir must both be set");
   if (options.preloadedImagesUrl !== "" && !(options.preloadedImagesUrl.startsWith("http://") && URL.canParse(options.preloadedImagesUrl)))
@@ -147,7 +147,7 @@ function intervalProblems(options: KubeletOptions): string[] {
   return Object.entries(intervals).flatMap(([flag, value]) => (value > 0 ? [] : [`--${flag} must be greater than 0`]));
 }
 
-function processorProblems(options: KubeletOptions): string[] {
+function cpuProblems(options: KubeletOptions): string[] {
   const { cpuManagerPolicy: policy, reservedCpus, kubeReserved, systemReserved } = options;
   if (policy !== "none" && policy !== "static") return [`--cpu-manager-policy: unknown policy: ${JSON.stringify(policy)}`];
   if (reservedCpus !== "" && !/^\d+(-\d+)?(,\d+(-\d+)?)*$/.test(reservedCpus))

@@ -8,7 +8,7 @@ import { createClientMetrics, readTLSFiles, serveHealth, serverIdentity, watchTL
 import { decideConfig } from "./config/config.js";
 import { configDocument } from "./config/config-document.js";
 import { withConfigFile } from "./config/drivers/config-source.js";
-import { type MachineKubelet, startKubelet } from "./drivers/host-kubelet.js";
+import { type HostKubelet, startKubelet } from "./drivers/host-kubelet.js";
 import { isIdle, splitThresholds } from "./eviction/core/thresholds.js";
 import { bootstrapIdentity, keepIdentity, keepServingCertificate } from "./identity/drivers/bootstrap.js";
 import { ReplaceableClient } from "./identity/replaceable-client.js";
@@ -37,12 +37,12 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
   const tasks = new TaskGroup();
   if (options.rotateCertificates)
     tasks.run("client certificate", (signal) => keepIdentity(options, { client, clock, random, logger, metrics, onRequest }, signal));
-  const machine = await startKubelet(config, { client, clock, random, logger, metrics });
+  const host = await startKubelet(config, { client, clock, random, logger, metrics });
   context.health.register("syncloop", () => {
-    const problems = machine.kubelet.health.problems().filter((problem) => problem.startsWith("PLEG"));
+    const problems = host.kubelet.health.problems().filter((problem) => problem.startsWith("PLEG"));
     if (problems.length > 0) throw new Error(problems.join(", "));
   });
-  const server = await startServer(options, { machine, client, context });
+  const server = await startServer(options, { host, client, context });
   if (options.rotateServerCertificates && options.tlsCertFile === "") {
     const show = ({ cert, key }: { cert: string; key: string }): void =>
       server.replaceTLS({ cert, key, ca: readTLSFiles({ caFile: options.clientCaFile }).ca });
@@ -65,12 +65,12 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
         });
   let stops: (() => void)[] = [];
   const finished = new Promise<void>((resolve) => {
-    const shutDown = (): void => void machine.kubelet.shutDown().then(resolve);
+    const shutDown = (): void => void host.kubelet.shutDown().then(resolve);
     const neededSeconds = config.shutdown.reduce((sum, { graceSeconds }) => sum + graceSeconds, 0);
     stops = [onPowerSignal(shutDown), delayShutdown(neededSeconds, logger, shutDown)];
   });
   return {
-    failed: Promise.race([machine.failed, tasks.failed]),
+    failed: Promise.race([host.failed, tasks.failed]),
     finished,
     close: async () => {
       for (const stop of stops) stop();
@@ -78,7 +78,7 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
       await health?.close();
       await server.close();
       await tasks.close();
-      await machine.close();
+      await host.close();
       await client.close();
     },
   };
@@ -88,13 +88,13 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
 export async function startServer(
   options: KubeletOptions,
   owned: {
-    readonly machine: MachineKubelet;
+    readonly host: HostKubelet;
     readonly client: ApiClient;
     readonly context: Pick<ComponentContext, "clock" | "logger" | "health" | "metrics">;
   },
 ): Promise<KubeletServer> {
-  const { machine, client, context } = owned;
-  const { kubelet, cri, observer } = machine;
+  const { host, client, context } = owned;
+  const { kubelet, cri, observer } = host;
   const { clock, logger, health, metrics } = context;
   const identity = await serverIdentity(options, clock.wallMs());
   const { ca } = readTLSFiles({ caFile: options.clientCaFile });
@@ -128,8 +128,8 @@ export async function startServer(
         { client, clock },
       ),
       nodeUsage: () => usage.read(),
-      podUsage: () => readPodUsage({ cri, groups: machine.cgroups, ...known }),
-      claimUsage: machine.claimUsage,
+      podUsage: () => readPodUsage({ cri, groups: host.cgroups, ...known }),
+      claimUsage: host.claimUsage,
       probeMetrics: () => kubelet.probes.counts.metrics(),
       configuration: () => configDocument(options),
     },

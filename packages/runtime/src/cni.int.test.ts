@@ -12,17 +12,17 @@ jest.setTimeout(60_000);
 /** Passes on what it got, or fails when it finds a file that says so. */
 const witness = `#!${process.execPath}
 const { appendFileSync, existsSync, readFileSync } = require("node:fs");
-const folder = __dirname;
+const directory = __dirname;
 const input = JSON.parse(readFileSync(0, "utf8"));
 const { CNI_COMMAND: command, CNI_CONTAINERID: id, CNI_NETNS: namespace, CNI_IFNAME: link, CNI_ARGS: args } = process.env;
-appendFileSync(folder + "/calls", JSON.stringify({ command, id, hasNamespace: existsSync(namespace), link, args, input }) + "\\n");
-if (command === "ADD" && existsSync(folder + "/refuse")) {
+appendFileSync(directory + "/calls", JSON.stringify({ command, id, hasNamespace: existsSync(namespace), link, args, input }) + "\\n");
+if (command === "ADD" && existsSync(directory + "/refuse")) {
   console.log(JSON.stringify({ cniVersion: "1.0.0", code: 100, msg: "no more pods", details: "says the test" }));
   process.exit(1);
 }
 if (command === "ADD") console.log(JSON.stringify(input.prevResult));`;
 
-const networkIn = (folder: string): object => ({
+const networkIn = (directory: string): object => ({
   cniVersion: "1.0.0",
   name: "lenj-test",
   plugins: [
@@ -31,7 +31,7 @@ const networkIn = (folder: string): object => ({
       bridge: "lenj-test0",
       isGateway: true,
       capabilities: { ipRanges: true },
-      ipam: { type: "host-local", dataDir: `${folder}/ipam`, routes: [{ dst: "0.0.0.0/0" }] },
+      ipam: { type: "host-local", dataDir: `${directory}/ipam`, routes: [{ dst: "0.0.0.0/0" }] },
     },
     { type: "witness", capabilities: { portMappings: true } },
   ],
@@ -49,15 +49,15 @@ describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", ()
   let node: TestNode;
   let client: CRIClient;
   let count = 0;
-  const folder = (): string => join(node.directory, "cni");
+  const directory = (): string => join(node.directory, "cni");
 
   beforeAll(async () => {
     node = await createTestNode((place) =>
       startLenjRuntime(`--cni-conf-dir=${place.directory}/cni/net.d`, `--cni-bin-dir=${place.directory}/cni,/usr/lib/cni`)(place),
     );
-    mkdirSync(`${folder()}/net.d`, { recursive: true });
-    writeFileSync(`${folder()}/witness`, witness, { mode: 0o755 });
-    writeFileSync(`${folder()}/net.d/10-test.conflist`, JSON.stringify(networkIn(folder())));
+    mkdirSync(`${directory()}/net.d`, { recursive: true });
+    writeFileSync(`${directory()}/witness`, witness, { mode: 0o755 });
+    writeFileSync(`${directory()}/net.d/10-test.conflist`, JSON.stringify(networkIn(directory())));
     await node.startRuntime();
     client = connectCRI(node.socket);
   });
@@ -82,7 +82,7 @@ describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", ()
   };
   const inNode = (...command: string[]) => spawnSync(node.enter[0] as string, [...node.enter.slice(1), ...command], { encoding: "utf8" });
   const calls = (): Call[] =>
-    readFileSync(`${folder()}/calls`, "utf8")
+    readFileSync(`${directory()}/calls`, "utf8")
       .trim()
       .split("\n")
       .map((line) => JSON.parse(line) as Call);
@@ -112,16 +112,16 @@ describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", ()
     expect(ended.map(({ id, hasNamespace, input }) => [id, hasNamespace, input.prevResult?.ips.length])).toEqual(
       ids.map((id) => [id, true, 1]),
     );
-    for (const address of addresses) expect(inNode("ls", `${folder()}/ipam/lenj-test`).stdout).not.toContain(address);
+    for (const address of addresses) expect(inNode("ls", `${directory()}/ipam/lenj-test`).stdout).not.toContain(address);
   });
 
   it("says why a pod cannot have it, and leaves nothing of the attempt", async () => {
-    writeFileSync(`${folder()}/refuse`, "");
+    writeFileSync(`${directory()}/refuse`, "");
     await expect(run()).rejects.toThrow('plugin type="witness" failed (add): no more pods; says the test');
-    rmSync(`${folder()}/refuse`);
+    rmSync(`${directory()}/refuse`);
     expect(calls().at(-1)?.command).toBe("DEL");
     expect((await call(client.runtime, client.runtime.listPodSandbox, {})).items).toEqual([]);
-    expect(inNode("ls", `${folder()}/ipam/lenj-test`).stdout).not.toMatch(/10\.244/);
+    expect(inNode("ls", `${directory()}/ipam/lenj-test`).stdout).not.toMatch(/10\.244/);
   });
 
   it("is looked at when the runtime comes back: a pod that lost its link is not ready any more", async () => {
@@ -137,17 +137,17 @@ describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", ()
     await eventually("the other to be looked at", () => calls().some(({ command, id }) => command === "CHECK" && id === whole));
     expect((await statusOf(whole))?.state).toBe(PodSandboxState.SANDBOX_READY);
     for (const id of [whole, broken]) await end(id);
-    expect(inNode("ls", `${folder()}/ipam/lenj-test`).stdout).not.toContain(ip);
+    expect(inNode("ls", `${directory()}/ipam/lenj-test`).stdout).not.toContain(ip);
   });
 
   it("gives way to the runtime's own where no configuration is left, and a broken one is told", async () => {
-    rmSync(`${folder()}/net.d/10-test.conflist`);
+    rmSync(`${directory()}/net.d/10-test.conflist`);
     const before = calls().length;
     const id = await run();
     expect((await statusOf(id))?.network?.ip).toMatch(/^10\.244\.7\./);
     await end(id);
     expect(calls()).toHaveLength(before);
-    writeFileSync(`${folder()}/net.d/5-broken.conflist`, "{}");
+    writeFileSync(`${directory()}/net.d/5-broken.conflist`, "{}");
     await expect(run()).rejects.toThrow("5-broken.conflist: it has no name");
     const { status } = await call(client.runtime, client.runtime.status, { verbose: false });
     expect(status?.conditions.find(({ type }) => type === "NetworkReady")).toMatchObject({

@@ -12,7 +12,7 @@ import {
   PodSandboxConfig,
   PodSandboxState,
 } from "@lenj/proto/cri";
-import { observeNodeRights } from "./drivers/host/node-facts.js";
+import { observeNodePrivileges } from "./drivers/host/node-facts.js";
 import { ImageStore } from "./drivers/images/image-store.js";
 import { Launcher } from "./drivers/launcher/launcher.js";
 import { busyboxLayer } from "./testing/busybox-image.js";
@@ -88,9 +88,9 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
     });
     // The node has no network of the host's: the image is pulled outside of it, into the same directories.
     node = await createTestNode((test) => startLenjRuntime(`--root=${join(test.directory, rootName)}`)(test));
-    const rights = observeNodeRights();
+    const privileges = observeNodePrivileges();
     const root = join(node.directory, rootName);
-    const launcher = new Launcher(join(node.directory, "outside"), rights.architecture);
+    const launcher = new Launcher(join(node.directory, "outside"), privileges.architecture);
     // As the runtime itself will: the same index and store.
     const userName = createHash("sha256").update(root).digest("hex").slice(0, 16);
     const images = new ImageStore({
@@ -98,7 +98,7 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
       storeDirectory: join(root, "images"),
       userName,
       mirrors: [registry.url],
-      rights,
+      privileges,
       launcher,
       logger: silentLogger,
     });

@@ -14,7 +14,7 @@ export abstract class Substream extends Duplex {
   #isCut = false;
   #hasEnded = false;
   #room: Promise<void> | undefined;
-  #onRoom: (() => void) | undefined;
+  #onSpace: (() => void) | undefined;
 
   constructor() {
     super({ readableHighWaterMark: unreadBytesMax, allowHalfOpen: true });
@@ -31,7 +31,7 @@ export abstract class Substream extends Duplex {
   receive(bytes: Buffer): Promise<void> | undefined {
     if (this.#hasEnded || this.destroyed || this.push(bytes)) return undefined;
     this.#room ??= new Promise((resolve) => {
-      this.#onRoom = resolve;
+      this.#onSpace = resolve;
     });
     return this.#room;
   }
@@ -92,8 +92,8 @@ export abstract class Substream extends Duplex {
   }
 
   #wake(): void {
-    this.#onRoom?.();
-    this.#onRoom = undefined;
+    this.#onSpace?.();
+    this.#onSpace = undefined;
     this.#room = undefined;
   }
 }

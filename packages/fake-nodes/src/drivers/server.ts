@@ -20,7 +20,7 @@ const notFound: TextResponse = { code: 404, text: "404 page not found\n" };
 
 const absent: ReadonlyMap<string, string> = new Map([
   ["containerLogs", "its containers write no logs"],
-  ["exec", "there is no container to run a command in"],
+  ["exec", "there is no process to run a command beside"],
   ["attach", "there is no process to attach to"],
   ["portForward", "nothing listens on its ports"],
 ]);
@@ -106,5 +106,5 @@ function explain(path: string): TextResponse {
   const [, kind = "", namespace = "", pod = ""] = path.split("/");
   const reason = absent.get(kind);
   if (reason === undefined) return notFound;
-  return { code: 400, text: `pod ${namespace}/${pod} runs on a node that only pretends to run pods: ${reason}\n` };
+  return { code: 400, text: `pod ${namespace}/${pod} runs on a fake node: ${reason}\n` };
 }

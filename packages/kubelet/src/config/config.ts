@@ -52,7 +52,7 @@ export interface KubeletConfig {
   readonly reservedMemory: readonly MemoryReservation[] | undefined;
   readonly hasLimitedSwap: boolean;
   readonly singleProcessOOMKill: boolean;
-  readonly credentialPrograms: { readonly file: string; readonly folder: string } | undefined;
+  readonly credentialPrograms: { readonly file: string; readonly directory: string } | undefined;
   readonly preloadedImagesURL?: string | undefined;
   /** When the node goes down; empty: pods are not ended. */
   readonly shutdown: readonly ShutdownPeriod[];
@@ -134,7 +134,7 @@ export function decideConfig(options: KubeletOptions): KubeletConfig {
     credentialPrograms:
       options.imageCredentialProviderConfig === ""
         ? undefined
-        : { file: options.imageCredentialProviderConfig, folder: options.imageCredentialProviderBinDir },
+        : { file: options.imageCredentialProviderConfig, directory: options.imageCredentialProviderBinDir },
     preloadedImagesURL: options.preloadedImagesUrl === "" ? undefined : options.preloadedImagesUrl,
     singleProcessOOMKill: options.singleProcessOomKill,
     hasLimitedSwap: options.memorySwapBehavior === "LimitedSwap",

@@ -22,7 +22,7 @@ describeNeeding([...nodeNeeds("lenj"), "twoCPUs"], "the static CPU and memory ma
 
   const create = (name: string, resources: corev1.ResourceRequirements): Promise<unknown> => {
     const tell = "grep Cpus_allowed_list /proc/self/status > /told/now; mv /told/now /told/cpus";
-    const volumes = [{ name: "told", hostPath: { path: `${node.folder}/${name}`, type: "DirectoryOrCreate" as const } }];
+    const volumes = [{ name: "told", hostPath: { path: `${node.directory}/${name}`, type: "DirectoryOrCreate" as const } }];
     const script = `trap 'exit 0' TERM; while :; do ${tell}; sleep 0.1; done`;
     const containers = [
       {
@@ -41,7 +41,7 @@ describeNeeding([...nodeNeeds("lenj"), "twoCPUs"], "the static CPU and memory ma
   };
   /** What the pod's processes may run on, as the kernel tells them. */
   const seen = async (name: string): Promise<string> =>
-    (await node.run("cat", `${node.folder}/${name}/cpus`)).text.split(":").at(-1)?.trim() ?? "";
+    (await node.run("cat", `${node.directory}/${name}/cpus`)).text.split(":").at(-1)?.trim() ?? "";
 
   it("gives a Guaranteed pod a processor that nobody else has, across a restart and until it is gone", async () => {
     const last = availableParallelism() - 1;
@@ -65,14 +65,14 @@ describeNeeding([...nodeNeeds("lenj"), "twoCPUs"], "the static CPU and memory ma
       (cpus) => cpus !== all && !cpus.split(/[-,]/).includes(own),
       60_000,
     );
-    const { text } = await node.run("find", node.folder, "-name", "memory_manager_state", "-exec", "cat", "{}", ";");
+    const { text } = await node.run("find", node.directory, "-name", "memory_manager_state", "-exec", "cat", "{}", ";");
     expect(JSON.parse(text)).toMatchObject({
       policyName: "Static",
       machineState: { 0: { numberOfAssignments: 1, memoryMap: { memory: { systemReserved: 128 * 2 ** 20, reserved: 32 * 2 ** 20 } } } },
       entries: { "uid-own": { c: [{ numaAffinity: [0], type: "memory", size: 32 * 2 ** 20 }] } },
     });
     // The runtime was told so for this container alone.
-    const records = await node.run("find", node.folder, "-name", "container.json", "-exec", "cat", "{}", ";");
+    const records = await node.run("find", node.directory, "-name", "container.json", "-exec", "cat", "{}", ";");
     const told = [...records.text.matchAll(/"config":"([^"]*)"/g)].map(([, config = ""]) => {
       const { linux, labels } = ContainerConfig.decode(Buffer.from(config, "base64"));
       return [labels["io.kubernetes.pod.name"], linux?.resources?.cpusetMems];

@@ -43,7 +43,7 @@ it("keeps all others off the processors of a Guaranteed pod, for as long as it i
   running.push(alone);
   await settle();
   expect(Object.fromEntries(told)).toEqual({ "c-shares": "0,3", "c-alone": "1-2" });
-  expect(create().processorsOf(alone, "c")).toBe("1-2");
+  expect(create().cpusOf(alone, "c")).toBe("1-2");
   expect(manager.admit(pod("greedy", "2"), running)).toMatch("requested=2, available=1");
 
   running.pop();

@@ -7,8 +7,8 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { ContainerRuntime } from "../cri/container-runtime.js";
 import type { PodRuntimeState } from "../cri/core/runtime-state.js";
 import { podUID } from "../pods/core/identity.js";
-import { chooseProcessors, type Processor } from "./core/cpu-set.js";
-import { assignProcessors, type CPUAssignments, processorsOf } from "./core/exclusive-cpus.js";
+import { chooseCPUs, type LogicalCPU } from "./core/cpu-set.js";
+import { assignExclusiveCPUs, type CPUAssignments, cpusOf } from "./core/exclusive-cpus.js";
 
 export interface CPUStore {
   read(): CPUAssignments;
@@ -16,7 +16,7 @@ export interface CPUStore {
 }
 
 export interface CPUManagerOptions {
-  readonly processors: readonly Processor[];
+  readonly cpus: readonly LogicalCPU[];
   /** The CPUs reserved for the system and for pods without exclusive CPUs: a count or a list. */
   readonly reserved: number | readonly number[];
   readonly store: CPUStore;
@@ -45,9 +45,9 @@ export class CPUManager {
     readonly options: CPUManagerOptions,
     readonly ports: CPUManagerPorts,
   ) {
-    const { processors, reserved, store } = options;
-    const all = new Set(processors.map(({ id }) => id));
-    this.#reserved = new Set(typeof reserved === "number" ? (chooseProcessors(processors, all, reserved) ?? all) : reserved);
+    const { cpus, reserved, store } = options;
+    const all = new Set(cpus.map(({ id }) => id));
+    this.#reserved = new Set(typeof reserved === "number" ? (chooseCPUs(cpus, all, reserved) ?? all) : reserved);
     this.#assignments = store.read();
   }
 
@@ -55,15 +55,15 @@ export class CPUManager {
   admit(pod: corev1.Pod, others: readonly corev1.Pod[], unmet: readonly string[] = []): string | undefined {
     const present = new Set([...others.map(podUID), ...unmet]);
     const kept = Object.fromEntries(Object.entries(this.#assignments).filter(([uid]) => present.has(uid)));
-    const own = assignProcessors(pod, kept, { all: this.options.processors, reserved: this.#reserved });
+    const own = assignExclusiveCPUs(pod, kept, { all: this.options.cpus, reserved: this.#reserved });
     if (typeof own === "string") return own;
     this.#set({ ...kept, ...(Object.keys(own).length === 0 ? {} : { [podUID(pod)]: own }) });
     return undefined;
   }
 
   /** What a container may run on, in the kernel's form. */
-  processorsOf(pod: corev1.Pod, container: string): string {
-    return processorsOf(pod, container, this.options.processors, this.#assignments);
+  cpusOf(pod: corev1.Pod, container: string): string {
+    return cpusOf(pod, container, this.options.cpus, this.#assignments);
   }
 
   start(tasks: TaskGroup): void {
@@ -95,7 +95,7 @@ export class CPUManager {
     );
     for (const id of this.#told.keys()) if (!running.some((container) => container.id === id)) this.#told.delete(id);
     for (const { id, name, pod } of running) {
-      const cpusetCpus = this.processorsOf(pod, name);
+      const cpusetCpus = this.cpusOf(pod, name);
       if (this.#told.get(id) === cpusetCpus) continue;
       await cri.updateContainerResources(id, { cpusetCpus }, { signal });
       this.#told.set(id, cpusetCpus);

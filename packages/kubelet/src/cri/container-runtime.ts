@@ -1,4 +1,4 @@
-// What the kubelet asks of a container runtime, in the messages of the Container Runtime Interface. drivers/cri speaks to one over its
+// What the kubelet asks of a container runtime, in the messages of the Container Runtime Interface. drivers/cri-client.ts speaks to one over its
 // socket; @lenj/fake-nodes has one in memory. Errors carry gRPC codes (core/errors.ts).
 import type { Draft } from "./core/draft.js";
 import type { cri } from "./core/messages.js";

@@ -23,9 +23,9 @@ import { rotateLogsLoop } from "../logs/drivers/log-rotation.js";
 import { MemoryManager } from "../memory-manager/memory-manager.js";
 import { KubeletMetrics } from "../metrics/drivers/kubelet-metrics.js";
 import { allocatableAmounts } from "../node/core/node-status.js";
-import { openCPUStore, readProcessors } from "../node/drivers/cpus.js";
+import { openCPUStore, readCPUs } from "../node/drivers/cpus.js";
 import { enforcesAppArmor, readSwapBytes } from "../node/drivers/host-info.js";
-import { machineMeter } from "../node/drivers/host-meter.js";
+import { hostMeter } from "../node/drivers/host-meter.js";
 import { openMemoryStore, readMemoryNodes } from "../node/drivers/memory-nodes.js";
 import { readNodeDNS, readNodeFacts } from "../node/drivers/node-facts.js";
 import { ObjectSource } from "../objects/object-source.js";
@@ -58,7 +58,7 @@ export interface KubeletDependencies {
   readonly metrics?: Registry;
 }
 
-export interface MachineKubelet {
+export interface HostKubelet {
   readonly kubelet: Kubelet;
   readonly cri: CRIClient;
   readonly observer: PodObserver;
@@ -73,11 +73,11 @@ export interface MachineKubelet {
 }
 
 /** Resolves before the node is ready: readiness is reported as it comes. */
-export async function startKubelet(config: KubeletConfig, dependencies: KubeletDependencies): Promise<MachineKubelet> {
+export async function startKubelet(config: KubeletConfig, dependencies: KubeletDependencies): Promise<HostKubelet> {
   const { client, clock, random, logger } = dependencies;
   // Drivers' pods mount `plugins` as a host path that must be there.
-  const ownFolders = ["", "/pods", "/plugins"].map((name) => `${config.rootDirectory}${name}`);
-  for (const folder of [...ownFolders, config.podLogRoot, config.containerLogRoot]) await mkdir(folder, { recursive: true, mode: 0o750 });
+  const ownDirectories = ["", "/pods", "/plugins"].map((name) => `${config.rootDirectory}${name}`);
+  for (const directory of [...ownDirectories, config.podLogRoot, config.containerLogRoot]) await mkdir(directory, { recursive: true, mode: 0o750 });
   const facts = await readNodeFacts(config);
   const hasAppArmor = await enforcesAppArmor();
   const metrics = new KubeletMetrics(dependencies.metrics ?? new Registry());
@@ -148,7 +148,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     cpus:
       config.exclusiveCPUs &&
       new CPUManager(
-        { ...config.exclusiveCPUs, processors: readProcessors(), store: openCPUStore(rootDirectory) },
+        { ...config.exclusiveCPUs, logicalCPUs: readCPUs(), store: openCPUStore(rootDirectory) },
         {
           cri,
           clock,
@@ -162,7 +162,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
       config.reservedMemory && new MemoryManager(readMemoryNodes(facts.memoryBytes), config.reservedMemory, openMemoryStore(rootDirectory)),
     probe: (probe, target, timeoutMs) => runProbe(cri, probe, target, timeoutMs),
     staticPods: new StaticPods({ path: config.podManifestPath, intervalMs: config.fileCheckMs, nodeName: config.nodeName, clock, logger }),
-    meter: machineMeter(
+    meter: hostMeter(
       { rootDirectory, memoryBytes: facts.memoryBytes, clock },
       { cri, pods: () => kubelet.pods(), runtimeOf: (uid) => observer.get(uid), groups: cgroups },
     ),

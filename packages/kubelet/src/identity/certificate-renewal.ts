@@ -5,7 +5,7 @@
 import { type Clock, delay, type Logger, type Random } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
-import { type CertificateWish, requestCertificate } from "./request-certificate.js";
+import { type CertificateOptions, requestCertificate } from "./request-certificate.js";
 
 export interface Validity {
   readonly fromMs: number;
@@ -15,7 +15,7 @@ export interface Validity {
 export interface RenewalPorts {
   /** "client", "serving". */
   readonly kind: string;
-  readonly wish: CertificateWish;
+  readonly options: CertificateOptions;
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly random: Random;
@@ -29,7 +29,7 @@ export interface RenewalPorts {
 
 const retryMs = 60_000;
 /** Checks at least once a day, because the clock may be corrected and timers have a maximum delay. */
-const lookMsMax = 24 * 3_600_000;
+const checkIntervalMsMax = 24 * 3_600_000;
 
 /** Between 70 and 90 % of its life, so that nodes that were made together do not come together. */
 export function renewalTimeMs({ fromMs, untilMs }: Validity, share: number): number {
@@ -45,19 +45,19 @@ export async function renewCertificates(ports: RenewalPorts, signal: AbortSignal
       return;
     }
     const dueMs = renewalTimeMs(validity, random.next());
-    while (clock.wallMs() < dueMs) await delay(clock, Math.min(dueMs - clock.wallMs(), lookMsMax), signal);
+    while (clock.wallMs() < dueMs) await delay(clock, Math.min(dueMs - clock.wallMs(), checkIntervalMsMax), signal);
     while (!(await renew(ports, validity, signal))) await delay(clock, retryMs, signal);
   }
 }
 
 /** Resolves with whether there is a new one. */
 async function renew(
-  { kind, wish, client, clock, logger, use, onFailure }: RenewalPorts,
+  { kind, options, client, clock, logger, use, onFailure }: RenewalPorts,
   old: Validity,
   signal: AbortSignal,
 ): Promise<boolean> {
   try {
-    await use(await requestCertificate({ client, clock }, wish, signal));
+    await use(await requestCertificate({ client, clock }, options, signal));
     logger.info(`Got a new ${kind} certificate`);
     return true;
   } catch (error) {

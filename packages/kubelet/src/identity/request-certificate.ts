@@ -10,21 +10,21 @@ const pollMs = 250;
 const patientPollMs = 5_000;
 const quickPolls = 120;
 
-export interface CertificateWish {
+export interface CertificateOptions {
   readonly signerName: string;
   readonly usages: readonly certificatesv1.KeyUsage[];
   readonly subject: Partial<SigningRequest>;
 }
 
 /** What makes a kubelet known to the api-server as its node. */
-export const clientCertificateOf = (nodeName: string): CertificateWish => ({
+export const clientCertificateOf = (nodeName: string): CertificateOptions => ({
   signerName: "kubernetes.io/kube-apiserver-client-kubelet",
   usages: ["digital signature", "client auth"],
   subject: { commonName: `system:node:${nodeName}`, organizations: ["system:nodes"] },
 });
 
 /** The kubelet's serving certificate. No controller approves it by default; see the signer's documentation. */
-export const servingCertificateOf = (nodeName: string, addresses: readonly string[]): CertificateWish => ({
+export const servingCertificateOf = (nodeName: string, addresses: readonly string[]): CertificateOptions => ({
   signerName: "kubernetes.io/kubelet-serving",
   usages: ["digital signature", "server auth"],
   subject: { commonName: `system:node:${nodeName}`, organizations: ["system:nodes"], dnsNames: [nodeName], ipAddresses: addresses },
@@ -33,7 +33,7 @@ export const servingCertificateOf = (nodeName: string, addresses: readonly strin
 /** Resolves when the certificate was issued. Throws Error with the reason when the request was denied or failed. */
 export async function requestCertificate(
   { client, clock }: { readonly client: ApiClient; readonly clock: Clock },
-  { signerName, usages, subject }: CertificateWish,
+  { signerName, usages, subject }: CertificateOptions,
   signal: AbortSignal,
 ): Promise<KeyedCertificate> {
   const { createSigningRequest, withKeyKind } = await import("@lenj/component-base/pki");

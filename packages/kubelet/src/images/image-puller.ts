@@ -3,7 +3,7 @@
 // Owns:  the back-off of failed pulls and the order of pulls.
 // M1. At most one pull runs at a time (serializeImagePulls), and a container never waits without its status saying so.
 // M2. A failed pull is tried again after 10 s doubling to 5 min; meanwhile the container waits as ImagePullBackOff.
-// M3. A pod does not use an image that was pulled with credentials it does not have (core/images/pull-records.ts).
+// M3. A pod does not use an image that was pulled with credentials it does not have (core/pull-records.ts).
 // M4. A preloaded image counts as present for every pod. The node copies it when a pod first needs it, and again when it was replaced.
 import { createHash } from "node:crypto";
 import { formatTime } from "@lenj/apimachinery";
@@ -96,7 +96,7 @@ export class ImagePuller implements PodImages {
       }
     }
     if (present !== undefined && policy !== "Always" && (preloaded !== undefined || (await this.#mayUse(image, present.id, input)))) {
-      event("Normal", "Pulled", `Container image ${JSON.stringify(image)} already present on machine and can be accessed by the pod`);
+      event("Normal", "Pulled", `Container image ${JSON.stringify(image)} already present on host and can be accessed by the pod`);
       return toPulled(present);
     }
     if (policy === "Never") {

@@ -5,11 +5,11 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { wholeUnits } from "../cgroups/core/amount.js";
 import { podUID } from "../pods/core/identity.js";
-import { assignMemory, type MachineMemory, type MemoryAssignments, type MemoryNode, machineMemory } from "./core/memory-nodes.js";
+import { assignMemory, type HostMemory, type MemoryAssignments, type MemoryNode, hostMemory } from "./core/memory-nodes.js";
 import type { MemoryReservation } from "./core/reserved-memory.js";
 
 export interface MemoryState {
-  readonly machineState: MachineMemory;
+  readonly machineState: HostMemory;
   readonly entries: MemoryAssignments;
 }
 
@@ -27,30 +27,30 @@ export class MemoryManager {
 
   /** Throws Error if the host does not match `reserved` or the checkpoint. */
   constructor(
-    machine: readonly { readonly id: number; readonly totalBytes: number }[],
+    host: readonly { readonly id: number; readonly totalBytes: number }[],
     reserved: readonly MemoryReservation[],
     readonly store: MemoryStore,
   ) {
-    const unknown = reserved.find(({ node }) => !machine.some(({ id }) => id === node));
+    const unknown = reserved.find(({ node }) => !host.some(({ id }) => id === node));
     if (unknown !== undefined)
       throw new Error(
-        `the reserved memory configuration references a NUMA node ${unknown.node} that does not exist on this machine: it has ${machine.map(({ id }) => id).join()}`,
+        `the reserved memory configuration references a NUMA node ${unknown.node} that does not exist on this host: it has ${host.map(({ id }) => id).join()}`,
       );
     const ofNode = (id: number): number =>
       reserved
         .filter(({ node }) => node === id)
         .flatMap(({ limits }) => limits)
         .reduce((sum, [kind, quantity]) => sum + (kind === "memory" ? wholeUnits(quantity) : 0), 0);
-    this.#nodes = machine.map(({ id, totalBytes }) => ({ id, totalBytes, reservedBytes: ofNode(id) }));
+    this.#nodes = host.map(({ id, totalBytes }) => ({ id, totalBytes, reservedBytes: ofNode(id) }));
     const stored = store.read();
     this.#assignments = stored?.entries ?? {};
-    const isOther = Object.entries(machineMemory(this.#nodes, {})).some(([id, { memoryMap }]) => {
+    const isOther = Object.entries(hostMemory(this.#nodes, {})).some(([id, { memoryMap }]) => {
       const { total, systemReserved } = stored?.machineState[id]?.memoryMap.memory ?? {};
       return total !== memoryMap.memory.total || systemReserved !== memoryMap.memory.systemReserved;
     });
     if (isOther && Object.keys(this.#assignments).length > 0)
       throw new Error(
-        `[memorymanager] the expected machine state is different from the real one: please drain node and remove policy state file ${store.name}`,
+        `[memorymanager] the expected host state is different from the real one: please drain node and remove policy state file ${store.name}`,
       );
   }
 
@@ -62,7 +62,7 @@ export class MemoryManager {
     if (typeof own === "string") return own;
     const entries = { ...kept, ...(Object.keys(own).length === 0 ? {} : { [podUID(pod)]: own }) };
     if (JSON.stringify(entries) === JSON.stringify(this.#assignments)) return undefined;
-    this.store.write({ machineState: machineMemory(this.#nodes, entries), entries });
+    this.store.write({ machineState: hostMemory(this.#nodes, entries), entries });
     this.#assignments = entries;
     return undefined;
   }

@@ -16,15 +16,15 @@ const answer =
 const conditions = ["RuntimeReady", "NetworkReady"].map((type) => ({ type, status: true, reason: "", message: "" }));
 
 async function problemsWith(runtimeConfig: UntypedServiceImplementation[string]): Promise<string[]> {
-  const folder = mkdtempSync(`${tmpdir()}/lenj-runtime-health-`);
+  const directory = mkdtempSync(`${tmpdir()}/lenj-runtime-health-`);
   const server = new Server();
   server.addService(wire.RuntimeServiceService, {
     version: answer(wire.VersionResponse.fromPartial({ runtimeName: "containerd", runtimeVersion: "2.1.0" })),
     status: answer(wire.StatusResponse.fromPartial({ status: { conditions } })),
     runtimeConfig,
   });
-  await new Promise((resolve) => server.bindAsync(`unix://${folder}/cri.sock`, ServerCredentials.createInsecure(), resolve));
-  const cri = new CRIClient(`${folder}/cri.sock`);
+  await new Promise((resolve) => server.bindAsync(`unix://${directory}/cri.sock`, ServerCredentials.createInsecure(), resolve));
+  const cri = new CRIClient(`${directory}/cri.sock`);
   try {
     const observer = { lastListMs: undefined };
     const options = {
@@ -43,7 +43,7 @@ async function problemsWith(runtimeConfig: UntypedServiceImplementation[string])
   } finally {
     cri.close();
     server.forceShutdown();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 

@@ -26,10 +26,10 @@ export class RuntimeHealth {
   #runtimeProblem: string | undefined = "container runtime status check may not have completed yet";
   #cgroupProblem: string | undefined;
   #networkProblem: string | undefined = "container runtime network not ready: the runtime's status has not been checked yet";
-  #lastAnswerMs = Number.NEGATIVE_INFINITY;
+  #lastOutputMs = Number.NEGATIVE_INFINITY;
   /** The last status request got no response. */
   #isSilent = false;
-  #toldPodCIDR = "";
+  #sentPodCIDR = "";
   #name = "unknown";
   #version = "";
   #handlers: corev1.NodeRuntimeHandler[] = [];
@@ -121,18 +121,18 @@ export class RuntimeHealth {
         this.#name = version.runtimeName;
         this.#version = version.runtimeVersion;
       }
-      let answer = await cri.status({ signal, timeoutMs: 10_000 });
-      if (await this.#tellPodCIDR(conditionProblem(answer, "NetworkReady") !== undefined, signal))
-        answer = await cri.status({ signal, timeoutMs: 10_000 });
-      this.#lastAnswerMs = clock.monotonicMs();
+      let response = await cri.status({ signal, timeoutMs: 10_000 });
+      if (await this.#sendPodCIDR(conditionProblem(response, "NetworkReady") !== undefined, signal))
+        response = await cri.status({ signal, timeoutMs: 10_000 });
+      this.#lastOutputMs = clock.monotonicMs();
       this.#isSilent = false;
-      const runtime = conditionProblem(answer, "RuntimeReady");
-      const network = conditionProblem(answer, "NetworkReady");
+      const runtime = conditionProblem(response, "RuntimeReady");
+      const network = conditionProblem(response, "NetworkReady");
       this.#runtimeProblem = runtime === undefined ? undefined : `container runtime not ready: ${runtime}`;
       this.#networkProblem = network === undefined ? undefined : `container runtime network not ready: ${network}`;
-      this.#limits = answer.status?.conditions.filter(({ status }) => !status) ?? [];
-      this.#features = { supplementalGroupsPolicy: answer.features?.supplementalGroupsPolicy === true };
-      this.#handlers = answer.runtimeHandlers.map((handler) => ({
+      this.#limits = response.status?.conditions.filter(({ status }) => !status) ?? [];
+      this.#features = { supplementalGroupsPolicy: response.features?.supplementalGroupsPolicy === true };
+      this.#handlers = response.runtimeHandlers.map((handler) => ({
         name: handler.name,
         features: {
           recursiveReadOnlyMounts: handler.features?.recursiveReadOnlyMounts === true,
@@ -145,25 +145,25 @@ export class RuntimeHealth {
       this.#isSilent = true;
       // The next start of the runtime may be another version.
       this.#version = "";
-      if (clock.monotonicMs() - this.#lastAnswerMs > silentForMs) this.#runtimeProblem = "container runtime is down";
+      if (clock.monotonicMs() - this.#lastOutputMs > silentForMs) this.#runtimeProblem = "container runtime is down";
     }
     if (this.problems().join() !== before || (wasSilent && !this.#isSilent)) this.options.onChange();
   }
 
   /** H2. Returns true if the pod CIDR was sent. */
-  async #tellPodCIDR(hasNoNetwork: boolean, signal: AbortSignal | undefined): Promise<boolean> {
+  async #sendPodCIDR(hasNoNetwork: boolean, signal: AbortSignal | undefined): Promise<boolean> {
     const { cri, logger, podCIDR: range } = this.options;
     const podCIDR = range();
-    if (podCIDR === "" || (podCIDR === this.#toldPodCIDR && !hasNoNetwork)) return false;
+    if (podCIDR === "" || (podCIDR === this.#sentPodCIDR && !hasNoNetwork)) return false;
     await cri.updateRuntimeConfig(podCIDR, { signal });
-    if (podCIDR !== this.#toldPodCIDR) logger.info("Updated the runtime's pod CIDR", { podCIDR });
-    this.#toldPodCIDR = podCIDR;
+    if (podCIDR !== this.#sentPodCIDR) logger.info("Updated the runtime's pod CIDR", { podCIDR });
+    this.#sentPodCIDR = podCIDR;
     return true;
   }
 }
 
-function conditionProblem(answer: wire.StatusResponse, type: string): string | undefined {
-  const condition = answer.status?.conditions.find((candidate) => candidate.type === type);
+function conditionProblem(response: wire.StatusResponse, type: string): string | undefined {
+  const condition = response.status?.conditions.find((candidate) => candidate.type === type);
   return condition?.status === true
     ? undefined
     : `${type}=false reason:${condition?.reason ?? "Unknown"} message:${condition?.message ?? ""}`;

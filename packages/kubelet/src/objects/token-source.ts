@@ -50,9 +50,9 @@ export class TokenSource implements PodTokens {
     };
     try {
       const options = { subresource: "token", namespace: podNamespace(pod), name, ...(signal === undefined ? {} : { signal }) };
-      const answer = await client.create<typeof request>(resources.serviceAccounts, request, options);
-      const token = answer.status?.token ?? "";
-      const expiresAtMs = parseTime(answer.status?.expirationTimestamp ?? "") ?? nowMs + 3600_000;
+      const response = await client.create<typeof request>(resources.serviceAccounts, request, options);
+      const token = response.status?.token ?? "";
+      const expiresAtMs = parseTime(response.status?.expirationTimestamp ?? "") ?? nowMs + 3600_000;
       const renewAfterMs = Math.min((expiresAtMs - nowMs) * 0.8, maxAgeMs);
       const renewAtMs = nowMs + renewAfterMs - random.next() * Math.min(maxJitterMs, renewAfterMs / 10);
       const issued = { token, expiresAtMs, renewAtMs };

@@ -33,7 +33,7 @@ export interface PluginSockets {
 
 const retryMs = 1_000;
 /** Rescan interval, for changes that the file watch missed. */
-const lookMs = 10_000;
+const rescanMs = 10_000;
 
 export class PluginRegistry {
   readonly #taken = new Map<string, { readonly identity: string; readonly plugin: PluginInfo }>();
@@ -55,7 +55,7 @@ export class PluginRegistry {
       try {
         while (!signal.aborted) {
           const isSettled = await this.look(signal);
-          await news.wait(this.options.clock, isSettled ? lookMs : retryMs, signal);
+          await news.wait(this.options.clock, isSettled ? rescanMs : retryMs, signal);
         }
       } finally {
         unwatch();

@@ -13,7 +13,7 @@ const driver = "disk.example.com";
 
 describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
   let node: NodeSandbox;
-  const folder = (): string => `${node.folder}/driver`;
+  const directory = (): string => `${node.directory}/driver`;
 
   beforeAll(async () => {
     node = await NodeSandbox.start({ runtime: "lenj", flags: ["--sync-frequency=1s"] });
@@ -26,11 +26,11 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
   const startPlugin = (program: string, place: string, settings: string): Promise<unknown> => {
     const script = `mkdir -p "$3"; "$1" "$2" "$3" "$4" "$5" > "$3/log" 2>&1 & echo $! > "$3/pid"`;
     const file = fileURLToPath(new URL(`../testing/${program}.js`, import.meta.url));
-    return node.run("sh", "-c", script, "sh", process.execPath, file, place, `${node.folder}/kubelet/plugins_registry`, settings);
+    return node.run("sh", "-c", script, "sh", process.execPath, file, place, `${node.directory}/kubelet/plugins_registry`, settings);
   };
-  const startDriver = (options: DriverOptions): Promise<unknown> => startPlugin("csi-driver", folder(), JSON.stringify(options));
+  const startDriver = (options: DriverOptions): Promise<unknown> => startPlugin("csi-driver", directory(), JSON.stringify(options));
   const calls = async (): Promise<{ name: string; request: Record<string, unknown> }[]> =>
-    (await node.run("cat", `${folder()}/calls`)).text
+    (await node.run("cat", `${directory()}/calls`)).text
       .split("\n")
       .filter((line) => line.startsWith("{"))
       .map((line) => JSON.parse(line) as { name: string; request: Record<string, unknown> });
@@ -103,7 +103,7 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
 
   it("registers a driver, and tells the cluster of it", async () => {
     // Drivers' pods mount it as a host path that must be there.
-    expect((await node.run("test", "-d", `${node.folder}/kubelet/plugins`)).code).toBe(0);
+    expect((await node.run("test", "-d", `${node.directory}/kubelet/plugins`)).code).toBe(0);
     await startDriver({
       name: driver,
       abilities: ["STAGE_UNSTAGE_VOLUME", "EXPAND_VOLUME", "GET_VOLUME_STATS"],
@@ -205,7 +205,7 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
     const { text } = await node.run(
       "sh",
       "-c",
-      `grep -c ${driver} /proc/self/mountinfo; find ${node.folder}/kubelet/plugins/kubernetes.io -name vol_data.json`,
+      `grep -c ${driver} /proc/self/mountinfo; find ${node.directory}/kubelet/plugins/kubernetes.io -name vol_data.json`,
     );
     expect(text.trim()).toBe("0");
   });
@@ -239,13 +239,13 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
     await node.call("delete", "pods", "default", "raw");
     const all = ["nodeStageVolume", "nodePublishVolume", "nodeUnpublishVolume", "nodeUnstageVolume"];
     await node.until(steps, (names) => names.slice(-4).join() === all.join());
-    await node.run("sh", "-c", `kill $(cat ${folder()}/pid); rm ${node.folder}/kubelet/plugins_registry/*`);
+    await node.run("sh", "-c", `kill $(cat ${directory()}/pid); rm ${node.directory}/kubelet/plugins_registry/*`);
     await node.until(drivers, (found) => found.length === 0);
   });
 
   it("gives containers the devices of their claims, and gives them back", async () => {
     const cards = "cards.example.com";
-    const place = `${node.folder}/device-driver`;
+    const place = `${node.directory}/device-driver`;
     const asked = async (): Promise<string[]> =>
       [...(await node.run("cat", `${place}/calls`)).text.matchAll(/"name":"(node\w+)"/g)].map((match) => match[1] ?? "");
     await node.create("resourceClaims", {

@@ -6,7 +6,7 @@ import { containerDevices, containerMounts } from "./container-mounts.js";
 const volumes = new Map([
   ["disk", { path: "/published/disk", isDevice: true }],
   ["image", { path: "/published/image", isDevice: true, isReadOnly: true }],
-  ["folder", { path: "/srv" }],
+  ["directory", { path: "/srv" }],
 ]);
 const devices = (...names: string[]): Partial<corev1.Container> => ({
   volumeDevices: names.map((name) => ({ name, devicePath: `/dev/${name}` })),
@@ -14,8 +14,8 @@ const devices = (...names: string[]): Partial<corev1.Container> => ({
 
 it("mounts each volume where and as the container says, and the pod's hosts file beside them", async () => {
   const volumeMounts: corev1.VolumeMount[] = [
-    { name: "folder", mountPath: "/plain" },
-    { name: "folder", mountPath: "follows", readOnly: true, mountPropagation: "HostToContainer" },
+    { name: "directory", mountPath: "/plain" },
+    { name: "directory", mountPath: "follows", readOnly: true, mountPropagation: "HostToContainer" },
   ];
   const app = container("app", { volumeMounts, terminationMessagePath: "" });
   const input = { pod: pod({}), container: app, volumes, imageVolumes: new Map(), environment: new Map(), hostsFile: "/pod/hosts" };
@@ -34,6 +34,6 @@ it("shows block volumes as devices, to write where they may be written", () => {
 });
 
 it.each<[Partial<corev1.Container>, string]>([
-  [devices("folder"), "volume folder has volumeMode Filesystem, but is specified in volumeDevices"],
+  [devices("directory"), "volume directory has volumeMode Filesystem, but is specified in volumeDevices"],
   [devices("none"), 'device cannot be satisfied: the volume "none" is missing'],
 ])("refuses %j", (more, message) => expect(() => containerDevices(container("app", more), volumes)).toThrow(message));

@@ -155,7 +155,7 @@ async function configure(
     memoryCapacityBytes: ports.settings.memoryCapacityBytes,
     swapBytes: ports.settings.swapBytes,
     killsWholeOnOOM: ports.settings.killsWholeOnOOM,
-    cpusetCpus: ports.cpus?.processorsOf(facts.pod, container.name),
+    cpusetCpus: ports.cpus?.cpusOf(facts.pod, container.name),
     cpusetMems: formatCPUSet(ports.memory?.nodesOf(facts.pod, container.name) ?? []),
     seccomp: ports.settings.seccomp,
     volumeGroups: [...volumes.values()].flatMap(({ groupID }) => groupID ?? []),

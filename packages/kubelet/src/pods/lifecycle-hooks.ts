@@ -22,19 +22,19 @@ export async function runHook(
 ): Promise<void> {
   if (handler.exec !== undefined) {
     const command = handler.exec.command ?? [];
-    let answer: CommandResult;
+    let response: CommandResult;
     try {
-      answer = await ports.cri.execSync(input.containerID, command, input.timeoutMs / 1000, { signal: input.signal });
+      response = await ports.cri.execSync(input.containerID, command, input.timeoutMs / 1000, { signal: input.signal });
     } catch (error) {
       throw new Error(
         `Exec lifecycle hook (${command.join(" ")}) for Container ${JSON.stringify(input.container.name)} failed - error: ${describeCRIError(error)}`,
         { cause: error },
       );
     }
-    if (answer.exitCode === 0) return;
-    const output = Buffer.concat([answer.stdout, answer.stderr]).toString("utf8");
+    if (response.exitCode === 0) return;
+    const output = Buffer.concat([response.stdout, response.stderr]).toString("utf8");
     throw new Error(
-      `Exec lifecycle hook (${command.join(" ")}) for Container ${JSON.stringify(input.container.name)} failed - error: command '${command.join(" ")}' exited with ${answer.exitCode}: ${output}`,
+      `Exec lifecycle hook (${command.join(" ")}) for Container ${JSON.stringify(input.container.name)} failed - error: command '${command.join(" ")}' exited with ${response.exitCode}: ${output}`,
     );
   }
   if (handler.httpGet !== undefined) {

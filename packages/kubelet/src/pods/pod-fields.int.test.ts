@@ -112,7 +112,7 @@ exec busybox sleep 12321`;
       expect((await read("users"))?.status?.phase).toBe("Pending");
       return;
     }
-    const owners = `${node.folder}/kubelet/pods/uid-users/volumes/kubernetes.io~empty-dir/data/owners`;
+    const owners = `${node.directory}/kubelet/pods/uid-users/volumes/kubernetes.io~empty-dir/data/owners`;
     const ofSleepers =
       "for p in /proc/[0-9]*; do tr '\\0' ' ' < $p/cmdline | grep -q '^busybox sleep 12321' && stat -c %u $p; done 2>/dev/null";
     const { text } = await node.until(
@@ -292,7 +292,7 @@ exec busybox sleep 12321`;
     await create("knows-too", { containers, imagePullSecrets: [{ name: "login" }] });
     await until("knows-too", (pod) => pod.status?.phase === "Succeeded");
     // A login of the node is one of all its pods.
-    await node.run("sh", "-c", 'echo "$1" > "$2"', "sh", login, `${node.folder}/kubelet/config.json`);
+    await node.run("sh", "-c", 'echo "$1" > "$2"', "sh", login, `${node.directory}/kubelet/config.json`);
     await create("is-let-in", { containers });
     await until("is-let-in", (pod) => pod.status?.phase === "Succeeded");
   });

@@ -35,10 +35,10 @@ describeEachRuntime("isolation of pods", (runtime, image) => {
   });
   afterAll(() => node?.close());
 
-  it("filters system calls by the default profile, or by one in the kubelet's folder", async () => {
+  it("filters system calls by the default profile, or by one in the kubelet's directory", async () => {
     const refuses = (action: string): string =>
       JSON.stringify({ defaultAction: "SCMP_ACT_ALLOW", syscalls: [{ names: ["mkdir", "mkdirat"], action }] });
-    const root = `${node.folder}/kubelet/seccomp/own`;
+    const root = `${node.directory}/kubelet/seccomp/own`;
     await shell(`mkdir -p ${root}; echo '${refuses("SCMP_ACT_ERRNO")}' > ${root}/good; echo '${refuses("SCMP_ACT_NO")}' > ${root}/bad`);
     const script = "grep Seccomp: /proc/self/status; busybox unshare -U true; busybox mkdir /tmp/new";
     const under = (name: string, seccompProfile: corev1.SeccompProfile) => tells(name, script, { securityContext: { seccompProfile } });

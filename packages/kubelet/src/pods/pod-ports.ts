@@ -229,7 +229,7 @@ export interface PodPorts {
   /** Undefined: this node manages no cgroups. */
   readonly cgroups: PodCgroups | undefined;
   /** What a container may run on, in the kernel's form. Undefined: everything. */
-  readonly cpus?: { processorsOf(pod: corev1.Pod, container: string): string } | undefined;
+  readonly cpus?: { cpusOf(pod: corev1.Pod, container: string): string } | undefined;
   readonly memory?: { nodesOf(pod: corev1.Pod, container: string): readonly number[] | undefined } | undefined;
   /** Users of a pod's own. Rejects when all ranges are taken. */
   readonly users: { rangeOf(uid: string): Promise<UserRange> };

@@ -1,7 +1,7 @@
 // Pod worker: drives one pod through its lifecycle, from admission to removal.
 //
 // Owns:  the pod's stage, its back-offs, its loop. One step at a time; the loop's only wait is at its end.
-// Not:   what to do in the runtime (core/pod/plan.ts), how it is done (pod-syncer.ts, pod-stopper.ts).
+// Not:   what to do in the runtime (core/plan.ts), how it is done (pod-syncer.ts, pod-stopper.ts).
 // K1. Stages only go forward: running → stopping → stopped.
 // K2. Terminating a pod immediately interrupts its worker's current operation, such as a pull or a hook.
 // K3. After `stopped` no container of the pod runs, its volumes are unmounted and its cgroup is gone.

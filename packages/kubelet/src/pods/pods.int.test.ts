@@ -53,7 +53,7 @@ describeNeeding(nodeNeeds("containerd"), "kubelet on containerd", () => {
     expect(running?.status?.phase).toBe("Running");
     expect(running?.status?.podIP).toMatch(/^10\.244\.77\./);
     expect(running?.status?.containerStatuses?.[0]?.containerID).toMatch(/^containerd:\/\/[0-9a-f]{64}$/);
-    expect((await node.run("ls", `${node.folder}/log/containers`)).text).toMatch(/^web_default_c-[0-9a-f]{64}\.log/);
+    expect((await node.run("ls", `${node.directory}/log/containers`)).text).toMatch(/^web_default_c-[0-9a-f]{64}\.log/);
     await node.call("delete", "pods", "default", "web");
     await node.until(
       () => read("web"),
@@ -64,9 +64,9 @@ describeNeeding(nodeNeeds("containerd"), "kubelet on containerd", () => {
         (
           await node.run(
             "find",
-            `${node.folder}/kubelet/pods`,
-            `${node.folder}/log/pods`,
-            `${node.folder}/log/containers`,
+            `${node.directory}/kubelet/pods`,
+            `${node.directory}/log/pods`,
+            `${node.directory}/log/containers`,
             "-mindepth",
             "1",
           )

@@ -89,10 +89,10 @@ describeNeeding([...nodeNeeds("lenj"), "procps"], "a node whose kubelet or runti
     await node.create("secrets", secret("old"));
     // As that kubelet left it: a file system of the volume's own. One that runs would clean up what is no pod's yet.
     await node.call("leave");
-    const { text: found } = await node.run("find", node.folder, "-type", "d", "-name", "pods", "-not", "-path", "*/log/*");
-    const folder = `${found.trim()}/uid-upgraded/volumes/kubernetes.io~secret/key`;
-    await node.run("mkdir", "-p", folder);
-    expect(await node.run("mount", "-t", "tmpfs", "lenj-earlier", folder)).toEqual({ code: 0, text: "" });
+    const { text: found } = await node.run("find", node.directory, "-type", "d", "-name", "pods", "-not", "-path", "*/log/*");
+    const directory = `${found.trim()}/uid-upgraded/volumes/kubernetes.io~secret/key`;
+    await node.run("mkdir", "-p", directory);
+    expect(await node.run("mount", "-t", "tmpfs", "lenj-earlier", directory)).toEqual({ code: 0, text: "" });
     const container = { name: "c", image, command: ["sleep", "1000"], volumeMounts: [{ name: "key", mountPath: "/key" }] };
     await node.create<corev1.Pod>("pods", {
       metadata: { name: "upgraded", namespace: "default", uid: "uid-upgraded" },
@@ -114,7 +114,7 @@ describeNeeding([...nodeNeeds("lenj"), "procps"], "a node whose kubelet or runti
     await node.call("update", "secrets", secret("new"));
     // Whoever has the volume mounted sees what the restarted kubelet writes.
     await node.until(
-      async () => (await node.run("cat", `${folder}/word`)).text,
+      async () => (await node.run("cat", `${directory}/word`)).text,
       (word) => word === "new",
       30_000,
     );

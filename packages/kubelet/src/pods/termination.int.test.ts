@@ -9,13 +9,13 @@ jest.setTimeout(120_000);
 
 describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
   let node: NodeSandbox;
-  const manifest = (name: string): string => `${node.folder}/manifests/${name}.yaml`;
+  const manifest = (name: string): string => `${node.directory}/manifests/${name}.yaml`;
   const read = (name: string): Promise<corev1.Pod | undefined> => node.get<corev1.Pod>("pods", "default", name);
   const shell = async (script: string): Promise<string> => (await node.run("sh", "-c", script)).text.trim();
   const write = (path: string, content: unknown): Promise<string> =>
     shell(`cat > ${path}.new <<'END'\n${typeof content === "string" ? content : JSON.stringify(content)}\nEND\nmv ${path}.new ${path}`);
   /** Lines that the pod's programs left, in their order. */
-  const story = async (name: string): Promise<string[]> => (await shell(`cat ${node.folder}/story/${name} 2>/dev/null`)).split("\n");
+  const story = async (name: string): Promise<string[]> => (await shell(`cat ${node.directory}/story/${name} 2>/dev/null`)).split("\n");
 
   /** Says that it runs, and needs two seconds to end well after it was told to. */
   const program = (name: string, file: string): corev1.Container => ({
@@ -38,7 +38,7 @@ describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
     spec: {
       nodeName: "n1",
       terminationGracePeriodSeconds: 20,
-      volumes: [{ name: "story", hostPath: { path: `${node.folder}/story` } }],
+      volumes: [{ name: "story", hostPath: { path: `${node.directory}/story` } }],
       containers,
       ...more,
     },
@@ -50,8 +50,8 @@ describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
 
   beforeAll(async () => {
     node = await NodeSandbox.start({ runtime: "lenj" });
-    await shell(`mkdir -m 777 ${node.folder}/story ${node.folder}/manifests`);
-    await node.call("restart", `--pod-manifest-path=${node.folder}/manifests`);
+    await shell(`mkdir -m 777 ${node.directory}/story ${node.directory}/manifests`);
+    await node.call("restart", `--pod-manifest-path=${node.directory}/manifests`);
   });
   afterAll(async () => {
     await node?.close();
@@ -108,7 +108,7 @@ describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
       () => story("bound"),
       (lines) => lines[0] === "c runs",
     );
-    await node.call("restartAlone", `--pod-manifest-path=${node.folder}/manifests`);
+    await node.call("restartAlone", `--pod-manifest-path=${node.directory}/manifests`);
     for (const name of ["first", "second"]) {
       const { spec, ...rest } = staticPod("alone", [program(name, "alone")]) as corev1.Pod;
       await write(manifest("alone"), { ...rest, spec: { ...spec, hostNetwork: true, nodeSelector: { "kubernetes.io/os": "linux" } } });
@@ -121,7 +121,7 @@ describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
     // Nobody has said that it is not wanted.
     expect(await story("bound")).toEqual(["c runs"]);
     await shell(`rm ${manifest("alone")}`);
-    await node.call("restart", `--pod-manifest-path=${node.folder}/manifests`);
+    await node.call("restart", `--pod-manifest-path=${node.directory}/manifests`);
     await node.call("delete", "pods", "default", "bound", 0);
   });
 
@@ -135,7 +135,7 @@ describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
       (value) => value?.status?.conditions?.find((condition) => condition.type === "Ready")?.status === "True",
     );
     expect((await node.list<corev1.Pod>("pods")).map((each) => each.metadata?.name)).toEqual(["good-n1"]);
-    await shell(`rm ${node.folder}/manifests/*`);
+    await shell(`rm ${node.directory}/manifests/*`);
   });
 
   it("gives a force-deleted pod its period", async () => {
@@ -245,7 +245,7 @@ describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
   it("comes for critical pods last when the node goes down, which then takes no more", async () => {
     await node.call(
       "restart",
-      `--pod-manifest-path=${node.folder}/manifests`,
+      `--pod-manifest-path=${node.directory}/manifests`,
       ...["--shutdown-grace-period=30s", "--shutdown-grace-period-critical-pods=15s"],
     );
     const names = ["critical", "plain"];

@@ -23,16 +23,16 @@ const newest = transports.filter(([, protocol]) => /^v[45]/.test(protocol));
 
 describeEachRuntime("streams of pods", (runtime, image) => {
   let node: NodeSandbox;
-  let folder: string;
+  let directory: string;
   let tls: { cert: string; key: string };
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), "lenj-streams-"));
+    directory = await mkdtemp(join(tmpdir(), "lenj-streams-"));
     const times = { validDays: 1, nowMs: Date.now() };
     const authority = await createAuthority({ commonName: "clients", ...times });
     tls = await issueCertificate(authority, { commonName: "tester", usages: ["client"], ...times });
-    await writeFile(join(folder, "ca.crt"), authority.cert);
-    node = await NodeSandbox.start({ runtime, flags: [`--client-ca-file=${join(folder, "ca.crt")}`, "--authorization-mode=AlwaysAllow"] });
+    await writeFile(join(directory, "ca.crt"), authority.cert);
+    node = await NodeSandbox.start({ runtime, flags: [`--client-ca-file=${join(directory, "ca.crt")}`, "--authorization-mode=AlwaysAllow"] });
     const container = (name: string, script: string, more: Partial<corev1.Container> = {}): corev1.Container => ({
       name,
       image,
@@ -65,7 +65,7 @@ describeEachRuntime("streams of pods", (runtime, image) => {
   });
   afterAll(async () => {
     await node?.close();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   });
 
   const command = (request: Omit<StreamRequest, "url">, ...argv: string[]): Promise<{ stdout: string; stderr: string; status: string }> => {

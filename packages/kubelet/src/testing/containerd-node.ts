@@ -21,23 +21,23 @@ export interface ContainerdNode {
 }
 
 /** Starts containerd below `directory` and imports the test images. Needs to run inside a node sandbox. */
-export async function startContainerd(folder: string, sandboxImage = "lenj.local/pause:1"): Promise<ContainerdNode> {
-  const socket = join(folder, "containerd.sock");
-  await mkdir(join(folder, "net.d"), { recursive: true });
-  await writeFile(join(folder, "net.d", "10-lenj.conflist"), JSON.stringify(networkConfiguration(folder)));
-  await writeFile(join(folder, "containerd.toml"), containerdConfiguration(folder, socket, sandboxImage));
-  const log = openSync(join(folder, "containerd.log"), "a");
-  const process = spawn("containerd", ["--config", join(folder, "containerd.toml")], { stdio: ["ignore", log, log] });
+export async function startContainerd(directory: string, sandboxImage = "lenj.local/pause:1"): Promise<ContainerdNode> {
+  const socket = join(directory, "containerd.sock");
+  await mkdir(join(directory, "net.d"), { recursive: true });
+  await writeFile(join(directory, "net.d", "10-lenj.conflist"), JSON.stringify(networkConfiguration(directory)));
+  await writeFile(join(directory, "containerd.toml"), containerdConfiguration(directory, socket, sandboxImage));
+  const log = openSync(join(directory, "containerd.log"), "a");
+  const process = spawn("containerd", ["--config", join(directory, "containerd.toml")], { stdio: ["ignore", log, log] });
   await eventually("containerd's socket", () => existsSync(socket));
-  const archive = join(folder, "images.tar");
+  const archive = join(directory, "images.tar");
   await writeImages(archive);
   await run("ctr", ["--address", socket, "--namespace", "k8s.io", "images", "import", archive]);
   return { endpoint: `unix://${socket}`, process };
 }
 
-function containerdConfiguration(folder: string, socket: string, sandboxImage: string): string {
+function containerdConfiguration(directory: string, socket: string, sandboxImage: string): string {
   return `version = 2
-root = "${folder}/root"
+root = "${directory}/root"
 state = "/run/containerd-state"
 disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapshotter.v1.zfs", "io.containerd.snapshotter.v1.devmapper", "io.containerd.snapshotter.v1.aufs", "io.containerd.internal.v1.opt", "io.containerd.tracing.processor.v1.otlp"]
 [grpc]
@@ -58,11 +58,11 @@ disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapsho
       SystemdCgroup = ${runsSystemd()}
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
-    conf_dir = "${folder}/net.d"
+    conf_dir = "${directory}/net.d"
 `;
 }
 
-function networkConfiguration(folder: string): object {
+function networkConfiguration(directory: string): object {
   return {
     cniVersion: "0.4.0",
     name: "lenj",
@@ -75,7 +75,7 @@ function networkConfiguration(folder: string): object {
         hairpinMode: true,
         ipam: {
           type: "host-local",
-          dataDir: join(folder, "ipam"),
+          dataDir: join(directory, "ipam"),
           ranges: [[{ subnet: "10.244.77.0/24" }]],
           routes: [{ dst: "0.0.0.0/0" }],
         },
@@ -94,8 +94,8 @@ async function writeImages(path: string): Promise<void> {
   const busybox = await readFile(findProgram("busybox") ?? "/bin/busybox");
   const { stdout } = await run("busybox", ["--list"]);
   const layer = pack();
-  for (const folder of ["bin", "etc", "tmp", "dev", "proc", "sys", "data"])
-    layer.entry({ name: `${folder}/`, type: "directory", mode: folder === "tmp" ? 0o1777 : 0o755 });
+  for (const directory of ["bin", "etc", "tmp", "dev", "proc", "sys", "data"])
+    layer.entry({ name: `${directory}/`, type: "directory", mode: directory === "tmp" ? 0o1777 : 0o755 });
   layer.entry({ name: "bin/busybox", mode: 0o755 }, busybox);
   for (const applet of stdout.split("\n").filter((name) => name !== "" && name !== "busybox"))
     layer.entry({ name: `bin/${applet}`, type: "symlink", linkname: "busybox" });

@@ -15,9 +15,9 @@ export interface DriverOptions {
   readonly device?: string;
 }
 
-const [folder = "", registry = "", settings = "{}"] = process.argv.slice(2);
+const [directory = "", registry = "", settings = "{}"] = process.argv.slice(2);
 const options = JSON.parse(settings) as DriverOptions;
-const volumeOf = (id: string): string => join(folder, "volumes", id);
+const volumeOf = (id: string): string => join(directory, "volumes", id);
 
 const methods: PluginMethods = {
   getPluginInfo: () => ({ name: options.name, vendorVersion: "1", manifest: {} }),
@@ -69,13 +69,13 @@ function release(target: string): object {
   return {};
 }
 
-const driver = new PluginServer(folder, {
+const driver = new PluginServer(directory, {
   ...methods,
-  getInfo: () => ({ type: "CSIPlugin", name: options.name, endpoint: join(folder, "csi.sock"), supportedVersions: ["1.0.0"] }),
+  getInfo: () => ({ type: "CSIPlugin", name: options.name, endpoint: join(directory, "csi.sock"), supportedVersions: ["1.0.0"] }),
   notifyRegistrationStatus: () => ({}),
 });
 const nodeMethods = Object.keys(methods).filter((name) => name.startsWith("node"));
-await driver.listen(join(folder, "csi.sock"), [
+await driver.listen(join(directory, "csi.sock"), [
   [csi.IdentityService, ["getPluginInfo", "probe"]],
   [csi.NodeService, nodeMethods],
 ]);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { dra, registration } from "@lenj/proto/plugins";
 import { PluginServer } from "./plugin-server.js";
 
-const [folder = "", registry = "", name = ""] = process.argv.slice(2);
+const [directory = "", registry = "", name = ""] = process.argv.slice(2);
 const kind = `${name}/card`;
 
 /** Where container runtimes look; the directory is the node sandbox's own. */
@@ -28,12 +28,12 @@ const prepared = (request: string, card: string): dra.Device => ({
   cdiDeviceIds: [`${kind}=${card}`],
   shareId: undefined,
 });
-const driver = new PluginServer(folder, {
-  getInfo: () => ({ type: "DRAPlugin", name, endpoint: join(folder, "dra.sock"), supportedVersions: ["v1.DRAPlugin"] }),
+const driver = new PluginServer(directory, {
+  getInfo: () => ({ type: "DRAPlugin", name, endpoint: join(directory, "dra.sock"), supportedVersions: ["v1.DRAPlugin"] }),
   notifyRegistrationStatus: () => ({}),
   nodePrepareResources: (request: dra.NodePrepareResourcesRequest) =>
     forEach(request, { devices: [prepared("small", "0"), prepared("large", "1")], error: "" }),
   nodeUnprepareResources: (request: dra.NodeUnprepareResourcesRequest) => forEach(request, { error: "" }),
 });
-await driver.listen(join(folder, "dra.sock"), [[dra.DRAPluginService, ["nodePrepareResources", "nodeUnprepareResources"]]]);
+await driver.listen(join(directory, "dra.sock"), [[dra.DRAPluginService, ["nodePrepareResources", "nodeUnprepareResources"]]]);
 await driver.listen(join(registry, `${name}-reg.sock`), [[registration.RegistrationService, ["getInfo", "notifyRegistrationStatus"]]]);

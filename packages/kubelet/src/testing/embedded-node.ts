@@ -17,15 +17,15 @@ export const privateTestImage = { name: "127.0.0.1:5001/test/busybox:1", usernam
  * Starts both below `directory`; resolves with the runtime's socket. Needs to run inside a node sandbox, with which both end.
  * A runtime that ends is started again half a second later.
  */
-export async function startEmbeddedRuntime(folder: string): Promise<string> {
+export async function startEmbeddedRuntime(directory: string): Promise<string> {
   const registry = spawn(process.execPath, [programFile("runtime/dist/testing/registry-process.js")], {
     stdio: ["pipe", "pipe", "inherit"],
   });
   // It speaks when it serves.
   await once(registry.stdout, "data");
-  const socket = join(folder, "runtime.sock");
-  const flags = [`--listen=unix://${socket}`, `--root=${folder}/runtime`, "--state=/run/lenj-runtime"];
-  const log = openSync(join(folder, "runtime.log"), "a");
+  const socket = join(directory, "runtime.sock");
+  const flags = [`--listen=unix://${socket}`, `--root=${directory}/runtime`, "--state=/run/lenj-runtime"];
+  const log = openSync(join(directory, "runtime.log"), "a");
   const run = (): unknown =>
     spawn(process.execPath, [programOf("runtime"), ...flags], { stdio: ["ignore", log, log] }).once("exit", () => setTimeout(run, 500));
   run();

@@ -19,7 +19,7 @@ import { HealthChecks, parseFlags } from "@lenj/component-base";
 import { type Conversation, talkToCommand, talkToPort } from "@lenj/streaming/testing";
 import { Registry } from "prom-client";
 import { decideConfig } from "../config/config.js";
-import { type MachineKubelet, startKubelet } from "../drivers/host-kubelet.js";
+import { type HostKubelet, startKubelet } from "../drivers/host-kubelet.js";
 import { kubeletFlags } from "../options.js";
 import { startServer } from "../process.js";
 import type { KubeletServer } from "../server/drivers/kubelet-server.js";
@@ -54,11 +54,11 @@ export interface StreamRequest extends Omit<Conversation, "input"> {
   readonly text?: string;
 }
 
-const [folder = "", runtime = "containerd", upstreamKubelet = ""] = process.argv.slice(2);
+const [directory = "", runtime = "containerd", upstreamKubelet = ""] = process.argv.slice(2);
 const clock = new SystemClock();
 const random = new SystemRandom();
 let client: ApiClient = new FakeApiClient({ clock });
-let machine: MachineKubelet | undefined;
+let host: HostKubelet | undefined;
 let server: KubeletServer | undefined;
 let metrics = new Registry();
 let endpoint = "";
@@ -83,9 +83,9 @@ async function start(flags: readonly string[], api: ApiClient = client): Promise
     "--kubeconfig=none",
     "--hostname-override=n1",
     "--node-ip=127.0.0.1",
-    `--root-dir=${folder}/kubelet`,
-    `--pod-log-dir=${folder}/log/pods`,
-    `--container-log-dir=${folder}/log/containers`,
+    `--root-dir=${directory}/kubelet`,
+    `--pod-log-dir=${directory}/log/pods`,
+    `--container-log-dir=${directory}/log/containers`,
     `--container-runtime-endpoint=${endpoint}`,
     "--cluster-dns=10.96.0.10",
     "--cluster-domain=cluster.local",
@@ -94,9 +94,9 @@ async function start(flags: readonly string[], api: ApiClient = client): Promise
     ...flags,
   ]).values;
   metrics = new Registry();
-  machine = await startKubelet(decideConfig(values), { client: api, clock, random, logger, metrics });
+  host = await startKubelet(decideConfig(values), { client: api, clock, random, logger, metrics });
   const context = { clock, logger, health: new HealthChecks(), metrics };
-  server = await startServer(values, { machine, client, context });
+  server = await startServer(values, { host, client, context });
 }
 
 /** What a controller-manager does for new nodes; the embedded runtime needs it. */
@@ -109,20 +109,20 @@ async function assignPodRange(): Promise<void> {
 
 const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unknown>> = {
   async start(...flags: string[]) {
-    await mkdir(join(folder, "log"), { recursive: true });
-    if (runtime === "containerd") endpoint = (await startContainerd(folder)).endpoint;
-    else if (runtime === "lenj") endpoint = await startEmbeddedRuntime(folder);
+    await mkdir(join(directory, "log"), { recursive: true });
+    if (runtime === "containerd") endpoint = (await startContainerd(directory)).endpoint;
+    else if (runtime === "lenj") endpoint = await startEmbeddedRuntime(directory);
     else endpoint = runtime;
     if (upstreamKubelet === "") await start(flags);
-    else client = await startUpstreamKubelet(folder, upstreamKubelet, endpoint);
+    else client = await startUpstreamKubelet(directory, upstreamKubelet, endpoint);
     if (runtime === "lenj") await assignPodRange();
   },
   /** Until the next restart there is no kubelet. */
   async leave() {
     await server?.close();
-    await machine?.close();
+    await host?.close();
     server = undefined;
-    machine = undefined;
+    host = undefined;
   },
   async restart(...flags: string[]) {
     await this.leave();
@@ -132,7 +132,7 @@ const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unkn
   async restartAlone(...flags: string[]) {
     await this.leave();
     const kubeconfig = formatKubeconfig({ cluster: "none", user: "n1", server: "https://127.0.0.1:6443", ca: "", cert: "", key: "" });
-    await start(flags, await createApiClient(await parseKubeconfig(kubeconfig, { folder, origin: "the test" })));
+    await start(flags, await createApiClient(await parseKubeconfig(kubeconfig, { folder: directory, origin: "the test" })));
   },
   create: (gvr: keyof typeof resources, object: KubeObject) => client.create(resources[gvr] as GroupVersionResource, object),
   get: (gvr: keyof typeof resources, namespace: string, name: string) =>
@@ -159,10 +159,10 @@ const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unkn
     return { answer: answer.toString(), error };
   },
   metrics: () => metrics.metrics(),
-  shutDown: () => machine?.kubelet.shutDown() ?? Promise.resolve(),
+  shutDown: () => host?.kubelet.shutDown() ?? Promise.resolve(),
   async stop() {
     await server?.close();
-    await machine?.close();
+    await host?.close();
   },
 };
 

@@ -33,7 +33,7 @@ export class NodeSandbox {
 
   private constructor(
     readonly name: string,
-    readonly folder: string,
+    readonly directory: string,
     readonly child: ChildProcess,
   ) {
     child.on("message", (answer: { id: number; result?: unknown; error?: string }) => {
@@ -52,15 +52,15 @@ export class NodeSandbox {
   static async start(
     options: { readonly runtime?: string; readonly flags?: readonly string[]; readonly init?: "systemd"; readonly kubelet?: string } = {},
   ): Promise<NodeSandbox> {
-    const folder = await mkdtemp(join(tmpdir(), "lenj-kubelet-"));
-    const name = folder.split("/").at(-1) as string;
+    const directory = await mkdtemp(join(tmpdir(), "lenj-kubelet-"));
+    const name = directory.split("/").at(-1) as string;
     const host = fileURLToPath(new URL("./node-host.js", import.meta.url));
     const { runtime = "containerd", kubelet = "" } = options;
-    const child = spawn("sh", ["-c", nodeSandboxScript, "sh", name, process.execPath, host, folder, runtime, kubelet], {
+    const child = spawn("sh", ["-c", nodeSandboxScript, "sh", name, process.execPath, host, directory, runtime, kubelet], {
       stdio: ["ignore", "inherit", "inherit", "ipc"],
       env: { ...process.env, NODE_SANDBOX_INIT: options.init ?? "" },
     });
-    const sandbox = new NodeSandbox(name, folder, child);
+    const sandbox = new NodeSandbox(name, directory, child);
     try {
       await sandbox.call("start", ...(options.flags ?? []));
     } catch (error) {
@@ -68,6 +68,11 @@ export class NodeSandbox {
       throw error;
     }
     return sandbox;
+  }
+
+  /** @deprecated Use `directory`. */
+  get folder(): string {
+    return this.directory;
   }
 
   call<T>(method: HostRequest["method"], ...args: unknown[]): Promise<T> {
@@ -115,6 +120,6 @@ export class NodeSandbox {
     this.child.kill("SIGKILL");
     await exited;
     await removeNodeSandboxCgroups(this.name);
-    await rm(this.folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
+    await rm(this.directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
   }
 }

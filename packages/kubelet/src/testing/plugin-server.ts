@@ -15,7 +15,7 @@ export type PluginMethods = Readonly<Record<string, (request: never) => object>>
 
 export class PluginServer {
   constructor(
-    readonly folder: string,
+    readonly directory: string,
     readonly methods: PluginMethods,
   ) {}
 
@@ -34,7 +34,7 @@ export class PluginServer {
       (name: string) =>
       ({ request }: ServerUnaryCall<never, object>, send: sendUnaryData<object>): void => {
         const written = JSON.stringify({ name, request }, (_, value: unknown) => (typeof value === "bigint" ? Number(value) : value));
-        appendFileSync(join(this.folder, "calls"), `${written}\n`);
+        appendFileSync(join(this.directory, "calls"), `${written}\n`);
         try {
           send(null, this.methods[name]?.(request) ?? {});
         } catch (error) {

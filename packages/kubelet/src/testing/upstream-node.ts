@@ -22,10 +22,10 @@ const kernelSettings = {
 };
 
 /** Everything ends with the node sandbox. Resolves with an administrator's client. */
-export async function startUpstreamKubelet(folder: string, program: string, runtimeEndpoint: string): Promise<ApiClient> {
-  const client = await startControlPlane(folder);
+export async function startUpstreamKubelet(directory: string, program: string, runtimeEndpoint: string): Promise<ApiClient> {
+  const client = await startControlPlane(directory);
   for (const [name, value] of Object.entries(kernelSettings)) {
-    const cover = `${folder}/${name.replaceAll("/", ".")}`;
+    const cover = `${directory}/${name.replaceAll("/", ".")}`;
     writeFileSync(cover, `${value}\n`);
     execFileSync("mount", ["--bind", cover, `/proc/sys/${name}`]);
   }
@@ -42,15 +42,15 @@ export async function startUpstreamKubelet(folder: string, program: string, runt
     imageGCHighThresholdPercent: 100,
     evictionHard: { "memory.available": "100Mi" },
   };
-  writeFileSync(`${folder}/kubelet.json`, JSON.stringify(config));
-  run(`${folder}/kubelet.log`, program, [
-    ...[`--config=${folder}/kubelet.json`, `--kubeconfig=${folder}/kubeconfig`, `--root-dir=${folder}/kubelet`],
+  writeFileSync(`${directory}/kubelet.json`, JSON.stringify(config));
+  run(`${directory}/kubelet.log`, program, [
+    ...[`--config=${directory}/kubelet.json`, `--kubeconfig=${directory}/kubeconfig`, `--root-dir=${directory}/kubelet`],
     ...["--hostname-override=n1", `--node-ip=${nodeIP}`],
   ]);
   return client;
 }
 
-async function startControlPlane(folder: string): Promise<ApiClient> {
+async function startControlPlane(directory: string): Promise<ApiClient> {
   const life = { validDays: 1, nowMs: Date.now() };
   const authority = await createAuthority({ commonName: "test", ...life });
   const serving = await issueCertificate(authority, { commonName: "server", ipAddresses: ["127.0.0.1"], usages: ["server"], ...life });
@@ -58,15 +58,15 @@ async function startControlPlane(folder: string): Promise<ApiClient> {
   const kubeconfig = formatKubeconfig({ cluster: "test", user: "admin", server: "https://127.0.0.1:6443", ca: authority.cert, ...admin });
   const files = { "ca.crt": authority.cert, "apiserver.crt": serving.cert, "apiserver.key": serving.key, kubeconfig };
   for (const [name, text] of Object.entries({ ...files, "accounts.key": createServiceAccountKey().privateKey }))
-    writeFileSync(`${folder}/${name}`, text, { mode: 0o600 });
-  run(`${folder}/store.log`, process.execPath, [programOf("store"), `--data-dir=${folder}/store`]);
-  run(`${folder}/apiserver.log`, process.execPath, [
+    writeFileSync(`${directory}/${name}`, text, { mode: 0o600 });
+  run(`${directory}/store.log`, process.execPath, [programOf("store"), `--data-dir=${directory}/store`]);
+  run(`${directory}/apiserver.log`, process.execPath, [
     ...[programOf("apiserver"), "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1", `--advertise-address=${nodeIP}`],
-    ...[`--cert-dir=${folder}`, `--client-ca-file=${folder}/ca.crt`, "--service-account-issuer=https://test"],
-    ...[`--service-account-key-file=${folder}/accounts.key`, `--service-account-signing-key-file=${folder}/accounts.key`],
+    ...[`--cert-dir=${directory}`, `--client-ca-file=${directory}/ca.crt`, "--service-account-issuer=https://test"],
+    ...[`--service-account-key-file=${directory}/accounts.key`, `--service-account-signing-key-file=${directory}/accounts.key`],
     "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition",
   ]);
-  const client = await createApiClient(await parseKubeconfig(kubeconfig, { folder, origin: "the test" }));
+  const client = await createApiClient(await parseKubeconfig(kubeconfig, { folder: directory, origin: "the test" }));
   await eventually("the api-server", () => client.get(resources.namespaces, { name: "default" }));
   return client;
 }

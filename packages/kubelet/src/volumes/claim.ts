@@ -16,10 +16,10 @@ export interface ClaimPorts {
   /** Makes and checks a path of the node as its type says. Resolves with whether it is a block device. */
   preparePath(path: string, type: string | undefined): Promise<boolean>;
   /** Undefined: nothing is mounted here, and what would be is taken for there. */
-  readonly machine?: Machine;
+  readonly host?: HostPorts;
 }
 
-interface Machine {
+interface HostPorts {
   readonly csi: CSIVolumes;
   readonly fileSystems: FileSystems;
   readonly client: ApiClient;
@@ -34,12 +34,12 @@ export function claimPlugin(ports: ClaimPorts): VolumePlugin {
     async setUp(request) {
       const { claim, volume } = await readBound(ports.objects, request);
       const source = persistentSource(volume, isReadOnly(request));
-      const { machine } = ports;
+      const { host } = ports;
       const ready = await (source === undefined
         ? setUpOwn(ports, request, claim, volume)
-        : machine && setUpDriven(machine, request, claim, source));
+        : host && setUpDriven(host, request, claim, source));
       const group = volume.metadata?.annotations?.[groupAnnotation] ?? "";
-      return { path: request.folder, ...ready, ...(/^\d{1,10}$/.test(group) && { groupID: Number(group) }) };
+      return { path: request.directory, ...ready, ...(/^\d{1,10}$/.test(group) && { groupID: Number(group) }) };
     },
   };
 }
@@ -65,10 +65,10 @@ async function setUpOwn(
   // Nothing changes under a pod that has begun.
   const hasBegun = request.facts.pod.status?.containerStatuses?.some(({ containerID }) => containerID) === true;
   const isBound = local !== undefined && !wantsDevice && (mountOptions.length > 0 || (groupOf(request) !== undefined && !hasBegun));
-  const kind = isDisk ? "device" : isLimited ? "limited" : isBound ? "folder" : undefined;
-  if (ports.machine !== undefined && kind !== undefined) {
-    await setUpFileSystem(ports.machine, request, claim, volume, { path, kind });
-    return { path: request.folder, isReadOnly: isReadOnly(request), isAlive: kind !== "folder" };
+  const kind = isDisk ? "device" : isLimited ? "limited" : isBound ? "directory" : undefined;
+  if (ports.host !== undefined && kind !== undefined) {
+    await setUpFileSystem(ports.host, request, claim, volume, { path, kind });
+    return { path: request.directory, isReadOnly: isReadOnly(request), isAlive: kind !== "directory" };
   }
   if (mountOptions.length > 0 && kind === undefined) throw new Error("mount options are not supported for this volume type");
   if (wantsDevice && !isDevice) throw new Error(`persistent volume ${name} has volumeMode Block, but ${path} is not a block device`);
@@ -96,7 +96,7 @@ async function readBound(
 
 /** If the volume was expanded, expands its file system and updates the PVC's status. */
 async function setUpDriven(
-  { csi: volumes, client }: Machine,
+  { csi: volumes, client }: HostPorts,
   { facts: { pod }, signal }: VolumeRequest,
   claim: corev1.PersistentVolumeClaim,
   source: CSISource,
@@ -105,21 +105,21 @@ async function setUpDriven(
   const sizeBytes = wholeUnits(source.capacity);
   if (source.isReadOnly || sizeBytes <= wholeUnits(claim.status?.capacity?.["storage"])) return ready;
   const hasGrown = await volumes.expand(source, pod, sizeBytes, signal).catch(async (error: Error) => {
-    await tellRefused(client, claim, error, signal);
+    await reportRefused(client, claim, error, signal);
     throw error;
   });
-  if (hasGrown) await tellGrown(client, claim, source.capacity, signal);
+  if (hasGrown) await reportExpanded(client, claim, source.capacity, signal);
   return ready;
 }
 
 async function setUpFileSystem(
-  { fileSystems, client }: Machine,
+  { fileSystems, client }: HostPorts,
   request: VolumeRequest,
   claim: corev1.PersistentVolumeClaim,
   { spec }: corev1.PersistentVolume,
   place: Pick<FileSystemVolume, "path" | "kind">,
 ): Promise<void> {
-  const { folder, signal } = request;
+  const { directory, signal } = request;
   const capacity = spec?.capacity?.["storage"];
   const volume = {
     ...place,
@@ -128,12 +128,12 @@ async function setUpFileSystem(
     mountOptions: spec?.mountOptions ?? [],
     group: groupOf(request),
   };
-  const isToGrow = place.kind !== "folder" && volume.sizeBytes > wholeUnits(claim.status?.capacity?.["storage"]);
+  const isToGrow = place.kind !== "directory" && volume.sizeBytes > wholeUnits(claim.status?.capacity?.["storage"]);
   // What cannot grow now is still of use; its claim says why it waits.
   const problem = isToGrow ? await fileSystems.grow(volume).catch((error: Error) => error.message) : undefined;
-  await fileSystems.mount(volume, folder);
-  if (typeof problem === "string") await tellPending(client, claim, problem, signal);
-  else if (isToGrow) await tellGrown(client, claim, capacity, signal);
+  await fileSystems.mount(volume, directory);
+  if (typeof problem === "string") await reportPending(client, claim, problem, signal);
+  else if (isToGrow) await reportExpanded(client, claim, capacity, signal);
 }
 
 /** Who only reads a volume changes nothing of it. */
@@ -142,7 +142,7 @@ function groupOf(request: VolumeRequest): VolumeGroup | undefined {
   return id === undefined || isReadOnly(request) ? undefined : { id, always: fsGroupChangePolicy !== "OnRootMismatch" };
 }
 
-async function tellPending(client: ApiClient, claim: corev1.PersistentVolumeClaim, problem: string, signal: AbortSignal): Promise<void> {
+async function reportPending(client: ApiClient, claim: corev1.PersistentVolumeClaim, problem: string, signal: AbortSignal): Promise<void> {
   const { conditions = [] } = claim.status ?? {};
   if (conditions.some(({ type }) => type === "FileSystemResizePending")) return;
   const message = `The volume will be expanded at the next pod start after all pods that use it have terminated: ${problem}`;
@@ -152,7 +152,7 @@ async function tellPending(client: ApiClient, claim: corev1.PersistentVolumeClai
 /** InvalidArgument, NotFound, OutOfRange: asking again will not help, and the resizer lets the claim ask for less. */
 const infeasibleCodes = [3, 5, 11];
 
-async function tellRefused(
+async function reportRefused(
   client: ApiClient,
   claim: corev1.PersistentVolumeClaim,
   { cause, message }: Error,
@@ -165,7 +165,7 @@ async function tellRefused(
   await patchStatus(client, claim, { conditions, allocatedResourceStatuses: { storage } }, signal);
 }
 
-function tellGrown(
+function reportExpanded(
   client: ApiClient,
   claim: corev1.PersistentVolumeClaim,
   storage: string | undefined,

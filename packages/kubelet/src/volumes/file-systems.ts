@@ -3,7 +3,7 @@
 export interface FileSystemVolume {
   readonly path: string;
   /** "limited": a directory whose capacity is a limit, and whose data is in a file beside it. */
-  readonly kind: "device" | "limited" | "folder";
+  readonly kind: "device" | "limited" | "directory";
   readonly fsType: string;
   readonly sizeBytes: number;
   readonly mountOptions: readonly string[];

@@ -1,4 +1,4 @@
-// What a kind of volume has to be able to do, and the place that volumes are made in. drivers/volumes has both for a host,
+// What a kind of volume has to be able to do, and the place that volumes are made in. drivers/ has both for a host,
 // @lenj/fake-nodes for a node that has no disk.
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DownwardFacts } from "../pods/core/env/field-ref.js";
@@ -9,7 +9,7 @@ export interface VolumeRequest {
   readonly volume: corev1.Volume;
   readonly facts: DownwardFacts;
   /** The volume's own place below the pod's directory; its parent exists. */
-  readonly folder: string;
+  readonly directory: string;
   readonly signal: AbortSignal;
 }
 
@@ -26,7 +26,7 @@ export interface VolumePlugin {
 export interface VolumePlace extends Omit<PodVolumesPort, "prepare"> {
   readonly plugins: Readonly<Record<VolumePluginName, VolumePlugin>>;
   /** Host path of a pod's volumes. */
-  folderOf(uid: string): string;
+  directoryOf(uid: string): string;
   /** Makes the directory that `path` is to lie in. */
   makeParent(path: string): Promise<void>;
 }

@@ -1,7 +1,7 @@
 // Volumes of pods: made, kept current, removed.
 //
 // Owns:  which volumes are set up.
-// Not:   what is to be done for a volume (core/volumes/plan.ts), how each kind is made and where (plugin.ts).
+// Not:   what is to be done for a volume (core/plan.ts), how each kind is made and where (plugin.ts).
 // V5. A volume that is set up stays usable when refreshing it fails: the pod runs on with what it has.
 // Source: pkg/volume, pkg/kubelet/volumemanager.
 import type { corev1 } from "@lenj/proto/k8s";
@@ -95,7 +95,7 @@ export class PodVolumes implements PodVolumesPort {
     const request = this.#request(volume, name, facts, signal);
     const onEnd = this.onSetUp?.(name);
     try {
-      await this.place.makeParent(request.folder);
+      await this.place.makeParent(request.directory);
       const ready = await plugin.setUp(request);
       onEnd?.(true);
       return ready;
@@ -106,7 +106,7 @@ export class PodVolumes implements PodVolumesPort {
   }
 
   #request(volume: corev1.Volume, plugin: VolumePluginName, facts: DownwardFacts, signal: AbortSignal): VolumeRequest {
-    const folder = `${this.place.folderOf(podUID(facts.pod))}/kubernetes.io~${plugin}/${volume.name}`;
-    return { volume, facts, folder, signal };
+    const directory = `${this.place.directoryOf(podUID(facts.pod))}/kubernetes.io~${plugin}/${volume.name}`;
+    return { volume, facts, directory, signal };
   }
 }

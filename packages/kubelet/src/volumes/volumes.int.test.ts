@@ -76,8 +76,8 @@ describeEachRuntime(
       ).toEqual(["hush written"]);
     });
 
-    it("gives a local folder to the pod's group unless it only reads, with the volume's options and group", async () => {
-      const path = `${node.folder}/disk`;
+    it("gives a local directory to the pod's group unless it only reads, with the volume's options and group", async () => {
+      const path = `${node.directory}/disk`;
       await node.run("sh", "-c", `mkdir -m 755 ${path}; echo old > ${path}/old`);
       const annotations = { "pv.beta.kubernetes.io/gid": "77" };
       await node.create<corev1.PersistentVolume>("persistentVolumes", {
@@ -120,24 +120,24 @@ describeEachRuntime(
     });
 
     if (runtime === "lenj")
-      it("leaves a volume's files alone when its pod goes, also where the kubelet's folder lies behind a link", async () => {
-        await node.run("ln", "-s", "kubelet", `${node.folder}/linked`);
-        await node.call("restart", "--sync-frequency=1s", `--root-dir=${node.folder}/linked`);
+      it("leaves a volume's files alone when its pod goes, also where the kubelet's directory lies behind a link", async () => {
+        await node.run("ln", "-s", "kubelet", `${node.directory}/linked`);
+        await node.call("restart", "--sync-frequency=1s", `--root-dir=${node.directory}/linked`);
         const volumes = ["disk", "again"].map((name) => ({ name, persistentVolumeClaim: { claimName: "stranger-disk" } }));
         const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
-        await node.run("ln", "-s", `${node.folder}/runtime.log`, `${node.folder}/disk/out`);
+        await node.run("ln", "-s", `${node.directory}/runtime.log`, `${node.directory}/disk/out`);
         expect(
           await told("linked", "busybox stat -c %g /again/old", { volumes, securityContext: { fsGroup: 88 } }, { volumeMounts }),
         ).toEqual(["88"]);
         await node.until(
-          () => node.run("test", "-e", `${node.folder}/kubelet/pods/uid-linked`),
+          () => node.run("test", "-e", `${node.directory}/kubelet/pods/uid-linked`),
           ({ code }) => code === 1,
         );
-        expect((await node.run("sh", "-c", `cd ${node.folder}/disk; cat old; stat -L -c %g out`)).text).toBe("old\n0\n");
+        expect((await node.run("sh", "-c", `cd ${node.directory}/disk; cat old; stat -L -c %g out`)).text).toBe("old\n0\n");
         await node.call("restart", "--sync-frequency=1s");
       });
 
-    it("shows single files of objects, writable sub-paths of the pod's own folders, and memory as large as allowed", async () => {
+    it("shows single files of objects, writable sub-paths of the pod's own directories, and memory as large as allowed", async () => {
       const script = `
 cat /etc/resolv.conf /etc/secret /etc/projected /etc/downward
 touch /data/mine && echo " data"
@@ -190,7 +190,7 @@ busybox df -k /memory | tail -1 | tr -s " " | busybox cut -d" " -f2`;
       expect(message?.trim().split("\n")).toEqual(["bluehushblueshows data", "read-only", String(48 * 1024)]);
     });
 
-    it("keeps what containers did to their folders, and shows a restarted container the present file", async () => {
+    it("keeps what containers did to their directories, and shows a restarted container the present file", async () => {
       const script = 'chmod 700 /data; cat /etc/app.conf >> /data/seen; trap "exit 1" TERM; while :; do sleep 0.1; done';
       await node.create(
         "pods",
@@ -214,7 +214,7 @@ busybox df -k /memory | tail -1 | tr -s " " | busybox cut -d" " -f2`;
           },
         ),
       );
-      const volumes = `${node.folder}/kubelet/pods/uid-restarts/volumes`;
+      const volumes = `${node.directory}/kubelet/pods/uid-restarts/volumes`;
       const shell = async (script: string): Promise<string> => (await node.run("sh", "-c", script)).text.trim();
       await node.until(
         () => shell(`cat ${volumes}/kubernetes.io~empty-dir/data/seen`),
@@ -236,13 +236,13 @@ busybox df -k /memory | tail -1 | tr -s " " | busybox cut -d" " -f2`;
     });
 
     it("removes a pod although one of its mounts shows a link that leads nowhere", async () => {
-      const folder = `${node.folder}/kubelet/pods/uid-restarts`;
+      const directory = `${node.directory}/kubelet/pods/uid-restarts`;
       const bind = `
 const fs = require("node:fs");
-fs.symlinkSync("nowhere", "${folder}/link");
-fs.writeFileSync("${folder}/volume-subpaths/dangling", "");
-const fd = fs.openSync("${folder}/link", 0o10000000 | fs.constants.O_NOFOLLOW);
-const target = "${folder}/volume-subpaths/dangling";
+fs.symlinkSync("nowhere", "${directory}/link");
+fs.writeFileSync("${directory}/volume-subpaths/dangling", "");
+const fd = fs.openSync("${directory}/link", 0o10000000 | fs.constants.O_NOFOLLOW);
+const target = "${directory}/volume-subpaths/dangling";
 require("node:child_process").execFileSync("mount", ["--no-canonicalize", "--bind", "/proc/self/fd/3", target], { stdio: ["ignore", "inherit", "inherit", fd] });`;
       expect(await node.run(process.execPath, "-e", bind)).toEqual({ code: 0, text: "" });
       await node.call("delete", "pods", "default", "restarts");

@@ -39,7 +39,7 @@ export interface MountInputs {
   /** Files of the sandbox shown unless the pod mounts its own: container path and node path. */
   readonly sandboxFiles: readonly { readonly containerPath: string; readonly source: string }[];
   /** Directories that links of the image lead to on the way to a mount, and that it may lack. */
-  readonly linkedFolders?: readonly string[];
+  readonly linkedDirectories?: readonly string[];
   /** What the image calls its volumes, where the root is read-only. */
   readonly writablePaths?: readonly string[];
   /** The pod's /dev/shm on the node. */
@@ -79,7 +79,7 @@ export function planMounts(inputs: MountInputs): MountStep[] {
   const overridden = new Set(inputs.requested.map((mount) => cleanPath(mount.containerPath)));
   const writable = (inputs.writablePaths ?? []).map(cleanPath).filter((path) => path !== "/" && !overridden.has(path));
   const steps: MountStep[] = [
-    ...(inputs.linkedFolders ?? []).map((target) => ({ type: "directory", target }) as const),
+    ...(inputs.linkedDirectories ?? []).map((target) => ({ type: "directory", target }) as const),
     ...writable.sort().map((target) => ({ type: "writable", target }) as const),
     ...planKernelMounts(inputs, overridden),
     ...planDeviceMounts(inputs, overridden),

@@ -18,5 +18,5 @@ export function planMountPoints(steps: readonly MountStep[]): MountPoint[] {
   return points;
 }
 
-const isWithin = (path: string, folder: string): boolean =>
-  path.startsWith(folder) && (path.length === folder.length || path[folder.length] === "/");
+const isWithin = (path: string, directory: string): boolean =>
+  path.startsWith(directory) && (path.length === directory.length || path[directory.length] === "/");

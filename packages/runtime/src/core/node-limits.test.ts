@@ -1,7 +1,7 @@
 import { describeLimits } from "./node-limits.js";
-import type { NodeRights } from "./process-plan.js";
+import type { NodePrivileges } from "./process-plan.js";
 
-const root: NodeRights = {
+const root: NodePrivileges = {
   architecture: "x64",
   capabilities: 2n ** 38n - 1n,
   capabilityLast: 37,

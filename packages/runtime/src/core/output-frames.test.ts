@@ -1,6 +1,6 @@
-import { answerBytes, encodeMark, FrameReader } from "./output-frames.js";
+import { ackBytes, encodeMark, FrameReader } from "./output-frames.js";
 
-const mark = encodeMark(Uint8Array.from({ length: answerBytes }, (_, index) => index + 7));
+const mark = encodeMark(Uint8Array.from({ length: ackBytes }, (_, index) => index + 7));
 
 function frame(sequence: number, stream: number, text: string): Buffer {
   const header = Buffer.alloc(24);

@@ -5,9 +5,9 @@
 import type { LogStream } from "./log-format.js";
 
 export const frameHeaderBytes = 24;
-export const answerBytes = 32;
+export const ackBytes = 32;
 /** First word of the "taken" acknowledgement. A mark's first byte is 0, so the two differ. */
-export const takenAnswer = 1;
+export const takenAck = 1;
 
 export interface OutputFrame {
   /** Starts at 1 and counts both streams. An unacknowledged piece is resent with the same number. */
@@ -18,12 +18,12 @@ export interface OutputFrame {
 }
 
 export function encodeTaken(): Buffer {
-  const answer = Buffer.alloc(answerBytes);
-  answer.writeUInt8(takenAnswer);
-  return answer;
+  const response = Buffer.alloc(ackBytes);
+  response.writeUInt8(takenAck);
+  return response;
 }
 
-/** `random`: answerBytes unpredictable bytes. */
+/** `random`: ackBytes unpredictable bytes. */
 export function encodeMark(random: Uint8Array): Buffer {
   const mark = Buffer.from(random);
   mark.writeUInt8(0);

@@ -27,7 +27,7 @@ const plan = (
     } as unknown as ContainerConfig,
     image,
     accounts,
-    rights: {
+    privileges: {
       architecture: "x64",
       capabilities: 2n ** 41n - 1n,
       capabilityLast: 40,
@@ -123,7 +123,7 @@ describe("accounts", () => {
   });
   it("refuse a group without a user, and what one user ID cannot be", () => {
     expect(() => plan({}, undefined, { runAsGroup: { value: 7n } })).toThrow("user group is specified without user");
-    const rights = {
+    const privileges = {
       architecture: "x64",
       capabilities: 0n,
       capabilityLast: 40,
@@ -131,7 +131,7 @@ describe("accounts", () => {
       makesDevices: false,
       shiftsOwners: false,
     } as const;
-    expect(() => plan({}, undefined, { runAsUser: { value: 5n } }, { rights })).toThrow("this node has one user ID only");
+    expect(() => plan({}, undefined, { runAsUser: { value: 5n } }, { privileges })).toThrow("this node has one user ID only");
   });
 });
 

@@ -23,7 +23,7 @@ export interface ImageConfig {
 }
 
 /** What this node's kernel and this process's privileges allow. */
-export interface NodeRights {
+export interface NodePrivileges {
   readonly architecture: Architecture;
   /** Capabilities of this process. */
   readonly capabilities: bigint;
@@ -40,7 +40,7 @@ export interface ProcessInputs {
   readonly config: ContainerConfig;
   readonly image: ImageConfig;
   readonly accounts: AccountFiles;
-  readonly rights: NodeRights;
+  readonly privileges: NodePrivileges;
   readonly hostname: string;
   /** A localhost profile's parsed file, when the config names one. */
   readonly localhostSeccomp: SeccompProfile | undefined;
@@ -53,13 +53,13 @@ const supplementalGroupsStrict = 1;
 
 /** Throws RuntimeError (INVALID_ARGUMENT, UNKNOWN) for what cannot be run. */
 export function planProcess(inputs: ProcessInputs): ProcessSpec {
-  const { config, image, rights } = inputs;
+  const { config, image, privileges } = inputs;
   const context = config.linux?.securityContext;
   const argv = planArguments(config, image);
   const account = planAccount(inputs);
   const env = planEnvironment(inputs, account);
   const workingDirectory = absolute(config.workingDir || image.WorkingDir || "/");
-  const capabilities = planRights(context, rights);
+  const capabilities = planPrivileges(context, privileges);
   return {
     argv,
     executables: planExecutables(argv[0] as string, env, workingDirectory),
@@ -68,9 +68,9 @@ export function planProcess(inputs: ProcessInputs): ProcessSpec {
     uid: account.uid,
     gid: account.gid,
     groups: account.groups,
-    setsIdentity: rights.manyIDs,
+    setsIdentity: privileges.manyIDs,
     capabilities,
-    capabilityLast: rights.capabilityLast,
+    capabilityLast: privileges.capabilityLast,
     noNewPrivileges: context?.noNewPrivs ?? false,
     seccompFilter: planSeccomp(context, capabilities.bounding, inputs),
     appArmorProfile: appArmorProfileOf(context?.apparmor),
@@ -94,7 +94,7 @@ function planArguments(config: ContainerConfig, image: ImageConfig): string[] {
 }
 
 function planAccount(inputs: ProcessInputs): Account {
-  const { config, image, accounts, rights } = inputs;
+  const { config, image, accounts, privileges } = inputs;
   const context = config.linux?.securityContext;
   const explicitUser =
     context?.runAsUser?.value ?? (context?.runAsUsername === undefined || context.runAsUsername === "" ? undefined : context.runAsUsername);
@@ -110,7 +110,7 @@ function planAccount(inputs: ProcessInputs): Account {
       `failed to generate container spec: failed to resolve user ${JSON.stringify(userText)}: ${(error as Error).message}`,
     );
   }
-  if (!rights.manyIDs && (account.uid !== 0 || account.gid !== 0)) {
+  if (!privileges.manyIDs && (account.uid !== 0 || account.gid !== 0)) {
     throw new RuntimeError(
       "UNKNOWN",
       `cannot run as user ${account.uid}:${account.gid}: this node has one user ID only (it runs without root)`,
@@ -143,17 +143,17 @@ function planExecutables(command: string, env: readonly string[], workingDirecto
   return directories.length === 0 ? [`/${command}`] : directories.map((directory) => `${directory.replace(/\/+$/, "")}/${command}`);
 }
 
-function planRights(context: LinuxContainerSecurityContext | undefined, rights: NodeRights): ProcessSpec["capabilities"] {
+function planPrivileges(context: LinuxContainerSecurityContext | undefined, privileges: NodePrivileges): ProcessSpec["capabilities"] {
   const { addCapabilities = [], dropCapabilities = [], addAmbientCapabilities = [] } = context?.capabilities ?? {};
   const privileged = context?.privileged ?? false;
   return planCapabilities(
     { privileged, add: addCapabilities, drop: dropCapabilities, addAmbient: addAmbientCapabilities },
-    rights.capabilities,
+    privileges.capabilities,
   );
 }
 
 function planSeccomp(context: LinuxContainerSecurityContext | undefined, granted: bigint, inputs: ProcessInputs): Uint8Array | undefined {
-  const architecture = inputs.rights.architecture;
+  const architecture = inputs.privileges.architecture;
   if (context?.privileged === true) return undefined;
   const profile = context?.seccomp;
   // Without a profile, the CRI leaves the choice to the runtime: unconfined, as in containerd.

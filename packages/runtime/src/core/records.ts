@@ -1,7 +1,7 @@
 // What the runtime knows of a sandbox and of a container, and how that changes.
 //
 // R1. A container goes created → running → exited, or created → exited when it could not be started; never back.
-// R2. Records are plain data; drivers/record-store.ts keeps them on disk, one file each, replaced as a whole.
+// R2. Records are plain data; drivers/state/record-store.ts keeps them on disk, one file each, replaced as a whole.
 import { invariant } from "@lenj/base";
 import type { ContainerConfig, PodSandboxConfig } from "@lenj/proto/cri";
 import type { NetworkList } from "./cni/network-list.js";
@@ -40,7 +40,7 @@ export interface ContainerRecord {
   readonly createdAt: Nanoseconds;
   readonly logPath: string;
   readonly cgroupPath: string;
-  /** Name of the layer below its image, from its start on (drivers/mount-point-layers.ts). Undefined: there is none. */
+  /** Name of the layer below its image, from its start on (drivers/containers/mount-point-layers.ts). Undefined: there is none. */
   readonly mountPoints?: string | undefined;
   readonly stopSignal: number;
   readonly user: { readonly uid: number; readonly gid: number; readonly groups: readonly number[] };

@@ -1,6 +1,6 @@
 // What the parts of the runtime share: ports and settings, made once by runtime.ts.
 import type { Clock, Logger } from "@lenj/base";
-import type { NodeRights } from "../core/process-plan.js";
+import type { NodePrivileges } from "../core/process-plan.js";
 import type { ContainerRecord, SandboxRecord } from "../core/records.js";
 import type { MountPointLayers } from "./containers/mount-point-layers.js";
 import type { Cgroups } from "./host/cgroups.js";
@@ -23,7 +23,7 @@ export interface ContainerEvent {
 
 export interface Environment {
   readonly layout: Layout;
-  readonly rights: NodeRights;
+  readonly privileges: NodePrivileges;
   readonly launcher: Launcher;
   readonly cgroups: Cgroups;
   readonly exits: ExitWatch;

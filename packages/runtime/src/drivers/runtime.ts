@@ -15,13 +15,13 @@ import { Containers } from "./containers/containers.js";
 import { MountPointLayers } from "./containers/mount-point-layers.js";
 import type { ContainerEvent, Environment } from "./environment.js";
 import { Cgroups } from "./host/cgroups.js";
-import { observeNodeRights } from "./host/node-facts.js";
+import { observeNodePrivileges } from "./host/node-facts.js";
 import { ImageStore } from "./images/image-store.js";
 import { ExitWatch } from "./launcher/exit-watch.js";
 import { type ForegroundProgram, Launcher } from "./launcher/launcher.js";
-import { type CNIFolders, CNINetwork } from "./sandboxes/cni-network.js";
+import { type CNIDirectories, CNINetwork } from "./sandboxes/cni-network.js";
 import { Sandboxes } from "./sandboxes/sandboxes.js";
-import { ownUsersOf } from "./sandboxes/user-namespaces.js";
+import { userNamespaceOf } from "./sandboxes/user-namespaces.js";
 import {
   containerRecords,
   exitsDirectory,
@@ -48,7 +48,7 @@ export interface RuntimeOptions {
   readonly podCIDR: string;
   readonly seccompDirectory: string;
   /** Networks of others. */
-  readonly cni: CNIFolders;
+  readonly cni: CNIDirectories;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -65,8 +65,8 @@ export class Runtime {
   constructor(options: RuntimeOptions) {
     const { layout, logger } = options;
     for (const directory of [layout.root, layout.state]) mkdirSync(directory, { recursive: true, mode: 0o711 });
-    const rights = observeNodeRights();
-    const launcher = new Launcher(launcherDirectory(layout), rights.architecture);
+    const privileges = observeNodePrivileges();
+    const launcher = new Launcher(launcherDirectory(layout), privileges.architecture);
     this.cgroups = new Cgroups();
     if (this.cgroups.kind === "none") logger.warn("No cgroup can be written: containers run without limits and statistics");
     else if (!this.cgroups.hasLimits) logger.warn("No controllers are delegated to this node's cgroup: containers run without limits");
@@ -79,13 +79,13 @@ export class Runtime {
       mirrorsForwardCredentials: options.mirrorsForwardCredentials,
       insecureRegistries: options.insecureRegistries,
       certificatesDirectory: options.registryCertificates,
-      rights,
+      privileges,
       launcher,
       logger,
     });
     this.environment = {
       layout,
-      rights,
+      privileges,
       launcher,
       cgroups: this.cgroups,
       exits: new ExitWatch(exitsDirectory(layout)),
@@ -160,7 +160,7 @@ export class Runtime {
     const { record, pid, process } = this.containers.execTarget(id, this.sandboxes.records);
     return this.environment.launcher.runForeground(
       assembleExec({
-        architecture: this.environment.rights.architecture,
+        architecture: this.environment.privileges.architecture,
         shimName,
         containerPID: pid,
         cgroupProcs: this.cgroups.procsFiles(record.cgroupPath),
@@ -168,7 +168,7 @@ export class Runtime {
         terminal: options.terminal,
         stdin: options.stdin,
         process: planExecProcess(process, options.argv, options.terminal),
-        users: ownUsersOf(this.environment, record.sandboxID, this.sandboxes.get(record.sandboxID).config),
+        users: userNamespaceOf(this.environment, record.sandboxID, this.sandboxes.get(record.sandboxID).config),
       }),
     );
   }
@@ -176,12 +176,12 @@ export class Runtime {
   /** Connects to a port on a pod's loopback; standard input and output are the connection. */
   forward(sandbox: SandboxRecord, port: number): ForegroundProgram {
     const usesNodeNetwork = sandbox.config.linux?.securityContext?.namespaceOptions?.network === NamespaceMode.NODE;
-    const { rights, launcher } = this.environment;
+    const { privileges, launcher } = this.environment;
     const { state } = this.getSandbox(sandbox.id);
     if (state.name !== "ready") throw new RuntimeError("UNKNOWN", `sandbox container "${sandbox.id}" is not running`);
     return launcher.runForeground(
       assembleForward({
-        architecture: rights.architecture,
+        architecture: privileges.architecture,
         shimName,
         networkNamespace: usesNodeNetwork ? undefined : `/proc/${state.pid}/ns/net`,
         port,

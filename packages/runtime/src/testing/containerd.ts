@@ -5,16 +5,16 @@ import { pauseImage } from "./contract-images.js";
 import { type RuntimeStarter, spawnIn } from "./node-harness.js";
 
 export const startContainerd: RuntimeStarter = ({ directory, socket, enter }) => {
-  const folder = join(directory, "containerd");
-  mkdirSync(join(folder, "net.d"), { recursive: true });
-  writeFileSync(join(folder, "net.d", "10-lenj.conflist"), JSON.stringify(network(folder)));
-  writeFileSync(join(folder, "containerd.toml"), configuration(directory, folder, socket));
-  return spawnIn(enter, ["containerd", "--log-level=fatal", "--config", join(folder, "containerd.toml")]);
+  const baseDirectory = join(directory, "containerd");
+  mkdirSync(join(baseDirectory, "net.d"), { recursive: true });
+  writeFileSync(join(baseDirectory, "net.d", "10-lenj.conflist"), JSON.stringify(network(baseDirectory)));
+  writeFileSync(join(baseDirectory, "containerd.toml"), configuration(directory, baseDirectory, socket));
+  return spawnIn(enter, ["containerd", "--log-level=fatal", "--config", join(baseDirectory, "containerd.toml")]);
 };
 
-function configuration(directory: string, folder: string, socket: string): string {
+function configuration(directory: string, baseDirectory: string, socket: string): string {
   return `version = 2
-root = "${folder}/root"
+root = "${baseDirectory}/root"
 state = "${directory}/state/containerd"
 disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapshotter.v1.zfs", "io.containerd.snapshotter.v1.devmapper", "io.containerd.snapshotter.v1.aufs", "io.containerd.internal.v1.opt", "io.containerd.tracing.processor.v1.otlp"]
 [grpc]
@@ -36,14 +36,14 @@ disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapsho
       Root = "${directory}/state/runc"
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
-    conf_dir = "${folder}/net.d"
+    conf_dir = "${baseDirectory}/net.d"
 `;
 }
 
-function network(folder: string): object {
+function network(baseDirectory: string): object {
   const ipam = {
     type: "host-local",
-    dataDir: join(folder, "ipam"),
+    dataDir: join(baseDirectory, "ipam"),
     ranges: [[{ subnet: "10.244.8.0/24" }]],
     routes: [{ dst: "0.0.0.0/0" }],
   };

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programOf } from "@lenj/base/programs";
 import { eventually } from "@lenj/base/testing";
-import { isAnswered } from "../drivers/cri/server.js";
+import { isListening } from "../drivers/cri/server.js";
 
 export interface TestNode {
   readonly directory: string;
@@ -78,7 +78,7 @@ while :; do sleep 1000 & wait; done`;
     startRuntime: async () => {
       rmSync(socket, { force: true });
       runtime = starter({ directory, socket, enter });
-      await eventually("the runtime's socket", () => isAnswered(socket));
+      await eventually("the runtime's socket", () => isListening(socket));
     },
     killRuntime: async () => {
       const child = runtime;

@@ -6,7 +6,7 @@ const subsystem = 1 << 8;
 const getMessage = subsystem | 1;
 const deleteMessage = subsystem | 2;
 const requestFlag = 1;
-const answerFlag = 4;
+const replyFlag = 4;
 const allFlag = 0x300;
 const errorMessage = 2;
 const doneMessage = 3;
@@ -35,10 +35,10 @@ export function encodeFlowRequest(family: IPFamily): Uint8Array {
 }
 
 export function encodeForget(family: IPFamily, { tuple }: Pick<Flow, "tuple">): Uint8Array {
-  return message(deleteMessage, requestFlag | answerFlag, family, tuple);
+  return message(deleteMessage, requestFlag | replyFlag, family, tuple);
 }
 
-export interface FlowAnswer {
+export interface FlowReply {
   /** Those that may be dead ends: established TCP connections end by themselves and may still be drained. */
   readonly flows: Flow[];
   /** Bytes that were whole messages. */
@@ -47,7 +47,7 @@ export interface FlowAnswer {
   readonly end: "done" | number | undefined;
 }
 
-export function decodeFlows(bytes: Uint8Array): FlowAnswer {
+export function decodeFlows(bytes: Uint8Array): FlowReply {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const flows: Flow[] = [];
   let at = 0;

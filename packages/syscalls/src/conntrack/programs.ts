@@ -41,10 +41,10 @@ export function assembleRequests(architecture: Architecture, requests: readonly 
   const end = program.label();
   program.failure = end;
   const socket = emitSocket(program);
-  const answer = program.buffer(512);
+  const response = program.buffer(512);
   for (const request of requests) {
     program.call("sendto", [socket, program.bytes(request), request.length, 0, 0, 0]);
-    program.call("recvfrom", [socket, answer, 512, 0, 0, 0]);
+    program.call("recvfrom", [socket, response, 512, 0, 0, 0]);
   }
   program.failure = undefined;
   program.call("exit_group", [0]);

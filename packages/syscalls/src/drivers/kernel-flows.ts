@@ -7,7 +7,7 @@ import { architecture, spawnProgram } from "./spawn.js";
 
 /** Entries deleted per program, well below the limit on a program's size. */
 const forgottenAtOnce = 1_000;
-const answerMs = 10_000;
+const responseMs = 10_000;
 
 /** Rejects where the kernel keeps no track, or this process may not ask. */
 export function listFlows(family: IPFamily): Promise<Flow[]> {
@@ -31,7 +31,7 @@ export async function forgetFlows(family: IPFamily, flows: readonly Flow[]): Pro
 /** `onOutput` gets the unread output, and returns how much it consumed, or that it needs no more. */
 function runProgram(program: AssembledProgram, onOutput: (bytes: Uint8Array) => number | "done"): Promise<void> {
   return new Promise((resolve, reject) => {
-    const child = spawnProgram(program, { timeoutMs: answerMs });
+    const child = spawnProgram(program, { timeoutMs: responseMs });
     let held = Buffer.alloc(0);
     let isDone = false;
     child.stdout?.on("data", (chunk: Buffer) => {

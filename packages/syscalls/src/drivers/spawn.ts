@@ -35,13 +35,13 @@ export function spawnProgram(program: AssembledProgram, { through = [], timeoutM
 
 /** Open files that no directory lists. */
 function openNameless(contents: readonly Uint8Array[]): number[] {
-  const folder = mkdtempSync(`${tmpdir()}/lenj-program-`);
+  const directory = mkdtempSync(`${tmpdir()}/lenj-program-`);
   try {
     return contents.map((content, place) => {
-      writeFileSync(`${folder}/${place}`, content, { mode: 0o700 });
-      return openSync(`${folder}/${place}`, "r");
+      writeFileSync(`${directory}/${place}`, content, { mode: 0o700 });
+      return openSync(`${directory}/${place}`, "r");
     });
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }

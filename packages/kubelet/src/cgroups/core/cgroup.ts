@@ -67,7 +67,7 @@ export function podSettings(pod: corev1.Pod, pidsMax: number | undefined): Cgrou
 }
 
 /** Settings under which a cgroup of either size runs: what a pod has while its containers are resized. */
-export function roomForBoth(left: CgroupSettings, right: CgroupSettings): CgroupSettings {
+export function fitBoth(left: CgroupSettings, right: CgroupSettings): CgroupSettings {
   const larger = (name: "cpuQuotaUs" | "memoryLimitBytes"): number | undefined => {
     const [one, other] = [left[name], right[name]];
     return one === undefined || other === undefined ? undefined : Math.max(one, other);

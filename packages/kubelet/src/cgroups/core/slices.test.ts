@@ -1,10 +1,10 @@
-import { podOfFolder, slicePath, sliceProperties } from "./slices.js";
+import { podOfDirectory, slicePath, sliceProperties } from "./slices.js";
 
 it("names slices as upstream does, and finds the pod again", () => {
   const path = slicePath("/kubepods/burstable/pod12-ab-34");
   expect(path).toBe("/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod12_ab_34.slice");
   expect(slicePath("/kubepods/podx")).toBe("/kubepods.slice/kubepods-podx.slice");
-  expect(["pod12-ab-34", path.split("/").at(-1) ?? "", "burstable", "kubepods-burstable.slice", "cgroup.procs"].map(podOfFolder)).toEqual([
+  expect(["pod12-ab-34", path.split("/").at(-1) ?? "", "burstable", "kubepods-burstable.slice", "cgroup.procs"].map(podOfDirectory)).toEqual([
     ...["12-ab-34", "12-ab-34"],
     ...[undefined, undefined, undefined],
   ]);

@@ -14,7 +14,7 @@ export function slicePath(path: string): string {
 }
 
 /** The pod whose group this directory is; undefined: it is none of a pod. */
-export function podOfFolder(name: string): string | undefined {
+export function podOfDirectory(name: string): string | undefined {
   const slice = /-pod([^-]+)\.slice$/.exec(name)?.[1];
   return slice === undefined ? /^pod(.+)$/.exec(name)?.[1] : slice.replaceAll("_", "-");
 }

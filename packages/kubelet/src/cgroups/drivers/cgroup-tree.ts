@@ -14,9 +14,9 @@ import { handControllersDown } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podUID } from "../../pods/core/identity.js";
 import type { PodCgroups } from "../../pods/pod-ports.js";
-import { type CgroupDriver, type CgroupSettings, podSettings, roomForBoth, sharesOf, weightOf } from "../core/cgroup.js";
+import { type CgroupDriver, type CgroupSettings, podSettings, fitBoth, sharesOf, weightOf } from "../core/cgroup.js";
 import { podCgroup, podRequests, qosClass } from "../core/pod-resources.js";
-import { podOfFolder, slicePath, sliceProperties } from "../core/slices.js";
+import { podOfDirectory, slicePath, sliceProperties } from "../core/slices.js";
 import { changeSlice, ensureSlice, stopSlice } from "./systemd.js";
 
 const mountPoint = "/sys/fs/cgroup";
@@ -39,10 +39,10 @@ export class CgroupTree implements PodCgroups {
     const unified = await exists(join(mountPoint, "cgroup.controllers"));
     const candidates = unified ? [mountPoint] : (await readdir(mountPoint).catch(() => [])).map((name) => join(mountPoint, name));
     const writable: string[] = [];
-    for (const folder of candidates) {
+    for (const directory of candidates) {
       // systemd's own hierarchy and the v2 hierarchy of a hybrid host have no controllers.
-      if (!unified && /\/(systemd|unified|elogind|misc)$/.test(folder)) continue;
-      if (await isWritable(folder)) writable.push(folder);
+      if (!unified && /\/(systemd|unified|elogind|misc)$/.test(directory)) continue;
+      if (await isWritable(directory)) writable.push(directory);
     }
     // Other kubelets also expect a pod's cgroup there, and consider a pod without one broken.
     const named = join(mountPoint, "systemd");
@@ -85,7 +85,7 @@ export class CgroupTree implements PodCgroups {
   /** G1. `before` is the pod with the resources that its containers still have. The cgroup must fit both. */
   async ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before: corev1.Pod = pod): Promise<void> {
     const path = podCgroup(pod);
-    const settings = roomForBoth(podSettings(before, pidsMax), podSettings(pod, pidsMax));
+    const settings = fitBoth(podSettings(before, pidsMax), podSettings(pod, pidsMax));
     const made = { path, settings: JSON.stringify(settings) };
     if (this.#made.get(podUID(pod))?.settings === made.settings && existsSync(`${this.hierarchies[0]}${this.#place(path)}`)) return;
     await this.#make(path);
@@ -111,7 +111,7 @@ export class CgroupTree implements PodCgroups {
     // G4, which other kubelets do not keep to.
     for (const hierarchy of this.hierarchies.slice(0, this.#hasListed ? 1 : undefined)) {
       for (const level of qosLevels) {
-        for (const uid of entriesOf(join(hierarchy, this.#place(level))).map(podOfFolder)) if (uid !== undefined) uids.add(uid);
+        for (const uid of entriesOf(join(hierarchy, this.#place(level))).map(podOfDirectory)) if (uid !== undefined) uids.add(uid);
       }
     }
     this.#hasListed = true;
@@ -124,9 +124,9 @@ export class CgroupTree implements PodCgroups {
     this.#made.delete(uid);
     for (const path of known === undefined ? qosLevels.map((level) => `${level}/pod${uid}`) : [known]) {
       const place = this.#place(path);
-      const folders = this.hierarchies.map((hierarchy) => hierarchy + place);
-      if (this.driver === "systemd" && folders.some((folder) => existsSync(folder))) await stopSlice(basename(place));
-      for (const folder of folders.reverse()) removeTree(folder);
+      const directories = this.hierarchies.map((hierarchy) => hierarchy + place);
+      if (this.driver === "systemd" && directories.some((directory) => existsSync(directory))) await stopSlice(basename(place));
+      for (const directory of directories.reverse()) removeTree(directory);
     }
   }
 
@@ -139,23 +139,23 @@ export class CgroupTree implements PodCgroups {
     // G3.
     if (this.driver === "systemd") await ensureSlice(basename(path));
     for (const hierarchy of this.hierarchies) {
-      const folder = join(hierarchy, path);
+      const directory = join(hierarchy, path);
       try {
-        mkdirSync(folder, { recursive: true });
+        mkdirSync(directory, { recursive: true });
         if (this.version === 2) this.#delegate(hierarchy, path);
-        else if (isCpuset(hierarchy)) for (const file of ["cpuset.cpus", "cpuset.mems"]) inherit(folder, file);
+        else if (isCpuset(hierarchy)) for (const file of ["cpuset.cpus", "cpuset.mems"]) inherit(directory, file);
       } catch (error) {
-        this.logger.warn("Failed to create a cgroup", { path: folder, error: (error as Error).message });
+        this.logger.warn("Failed to create a cgroup", { path: directory, error: (error as Error).message });
       }
     }
   }
 
   // v2: a controller works in a cgroup only when every one above passes it on.
   #delegate(root: string, path: string): void {
-    let folder = root;
+    let directory = root;
     for (const part of path.split("/").filter((name) => name !== "")) {
-      handControllersDown(folder);
-      folder = join(folder, part);
+      handControllersDown(directory);
+      directory = join(directory, part);
     }
   }
 
@@ -170,7 +170,7 @@ export class CgroupTree implements PodCgroups {
         this.version === 2
           ? this.hierarchies[0]
           : this.hierarchies.find(
-              (folder) => folder.endsWith(`/${controller}`) || folder.split("/").at(-1)?.split(",").includes(controller),
+              (directory) => directory.endsWith(`/${controller}`) || directory.split("/").at(-1)?.split(",").includes(controller),
             );
       if (hierarchy !== undefined && !(await this.#write(join(hierarchy, path, setting), value))) isWhole = false;
     }
@@ -216,37 +216,37 @@ function unifiedFiles(settings: CgroupSettings): [string, string][] {
 
 const isCpuset = (hierarchy: string): boolean => hierarchy.endsWith("/cpuset");
 
-function entriesOf(folder: string): string[] {
+function entriesOf(directory: string): string[] {
   try {
-    return readdirSync(folder);
+    return readdirSync(directory);
   } catch {
     return [];
   }
 }
 
 /** v1: an empty cpuset takes no process; it starts as its parent is. */
-function inherit(folder: string, file: string): string {
-  const own = readFileSync(join(folder, file), "utf8").trim();
+function inherit(directory: string, file: string): string {
+  const own = readFileSync(join(directory, file), "utf8").trim();
   if (own !== "") return own;
-  const parents = inherit(dirname(folder), file);
-  writeFileSync(join(folder, file), parents);
+  const parents = inherit(dirname(directory), file);
+  writeFileSync(join(directory, file), parents);
   return parents;
 }
 
-function removeTree(folder: string, isEmptied = false): void {
+function removeTree(directory: string, isEmptied = false): void {
   try {
-    rmdirSync(folder);
+    rmdirSync(directory);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return;
     if (code !== "EBUSY" || isEmptied) throw error;
-    for (const entry of readdirSync(folder, { withFileTypes: true })) if (entry.isDirectory()) removeTree(join(folder, entry.name));
-    removeTree(folder, true);
+    for (const entry of readdirSync(directory, { withFileTypes: true })) if (entry.isDirectory()) removeTree(join(directory, entry.name));
+    removeTree(directory, true);
   }
 }
 
-async function isWritable(folder: string): Promise<boolean> {
-  return access(join(folder, "cgroup.procs"), constants.W_OK).then(
+async function isWritable(directory: string): Promise<boolean> {
+  return access(join(directory, "cgroup.procs"), constants.W_OK).then(
     () => true,
     () => false,
   );

@@ -2,11 +2,11 @@
 // Source: org.freedesktop.systemd1(5); github.com/opencontainers/cgroups/systemd.
 import { existsSync } from "node:fs";
 import { connectBus } from "../../node/drivers/dbus/connection.js";
-import type { Answer, Value } from "../../node/drivers/dbus/message.js";
+import type { Reply, Value } from "../../node/drivers/dbus/message.js";
 import type { UnitProperty } from "../core/slices.js";
 
 const socketPath = "/run/systemd/private";
-const answerMs = 10_000;
+const responseMs = 10_000;
 
 /** Whether PID 1 of this host is systemd. */
 export function runsSystemd(): boolean {
@@ -16,8 +16,8 @@ export function runsSystemd(): boolean {
 export async function ensureSlice(name: string): Promise<void> {
   const accounting = ["CPUAccounting", "MemoryAccounting", "TasksAccounting"].map((property) => [property, "b", true] as const);
   const wanted = [["DefaultDependencies", "b", false] as const, ...accounting];
-  const answer = await callSystemd("StartTransientUnit", "ssa(sv)a(sa(sv))", [name, "replace", wanted.map(pairOf), []]);
-  if (!answer.text.includes("UnitExists")) refuseErrors(name, answer);
+  const response = await callSystemd("StartTransientUnit", "ssa(sv)a(sa(sv))", [name, "replace", wanted.map(pairOf), []]);
+  if (!response.text.includes("UnitExists")) refuseErrors(name, response);
 }
 
 export async function changeSlice(name: string, properties: readonly UnitProperty[]): Promise<void> {
@@ -26,29 +26,29 @@ export async function changeSlice(name: string, properties: readonly UnitPropert
 
 /** Of one that is not there, nothing is left to do. */
 export async function stopSlice(name: string): Promise<void> {
-  const answer = await callSystemd("StopUnit", "ss", [name, "replace"]);
-  if (!answer.text.includes("NoSuchUnit")) refuseErrors(name, answer);
+  const response = await callSystemd("StopUnit", "ss", [name, "replace"]);
+  if (!response.text.includes("NoSuchUnit")) refuseErrors(name, response);
 }
 
 function pairOf([name, type, value]: UnitProperty): Value {
   return [name, { type, value }];
 }
 
-function refuseErrors(name: string, { isError, text }: Answer): void {
+function refuseErrors(name: string, { isError, text }: Reply): void {
   if (isError) throw new Error(`systemd refuses ${name}: ${text.replace(/[^ -~]+/g, " ").trim()}`);
 }
 
-function callSystemd(member: string, signature: string, body: readonly Value[]): Promise<Answer> {
+function callSystemd(member: string, signature: string, body: readonly Value[]): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const manager = { path: "/org/freedesktop/systemd1", interface: "org.freedesktop.systemd1.Manager" };
     const socket = connectBus(socketPath, [{ ...manager, member, signature, body }], (message) => {
-      if (message.isAnswer) end(() => resolve(message));
+      if (message.isReply) end(() => resolve(message));
     });
     const end = (act: () => void): void => {
       socket.destroy();
       act();
     };
-    socket.setTimeout(answerMs, () => end(() => reject(new Error(`systemd did not respond to ${member} within ${answerMs} ms`))));
+    socket.setTimeout(responseMs, () => end(() => reject(new Error(`systemd did not respond to ${member} within ${responseMs} ms`))));
     socket.once("error", (error) => end(() => reject(new Error(`systemd cannot be reached: ${error.message}`))));
     socket.once("close", () => reject(new Error(`systemd closed the connection at ${member}`)));
   });

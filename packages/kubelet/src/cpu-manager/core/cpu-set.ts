@@ -1,7 +1,7 @@
 // CPU sets in the kernel's list format, and the choice of CPUs to assign together. Pure.
 // Source: cpuset(7); pkg/kubelet/cm/cpumanager/cpu_assignment.go.
 
-export interface Processor {
+export interface LogicalCPU {
   readonly id: number;
   readonly core: number;
   readonly socket: number;
@@ -33,11 +33,11 @@ export function formatCPUSet(ids: Iterable<number>): string {
  * `count` of the free CPUs, as close together as they can be: whole sockets, then whole cores, then what is left of a core that others
  * use already. Undefined: there are not so many.
  */
-export function chooseProcessors(all: readonly Processor[], free: ReadonlySet<number>, count: number): number[] | undefined {
+export function chooseCPUs(all: readonly LogicalCPU[], free: ReadonlySet<number>, count: number): number[] | undefined {
   const chosen: number[] = [];
-  const isFree = ({ id }: Processor): boolean => free.has(id) && !chosen.includes(id);
-  const byCore = ({ core, socket }: Processor): string => `${socket}/${core}`;
-  for (const keyOf of [({ socket }: Processor): string => String(socket), byCore]) {
+  const isFree = ({ id }: LogicalCPU): boolean => free.has(id) && !chosen.includes(id);
+  const byCore = ({ core, socket }: LogicalCPU): string => `${socket}/${core}`;
+  for (const keyOf of [({ socket }: LogicalCPU): string => String(socket), byCore]) {
     for (const members of groupsOf(all, keyOf))
       if (members.every(isFree) && members.length <= count - chosen.length) chosen.push(...members.map(({ id }) => id));
   }
@@ -49,8 +49,8 @@ export function chooseProcessors(all: readonly Processor[], free: ReadonlySet<nu
   return chosen.length < count ? undefined : chosen.sort((a, b) => a - b);
 }
 
-function groupsOf(all: readonly Processor[], keyOf: (processor: Processor) => string): Processor[][] {
-  const groups = new Map<string, Processor[]>();
-  for (const processor of all) groups.set(keyOf(processor), [...(groups.get(keyOf(processor)) ?? []), processor]);
+function groupsOf(all: readonly LogicalCPU[], keyOf: (cpu: LogicalCPU) => string): LogicalCPU[][] {
+  const groups = new Map<string, LogicalCPU[]>();
+  for (const cpu of all) groups.set(keyOf(cpu), [...(groups.get(keyOf(cpu)) ?? []), cpu]);
   return [...groups.values()];
 }

@@ -1,9 +1,9 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { chooseProcessors, formatCPUSet, type Processor, parseCPUSet } from "./cpu-set.js";
-import { assignProcessors, type CPUAssignments, processorsOf } from "./exclusive-cpus.js";
+import { chooseCPUs, formatCPUSet, type LogicalCPU, parseCPUSet } from "./cpu-set.js";
+import { assignExclusiveCPUs, type CPUAssignments, cpusOf } from "./exclusive-cpus.js";
 
 /** Two sockets of two cores with two threads each; threads of a core are 0 and 4, 1 and 5, ... */
-const all: Processor[] = Array.from({ length: 8 }, (_, id) => ({ id, core: id % 4, socket: id % 4 < 2 ? 0 : 1 }));
+const all: LogicalCPU[] = Array.from({ length: 8 }, (_, id) => ({ id, core: id % 4, socket: id % 4 < 2 ? 0 : 1 }));
 const machine = { all, reserved: new Set([0]) };
 
 const container = (name: string, cpu: string, memory = "1Gi"): corev1.Container => ({
@@ -17,7 +17,7 @@ const pod = (uid: string, containers: corev1.Container[], initContainers: corev1
 
 describe("chooseProcessors()", () => {
   const choose = (count: number, free = "0-7"): string | undefined => {
-    const chosen = chooseProcessors(all, new Set(parseCPUSet(free)), count);
+    const chosen = chooseCPUs(all, new Set(parseCPUSet(free)), count);
     return chosen && formatCPUSet(chosen);
   };
 
@@ -31,16 +31,16 @@ describe("chooseProcessors()", () => {
 
 describe("assignProcessors()", () => {
   it("gives whole processors to Guaranteed pods only, and never a reserved one", () => {
-    expect(assignProcessors(pod("a", [container("x", "2"), container("y", "1500m")]), {}, machine)).toEqual({ x: [1, 5] });
+    expect(assignExclusiveCPUs(pod("a", [container("x", "2"), container("y", "1500m")]), {}, machine)).toEqual({ x: [1, 5] });
     const burstable = pod("b", [{ name: "x", resources: { requests: { cpu: "2" } } }]);
-    expect(assignProcessors(burstable, {}, machine)).toEqual({});
-    expect(assignProcessors(pod("c", [container("x", "8")]), {}, machine)).toBe(
+    expect(assignExclusiveCPUs(burstable, {}, machine)).toEqual({});
+    expect(assignExclusiveCPUs(pod("c", [container("x", "8")]), {}, machine)).toBe(
       "Allocate failed due to not enough cpus available to satisfy request: requested=8, available=7, which is unexpected",
     );
   });
 
   it("lets init containers use what their pod has", () => {
-    expect(assignProcessors(pod("a", [container("x", "2")], [container("i", "1"), container("j", "3")]), {}, machine)).toEqual({
+    expect(assignExclusiveCPUs(pod("a", [container("x", "2")], [container("i", "1"), container("j", "3")]), {}, machine)).toEqual({
       x: [1, 5],
       i: [1],
       j: [1, 5, 4],
@@ -49,7 +49,7 @@ describe("assignProcessors()", () => {
 
   it("leaves the rest to all others", () => {
     const assignments: CPUAssignments = { a: { x: [1, 5] } };
-    expect(processorsOf(pod("a", []), "x", all, assignments)).toBe("1,5");
-    expect(processorsOf(pod("b", []), "x", all, assignments)).toBe("0,2-4,6-7");
+    expect(cpusOf(pod("a", []), "x", all, assignments)).toBe("1,5");
+    expect(cpusOf(pod("b", []), "x", all, assignments)).toBe("0,2-4,6-7");
   });
 });

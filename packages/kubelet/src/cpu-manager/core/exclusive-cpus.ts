@@ -8,7 +8,7 @@ import { milliUnits } from "../../cgroups/core/amount.js";
 import { qosClass } from "../../cgroups/core/pod-resources.js";
 import { isRestartableInit } from "../../pods/core/containers.js";
 import { podUID } from "../../pods/core/identity.js";
-import { chooseProcessors, formatCPUSet, type Processor } from "./cpu-set.js";
+import { chooseCPUs, formatCPUSet, type LogicalCPU } from "./cpu-set.js";
 
 /** CPUs by pod and container. */
 export type CPUAssignments = Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>;
@@ -19,21 +19,21 @@ export function exclusiveCount(pod: corev1.Pod, container: corev1.Container): nu
   return qosClass(pod) === "Guaranteed" && milliCPU % 1_000 === 0 ? milliCPU / 1_000 : 0;
 }
 
-export function sharedProcessors(all: readonly Processor[], assignments: CPUAssignments): number[] {
+export function sharedCPUs(all: readonly LogicalCPU[], assignments: CPUAssignments): number[] {
   const taken = new Set(Object.values(assignments).flatMap((containers) => Object.values(containers).flat()));
   return all.map(({ id }) => id).filter((id) => !taken.has(id));
 }
 
 /** The pod's share by container, or the reason why there is none. */
-export function assignProcessors(
+export function assignExclusiveCPUs(
   pod: corev1.Pod,
   assignments: CPUAssignments,
-  machine: { readonly all: readonly Processor[]; readonly reserved: ReadonlySet<number> },
+  host: { readonly all: readonly LogicalCPU[]; readonly reserved: ReadonlySet<number> },
 ): Readonly<Record<string, readonly number[]>> | string {
-  const free = new Set(sharedProcessors(machine.all, assignments).filter((id) => !machine.reserved.has(id)));
+  const free = new Set(sharedCPUs(host.all, assignments).filter((id) => !host.reserved.has(id)));
   const own: Record<string, readonly number[]> = {};
   const take = (count: number): readonly number[] | undefined => {
-    const chosen = chooseProcessors(machine.all, free, count);
+    const chosen = chooseCPUs(host.all, free, count);
     for (const id of chosen ?? []) free.delete(id);
     return chosen;
   };
@@ -58,6 +58,6 @@ export function assignProcessors(
 }
 
 /** In the form of the kernel: what a container may run on. */
-export function processorsOf(pod: corev1.Pod, container: string, all: readonly Processor[], assignments: CPUAssignments): string {
-  return formatCPUSet(assignments[podUID(pod)]?.[container] ?? sharedProcessors(all, assignments));
+export function cpusOf(pod: corev1.Pod, container: string, all: readonly LogicalCPU[], assignments: CPUAssignments): string {
+  return formatCPUSet(assignments[podUID(pod)]?.[container] ?? sharedCPUs(all, assignments));
 }

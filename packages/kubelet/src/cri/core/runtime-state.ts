@@ -1,4 +1,4 @@
-// What the container runtime was last seen to hold for one pod. Filled by drivers/cri/observe.ts, read by every decision.
+// What the container runtime was last seen to hold for one pod. Filled by cri/drivers/pod-observer.ts, read by every decision.
 
 import type { corev1 } from "@lenj/proto/k8s";
 

@@ -52,8 +52,8 @@ export class PodObserver implements ObservedRuntime {
   readonly #containers = new Map<string, ContainerRecord>();
   readonly #sandboxes = new Map<string, SandboxRecord>();
   /** Statuses from events that have not been read yet, by ID (L3). */
-  readonly #toldSandboxes = new Map<string, wire.PodSandboxStatus>();
-  readonly #toldContainers = new Map<string, wire.ContainerStatus>();
+  readonly #eventSandboxes = new Map<string, wire.PodSandboxStatus>();
+  readonly #eventContainers = new Map<string, wire.ContainerStatus>();
   #round: Round | undefined;
   #lastRound: Promise<unknown> = Promise.resolve();
   #sequence = 0;
@@ -199,8 +199,8 @@ export class PodObserver implements ObservedRuntime {
     if (event.kind !== "changed" || event.sandbox === undefined || uid === undefined) return this.#changed.notify();
     // A runtime may report a sandbox before it has an IP address.
     if (event.sandbox.network?.ip || event.sandbox.state !== PodSandboxState.SANDBOX_READY)
-      this.#toldSandboxes.set(event.sandbox.id, event.sandbox);
-    for (const container of event.containers) this.#toldContainers.set(container.id, container);
+      this.#eventSandboxes.set(event.sandbox.id, event.sandbox);
+    for (const container of event.containers) this.#eventContainers.set(container.id, container);
     if (this.#round?.named.has(uid) !== true) void this.#look(uid, signal);
   }
 
@@ -243,7 +243,7 @@ export class PodObserver implements ObservedRuntime {
     const ready = item.state === PodSandboxState.SANDBOX_READY;
     const known = this.#sandboxes.get(item.id);
     if (known !== undefined && known.ready === ready && (known.ips.length > 0 || known.hostNetwork || !ready)) return known;
-    const status = take(this.#toldSandboxes, item) ?? (await ignoreGone(this.options.cri.podSandboxStatus(item.id, { signal })));
+    const status = take(this.#eventSandboxes, item) ?? (await ignoreGone(this.options.cri.podSandboxStatus(item.id, { signal })));
     const record = status === undefined ? undefined : readSandboxRecord(status);
     if (record !== undefined) this.#sandboxes.set(item.id, record);
     return record;
@@ -252,7 +252,7 @@ export class PodObserver implements ObservedRuntime {
   async #readContainer(item: wire.Container, signal: AbortSignal | undefined): Promise<ContainerRecord | undefined> {
     const known = this.#containers.get(item.id);
     if (known !== undefined && known.state === containerStateOf(item.state)) return known;
-    const status = take(this.#toldContainers, item) ?? (await ignoreGone(this.options.cri.containerStatus(item.id, { signal })));
+    const status = take(this.#eventContainers, item) ?? (await ignoreGone(this.options.cri.containerStatus(item.id, { signal })));
     if (status === undefined) return undefined;
     const record = await readContainerRecord(item, status);
     this.#containers.set(item.id, record);
@@ -261,7 +261,7 @@ export class PodObserver implements ObservedRuntime {
 
   #forget(sandboxes: readonly wire.PodSandbox[], containers: readonly wire.Container[]): void {
     const alive = new Set([...sandboxes, ...containers].map((item) => item.id));
-    for (const map of [this.#containers, this.#sandboxes, this.#toldContainers, this.#toldSandboxes]) {
+    for (const map of [this.#containers, this.#sandboxes, this.#eventContainers, this.#eventSandboxes]) {
       for (const id of map.keys()) if (!alive.has(id)) map.delete(id);
     }
   }

@@ -59,7 +59,7 @@ export async function keepIdentity(
         ...context,
         client,
         kind: "client" as const,
-        wish: clientCertificateOf(user),
+        options: clientCertificateOf(user),
         validity: () => (config.clientCertificateData === undefined ? undefined : validityOf(config.clientCertificateData)),
         use: async (identity) => {
           writeIdentity(file, { user, config, identity });
@@ -88,9 +88,9 @@ export async function keepServingCertificate(
   },
   signal: AbortSignal,
 ): Promise<void> {
-  const folder = options.certDir === "" ? `${options.rootDir}/pki` : options.certDir;
+  const directory = options.certDir === "" ? `${options.rootDir}/pki` : options.certDir;
   // Upstream's name and form: the certificate, then its key.
-  const file = `${folder}/kubelet-server-current.pem`;
+  const file = `${directory}/kubelet-server-current.pem`;
   let current = existsSync(file) ? readFileSync(file, "utf8") : undefined;
   if (current !== undefined) show({ cert: current, key: current });
   await renewCertificates(
@@ -98,11 +98,11 @@ export async function keepServingCertificate(
       {
         ...context,
         kind: "serving" as const,
-        wish: servingCertificateOf(nodeName(options), addresses),
+        options: servingCertificateOf(nodeName(options), addresses),
         validity: () => (current === undefined ? { fromMs: 0, untilMs: 0 } : validityOf(current)),
         use: async (identity) => {
           current = `${identity.cert.trimEnd()}\n${identity.key}`;
-          mkdirSync(folder, { recursive: true });
+          mkdirSync(directory, { recursive: true });
           writeFileSync(`${file}.new`, current, { mode: 0o600 });
           renameSync(`${file}.new`, file);
           show(identity);

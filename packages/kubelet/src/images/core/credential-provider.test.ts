@@ -1,4 +1,4 @@
-import { isAskedFor, parseProviders, readAnswer } from "./credential-provider.js";
+import { isAskedFor, parseProviders, parseResponse } from "./credential-provider.js";
 
 const provider = `{ name: ecr, matchImages: ["*.dkr.ecr.*.example.com", "registry.test/team"], defaultCacheDuration: 12h,
   apiVersion: credentialprovider.kubelet.k8s.io/v1, args: [get], env: [{ name: HOME, value: /x }] }`;
@@ -19,7 +19,7 @@ describe("credential providers", () => {
       apiVersion: ecr.apiVersion,
       auth: { "registry.test": { username: "u", password: "p" } },
     };
-    const read = (more: object): unknown => readAnswer(ecr, "registry.test/team/web:1", JSON.stringify({ ...answer, ...more }));
+    const read = (more: object): unknown => parseResponse(ecr, "registry.test/team/web:1", JSON.stringify({ ...answer, ...more }));
     expect(read({ cacheKeyType: "Registry", cacheDuration: "5m" })).toEqual({
       config: '{"auths":{"registry.test":{"username":"u","password":"p"}}}',
       cacheKey: "registry.test",

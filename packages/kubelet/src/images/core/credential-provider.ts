@@ -59,7 +59,7 @@ export interface ProvidedCredentials {
 }
 
 /** Throws Error if the plugin's response is invalid. */
-export function readAnswer(provider: CredentialProvider, image: string, text: string): ProvidedCredentials {
+export function parseResponse(provider: CredentialProvider, image: string, text: string): ProvidedCredentials {
   const { kind, apiVersion, cacheKeyType, cacheDuration, auth } = JSON.parse(text) as Readonly<Record<string, unknown>>;
   if (kind !== "CredentialProviderResponse" || apiVersion !== provider.apiVersion)
     throw new Error(

@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
-import { type CredentialProvider, isAskedFor, type ProvidedCredentials, parseProviders, readAnswer } from "../core/credential-provider.js";
+import { type CredentialProvider, isAskedFor, type ProvidedCredentials, parseProviders, parseResponse } from "../core/credential-provider.js";
 import { registryOf } from "../core/image-name.js";
 
-const answerMsMax = 60_000;
+const responseMsMax = 60_000;
 
 export interface CredentialPrograms {
   /** Returns documents in docker's config format. A plugin that fails is logged and skipped. */
@@ -15,10 +15,10 @@ export interface CredentialPrograms {
 
 /** Throws Error that names the file and what is wrong in it. */
 export function openCredentialPrograms(
-  options: { readonly file: string; readonly folder: string },
+  options: { readonly file: string; readonly directory: string },
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): CredentialPrograms {
-  const { file, folder } = options;
+  const { file, directory } = options;
   let providers: readonly CredentialProvider[];
   try {
     providers = parseProviders(readFileSync(file));
@@ -33,9 +33,9 @@ export function openCredentialPrograms(
       if (found !== undefined && found.endMs > nowMs) return [found.config];
     }
     try {
-      const answer = readAnswer(provider, image, await run(join(folder, provider.name), provider, image));
-      if (answer.cacheMs > 0) kept.set(`${provider.name} ${answer.cacheKey}`, { ...answer, endMs: nowMs + answer.cacheMs });
-      return [answer.config];
+      const response = parseResponse(provider, image, await run(join(directory, provider.name), provider, image));
+      if (response.cacheMs > 0) kept.set(`${provider.name} ${response.cacheKey}`, { ...response, endMs: nowMs + response.cacheMs });
+      return [response.config];
     } catch (error) {
       logger.warn("Failed getting credential from external registry credential provider", { provider: provider.name, image, error });
       return [];
@@ -52,7 +52,7 @@ function run(program: string, { apiVersion, args, env }: CredentialProvider, ima
     const child = spawn(program, args, {
       stdio: ["pipe", "pipe", "pipe"],
       env: { ...process.env, ...env },
-      signal: AbortSignal.timeout(answerMsMax),
+      signal: AbortSignal.timeout(responseMsMax),
       killSignal: "SIGKILL",
     });
     let [stdout, stderr] = ["", ""];

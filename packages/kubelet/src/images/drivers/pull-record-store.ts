@@ -1,4 +1,4 @@
-// The files that say with what each image was pulled (core/images/pull-records.ts).
+// The files that say with what each image was pulled (core/pull-records.ts).
 //
 // Owns:  <root>/image_manager, laid out as upstream's kubelet does.
 // S1. That a pull with a secret begins is on disk before it does: an image whose pull was interrupted is never taken for an open one.
@@ -50,9 +50,9 @@ function fileName(text: string): string {
   return `sha256-${createHash("sha256").update(text).digest("hex")}`;
 }
 
-async function write(folder: string, name: string, content: object): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  const path = join(folder, name);
+async function write(directory: string, name: string, content: object): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const path = join(directory, name);
   await writeFile(`${path}.tmp`, JSON.stringify(content), { mode: 0o600 });
   await rename(`${path}.tmp`, path);
 }

@@ -13,13 +13,13 @@ const all: LogOptions = {
 };
 const line = (second: number, text: string, tag = "F"): string => `2026-01-01T00:00:0${second}.000000000Z stdout ${tag} ${text}\n`;
 
-let folder: string;
+let directory: string;
 let path: string;
 beforeEach(() => {
-  folder = mkdtempSync(`${tmpdir()}/lenj-log-`);
-  path = `${folder}/0.log`;
+  directory = mkdtempSync(`${tmpdir()}/lenj-log-`);
+  path = `${directory}/0.log`;
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 async function read(options: Partial<LogOptions>, isRunning = () => false): Promise<string> {
   const pieces: Buffer[] = [];

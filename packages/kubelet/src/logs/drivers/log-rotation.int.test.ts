@@ -3,14 +3,14 @@ import { tmpdir } from "node:os";
 import type { ContainerRecord } from "../../cri/core/runtime-state.js";
 import { type LogRotationPorts, rotateLog } from "./log-rotation.js";
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(`${tmpdir()}/lenj-rotation-`);
+  directory = mkdtempSync(`${tmpdir()}/lenj-rotation-`);
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 it("sets large logs aside, compresses older ones, keeps as many as allowed and repairs a rotation cut short", async () => {
-  const path = `${folder}/0.log`;
+  const path = `${directory}/0.log`;
   const container = { id: "c", logPath: path } as ContainerRecord;
   let nowMs = Date.parse("2026-01-01T00:00:00Z");
   const ports = {
@@ -27,7 +27,7 @@ it("sets large logs aside, compresses older ones, keeps as many as allowed and r
     await rotateLog(ports, container, signal);
     nowMs += 1_000;
   }
-  expect(readdirSync(folder).sort()).toEqual(["0.log", "0.log.20260101-000002.gz", "0.log.20260101-000003"]);
+  expect(readdirSync(directory).sort()).toEqual(["0.log", "0.log.20260101-000002.gz", "0.log.20260101-000003"]);
   writeFileSync(path, "more than ten bytes");
   await expect(rotateLog({ ...ports, reopen: () => Promise.reject(new Error("no")) }, container, signal)).rejects.toThrow("no");
   expect(existsSync(path)).toBe(true);

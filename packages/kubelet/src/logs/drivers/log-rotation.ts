@@ -65,12 +65,12 @@ export async function rotateLog(ports: LogRotationPorts, { id, logPath }: Contai
 
 /** Removes unfinished and the oldest rotated files, so that with the current log and one more `maxFiles` remain. */
 async function tidyRotated(logPath: string, maxFiles: number): Promise<string[]> {
-  const folder = dirname(logPath);
-  const names = (await readdir(folder)).filter((name) => name.startsWith(`${basename(logPath)}.`)).sort();
+  const directory = dirname(logPath);
+  const names = (await readdir(directory)).filter((name) => name.startsWith(`${basename(logPath)}.`)).sort();
   const finished = names.filter((name) => !name.endsWith(".tmp"));
   const surplus = finished.slice(0, Math.max(0, finished.length - (maxFiles - 2)));
-  for (const name of names) if (name.endsWith(".tmp") || surplus.includes(name)) await rm(`${folder}/${name}`, { force: true });
-  return finished.filter((name) => !surplus.includes(name)).map((name) => `${folder}/${name}`);
+  for (const name of names) if (name.endsWith(".tmp") || surplus.includes(name)) await rm(`${directory}/${name}`, { force: true });
+  return finished.filter((name) => !surplus.includes(name)).map((name) => `${directory}/${name}`);
 }
 
 async function compress(path: string): Promise<void> {

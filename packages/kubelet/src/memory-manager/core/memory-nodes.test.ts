@@ -1,5 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { assignMemory, type MemoryAssignments, machineMemory } from "./memory-nodes.js";
+import { assignMemory, type MemoryAssignments, hostMemory } from "./memory-nodes.js";
 
 const gi = 2 ** 30;
 const nodes = [0, 1, 2, 3].map((id) => ({ id, totalBytes: 10 * gi, reservedBytes: id === 0 ? gi : 0 }));
@@ -57,7 +57,7 @@ describe("assignMemory()", () => {
 });
 
 it("counts what is left of each node as upstream's state file does", () => {
-  const machine = machineMemory(nodes.slice(0, 2), { a: { x: [{ numaAffinity: [0, 1], type: "memory", size: 12 * gi }] } });
+  const machine = hostMemory(nodes.slice(0, 2), { a: { x: [{ numaAffinity: [0, 1], type: "memory", size: 12 * gi }] } });
   expect(machine["0"]).toEqual({
     numberOfAssignments: 1,
     memoryMap: { memory: { total: 10 * gi, systemReserved: gi, allocatable: 9 * gi, reserved: 9 * gi, free: 0 } },

@@ -43,10 +43,10 @@ export interface MemoryNodeState {
 }
 
 /** By node. */
-export type MachineMemory = Readonly<Record<string, MemoryNodeState>>;
+export type HostMemory = Readonly<Record<string, MemoryNodeState>>;
 
-export function machineMemory(nodes: readonly MemoryNode[], assignments: MemoryAssignments): MachineMemory {
-  const machine: Record<string, MemoryNodeState> = Object.fromEntries(
+export function hostMemory(nodes: readonly MemoryNode[], assignments: MemoryAssignments): HostMemory {
+  const host: Record<string, MemoryNodeState> = Object.fromEntries(
     nodes.map(({ id, totalBytes: total, reservedBytes: systemReserved }) => {
       const allocatable = Math.max(total - systemReserved, 0);
       const memory = { total, systemReserved, allocatable, reserved: 0, free: allocatable };
@@ -56,16 +56,16 @@ export function machineMemory(nodes: readonly MemoryNode[], assignments: MemoryA
   for (const { numaAffinity: cells, size } of Object.values(assignments).flatMap((containers) => Object.values(containers).flat())) {
     let left = size;
     for (const id of cells) {
-      const before = machine[id];
+      const before = host[id];
       if (before === undefined) continue;
       const { memory } = before.memoryMap;
       const taken = Math.min(left, memory.free);
       left -= taken;
       const after = { ...memory, reserved: memory.reserved + taken, free: memory.free - taken };
-      machine[id] = { numberOfAssignments: before.numberOfAssignments + 1, memoryMap: { memory: after }, cells };
+      host[id] = { numberOfAssignments: before.numberOfAssignments + 1, memoryMap: { memory: after }, cells };
     }
   }
-  return machine;
+  return host;
 }
 
 /** The pod's memory by container; empty: it is no matter of ours; or the reason why there is none. */
@@ -79,9 +79,9 @@ export function assignMemory(
   const finished: string[] = [];
   for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
     const size = wholeUnits(container.resources?.requests?.["memory"] ?? container.resources?.limits?.["memory"]);
-    const machine = machineMemory(nodes, { ...assignments, [podUID(pod)]: own });
+    const host = hostMemory(nodes, { ...assignments, [podUID(pod)]: own });
     const left = finished.flatMap((name) => own[name] ?? []);
-    const numaAffinity = chooseNodes(machine, size, (group) => sizeOf(left.filter((block) => isSame(block.numaAffinity, group))));
+    const numaAffinity = chooseNodes(host, size, (group) => sizeOf(left.filter((block) => isSame(block.numaAffinity, group))));
     if (numaAffinity === undefined)
       return "Allocate failed due to [memorymanager] failed to get the default NUMA affinity, no NUMA nodes with enough memory is available, which is unexpected";
     // N3.
@@ -101,14 +101,14 @@ export function assignMemory(
 }
 
 /** `reusable`: what the pod has already on just these nodes. */
-function chooseNodes(machine: MachineMemory, size: number, reusable: (group: readonly number[]) => number): readonly number[] | undefined {
-  const ids = Object.keys(machine).map(Number);
+function chooseNodes(host: HostMemory, size: number, reusable: (group: readonly number[]) => number): readonly number[] | undefined {
+  const ids = Object.keys(host).map(Number);
   const sum = (group: readonly number[], field: "allocatable" | "free"): number =>
-    group.reduce((total, id) => total + (machine[id]?.memoryMap.memory[field] ?? 0), 0);
+    group.reduce((total, id) => total + (host[id]?.memoryMap.memory[field] ?? 0), 0);
   for (let count = 1; count <= ids.length; count++) {
     // N1.
     const fitting = groupsOf(ids, count).find(
-      (group) => sum(group, "allocatable") >= size && isFreeFor(machine, group) && sum(group, "free") + reusable(group) >= size,
+      (group) => sum(group, "allocatable") >= size && isFreeFor(host, group) && sum(group, "free") + reusable(group) >= size,
     );
     if (fitting !== undefined) return fitting;
   }
@@ -116,9 +116,9 @@ function chooseNodes(machine: MachineMemory, size: number, reusable: (group: rea
 }
 
 // N2.
-function isFreeFor(machine: MachineMemory, group: readonly number[]): boolean {
+function isFreeFor(host: HostMemory, group: readonly number[]): boolean {
   return group.every((id) => {
-    const { numberOfAssignments = 0, cells = [] } = machine[id] ?? {};
+    const { numberOfAssignments = 0, cells = [] } = host[id] ?? {};
     return numberOfAssignments === 0 || isSame(cells, group);
   });
 }

@@ -21,7 +21,7 @@ export interface AdmitInput {
   readonly diskPressure: boolean;
   readonly isShuttingDown?: boolean;
   /** Assigns exclusive CPUs if the pod requests them, or returns why it cannot. Undefined: the node assigns none. */
-  readonly giveProcessors?: ((pod: corev1.Pod, others: readonly corev1.Pod[]) => string | undefined) | undefined;
+  readonly assignCPUs?: ((pod: corev1.Pod, others: readonly corev1.Pod[]) => string | undefined) | undefined;
   /** The same for memory of few memory nodes. Undefined: the kernel decides. */
   readonly giveMemory?: ((pod: corev1.Pod, others: readonly corev1.Pod[]) => string | undefined) | undefined;
   /** Kernel settings that pods may set here although others can feel them. */
@@ -47,7 +47,7 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
   if (sysctl !== undefined) return { reason: "SysctlForbidden", message: sysctl };
   if (input.hasAppArmor !== true && wantsAppArmor(pod))
     return { reason: "AppArmor", message: "Cannot enforce AppArmor: AppArmor is not enabled on the host" };
-  const lacking = lackingRoom(input);
+  const lacking = resourceShortage(input);
   if (lacking !== undefined) return lacking;
   const { name = "", labels = {} } = input.node.metadata ?? {};
   if (!matchesRequiredAffinity(pod.spec ?? {}, { name, labels }))
@@ -61,12 +61,12 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
   const conflict = hostPortConflict(pod, input.others);
   if (conflict)
     return { reason: "NodePorts", message: "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports" };
-  const problem = input.giveProcessors?.(pod, input.others) ?? input.giveMemory?.(pod, input.others);
+  const problem = input.assignCPUs?.(pod, input.others) ?? input.giveMemory?.(pod, input.others);
   return problem === undefined ? undefined : { reason: "UnexpectedAdmissionError", message: problem };
 }
 
 /** Why the pod does not fit beside the others; undefined: it does. */
-export function lackingRoom(input: AdmitInput): PodVerdict | undefined {
+export function resourceShortage(input: AdmitInput): PodVerdict | undefined {
   const { others, maxPods } = input;
   if (others.length < maxPods) return lackingResource(input);
   return {
@@ -103,7 +103,7 @@ export function resizeProblem(input: AdmitInput, before: corev1.Pod): ResizeProb
   const had = podRequests(before);
   const wanted = podRequests(input.pod);
   const managers = [
-    ...(input.giveProcessors === undefined ? [] : [["cpu", 'CPU Manager policy "static"'] as const]),
+    ...(input.assignCPUs === undefined ? [] : [["cpu", 'CPU Manager policy "static"'] as const]),
     ...(input.giveMemory === undefined ? [] : [["memory", 'Memory Manager policy "Static"'] as const]),
   ];
   const manager = qosClass(before) === "Guaranteed" ? managers.find(([name]) => had[name] !== wanted[name]) : undefined;

@@ -1,15 +1,15 @@
 // The host's CPU topology, and the CPU manager's checkpoint file.
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { type Processor, parseCPUSet } from "../../cpu-manager/core/cpu-set.js";
+import { type LogicalCPU, parseCPUSet } from "../../cpu-manager/core/cpu-set.js";
 import type { CPUAssignments } from "../../cpu-manager/core/exclusive-cpus.js";
 import type { CPUStore } from "../../cpu-manager/cpu-manager.js";
 
-const folder = "/sys/devices/system/cpu";
+const directory = "/sys/devices/system/cpu";
 
-export function readProcessors(): Processor[] {
-  return parseCPUSet(readFileSync(`${folder}/online`, "utf8")).map((id) => {
+export function readCPUs(): LogicalCPU[] {
+  return parseCPUSet(readFileSync(`${directory}/online`, "utf8")).map((id) => {
     const read = (name: string, otherwise: number): number => {
-      const file = `${folder}/cpu${id}/topology/${name}`;
+      const file = `${directory}/cpu${id}/topology/${name}`;
       return existsSync(file) ? Number(readFileSync(file, "utf8")) : otherwise;
     };
     return { id, core: read("core_id", id), socket: read("physical_package_id", 0) };

@@ -15,12 +15,12 @@ const architectures: Readonly<Record<string, string>> = {
   riscv64: "riscv64",
 };
 
-export interface MachineCapacity {
+export interface HostCapacity {
   readonly milliCPU: number;
   readonly memoryBytes: number;
 }
 
-export async function readCapacity(): Promise<MachineCapacity> {
+export async function readCapacity(): Promise<HostCapacity> {
   const milliCPU = availableParallelism() * 1000;
   const quota = (await readQuota()) ?? milliCPU;
   const limit = (await readNumber("memory/memory.limit_in_bytes")) ?? (await readNumber("memory.max"));

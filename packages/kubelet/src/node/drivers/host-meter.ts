@@ -5,22 +5,22 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { PodUse, Used } from "../../eviction/core/eviction.js";
 import { podUID } from "../../pods/core/identity.js";
 import type { ContainerUsage } from "../../stats/core/usage.js";
-import { FolderSizes } from "../../stats/drivers/directory-size.js";
+import { DirectorySizes } from "../../stats/drivers/directory-size.js";
 import { readFileSystem, readProcesses } from "../../stats/drivers/node-usage.js";
 import { type PodUsagePorts, readPodUsage } from "../../stats/drivers/pod-usage.js";
 import type { NodeMeter } from "../node-meter.js";
 import { readWorkingSet } from "./host-info.js";
 
-export function machineMeter(
+export function hostMeter(
   node: { readonly rootDirectory: string; readonly memoryBytes: number; readonly clock: Clock },
   pods: PodUsagePorts,
 ): NodeMeter {
-  const sizes = new FolderSizes(node.clock);
-  const folderOf = (uid: string, volume: string): string =>
+  const sizes = new DirectorySizes(node.clock);
+  const directoryOf = (uid: string, volume: string): string =>
     join(node.rootDirectory, "pods", uid, "volumes", "kubernetes.io~empty-dir", volume);
   const volumesOf = async (pod: corev1.Pod | undefined): Promise<Map<string, number>> => {
     const onDisk = (pod?.spec?.volumes ?? []).filter(({ emptyDir }) => emptyDir !== undefined && (emptyDir.medium ?? "") === "");
-    const measured = onDisk.map(async ({ name }) => [name, await sizes.bytes(folderOf(podUID(pod ?? {}), name))] as const);
+    const measured = onDisk.map(async ({ name }) => [name, await sizes.bytes(directoryOf(podUID(pod ?? {}), name))] as const);
     return new Map(await Promise.all(measured));
   };
   return {
@@ -43,7 +43,7 @@ export function machineMeter(
     pods: async () => {
       const known = new Map(pods.pods().map((pod) => [podUID(pod), pod]));
       const measured = await readPodUsage(pods);
-      sizes.keepOnly(new Set([...known].flatMap(([uid, pod]) => (pod.spec?.volumes ?? []).map(({ name }) => folderOf(uid, name)))));
+      sizes.keepOnly(new Set([...known].flatMap(([uid, pod]) => (pod.spec?.volumes ?? []).map(({ name }) => directoryOf(uid, name)))));
       const uses = measured.map(async ({ uid, memory, containers, processCount }): Promise<[string, PodUse]> => {
         const used = new Map(containers.map((container) => [container.name, usedBy(container)]));
         const volumes = await volumesOf(known.get(uid));

@@ -24,9 +24,9 @@ export function delayShutdown(neededSeconds: number, logger: Logger, listener: (
     { ...bus, member: "Hello", signature: "", body: [] },
     { ...bus, member: "AddMatch", signature: "s", body: [match] },
   ];
-  const socket = connectBus(systemBus, calls, ({ isAnswer, text }) => {
+  const socket = connectBus(systemBus, calls, ({ isReply, text }) => {
     // With false, a shutdown was called off.
-    if (!isAnswer && text.includes("PrepareForShutdown") && text.endsWith("\x01\0\0\0")) listener();
+    if (!isReply && text.includes("PrepareForShutdown") && text.endsWith("\x01\0\0\0")) listener();
   });
   socket.on("error", warn).on("end", () => warn(new Error("the system bus closed the connection")));
   const lock = ["--what=shutdown", "--mode=delay", "--who=kubelet", "--why=Pods need time to end"];

@@ -2,15 +2,15 @@
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { MemoryState, MemoryStore } from "../../memory-manager/memory-manager.js";
 
-const folder = "/sys/devices/system/node";
+const directory = "/sys/devices/system/node";
 
 /** `memoryBytes`: of the host, or of the part of it that this node may use. */
 export function readMemoryNodes(memoryBytes: number): { id: number; totalBytes: number }[] {
-  const ids = (existsSync(folder) ? readdirSync(folder) : []).flatMap((name) => (/^node\d+$/.test(name) ? [Number(name.slice(4))] : []));
+  const ids = (existsSync(directory) ? readdirSync(directory) : []).flatMap((name) => (/^node\d+$/.test(name) ? [Number(name.slice(4))] : []));
   const nodes = ids
     .sort((left, right) => left - right)
     .map((id) => {
-      const text = readFileSync(`${folder}/node${id}/meminfo`, "utf8");
+      const text = readFileSync(`${directory}/node${id}/meminfo`, "utf8");
       return { id, totalBytes: Number(/MemTotal:\s+(\d+)/.exec(text)?.[1] ?? 0) * 1024 };
     })
     .filter(({ totalBytes }) => totalBytes > 0);

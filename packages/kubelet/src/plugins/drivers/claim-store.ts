@@ -4,20 +4,20 @@ import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promise
 import { join } from "node:path";
 import type { ClaimStore, PreparedClaim } from "../../devices/pod-devices.js";
 
-export function openClaimStore(folder: string): ClaimStore {
+export function openClaimStore(directory: string): ClaimStore {
   return {
     async all() {
       // Asked for each pod that ends, mostly on nodes that never had a claim.
-      if (!existsSync(folder)) return [];
-      const names = (await readdir(folder)).filter((name) => name.endsWith(".json"));
-      return Promise.all(names.map(async (name) => JSON.parse(await readFile(join(folder, name), "utf8")) as PreparedClaim));
+      if (!existsSync(directory)) return [];
+      const names = (await readdir(directory)).filter((name) => name.endsWith(".json"));
+      return Promise.all(names.map(async (name) => JSON.parse(await readFile(join(directory, name), "utf8")) as PreparedClaim));
     },
     async write(claim) {
-      await mkdir(folder, { recursive: true, mode: 0o750 });
-      const draft = join(folder, `.${claim.uid}`);
+      await mkdir(directory, { recursive: true, mode: 0o750 });
+      const draft = join(directory, `.${claim.uid}`);
       await writeFile(draft, JSON.stringify(claim), { mode: 0o640 });
-      await rename(draft, join(folder, `${claim.uid}.json`));
+      await rename(draft, join(directory, `${claim.uid}.json`));
     },
-    remove: (uid) => rm(join(folder, `${uid}.json`), { force: true }),
+    remove: (uid) => rm(join(directory, `${uid}.json`), { force: true }),
   };
 }

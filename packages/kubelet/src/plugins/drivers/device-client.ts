@@ -11,10 +11,10 @@ const timeoutMs = 45_000;
 export function connectDevices(endpoint: string): DeviceDriver {
   const client = new dra.DRAPluginClient(socketAddress(endpoint), credentials.createInsecure(), socketOptions);
   const answerFor = <T extends { readonly error: string }>(method: string, claim: ClaimIdentity, claims: Record<string, T>): T => {
-    const answer = claims[claim.uid];
-    if (answer === undefined) throw new Error(`${method} skipped 1 ResourceClaims`);
-    if (answer.error !== "") throw new Error(`${method} failed for ResourceClaim ${claim.name}: ${answer.error}`);
-    return answer;
+    const response = claims[claim.uid];
+    if (response === undefined) throw new Error(`${method} skipped 1 ResourceClaims`);
+    if (response.error !== "") throw new Error(`${method} failed for ResourceClaim ${claim.name}: ${response.error}`);
+    return response;
   };
   const failed = (method: string) => (error: unknown) => {
     throw new Error(`${method}: ${describeCRIError(error)}`, { cause: error });

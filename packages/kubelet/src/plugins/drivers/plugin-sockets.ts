@@ -10,8 +10,8 @@ import { call, socketAddress, socketOptions } from "./grpc-calls.js";
 /** Upstream: the registration's dial timeout. */
 const timeoutMs = 10_000;
 
-export async function openPluginSockets(folder: string): Promise<PluginSockets> {
-  await mkdir(folder, { recursive: true, mode: 0o750 });
+export async function openPluginSockets(directory: string): Promise<PluginSockets> {
+  await mkdir(directory, { recursive: true, mode: 0o750 });
   const withClient = async <T>(socket: string, use: (client: registration.RegistrationClient) => Promise<T>): Promise<T> => {
     const client = new registration.RegistrationClient(socketAddress(socket), credentials.createInsecure(), socketOptions);
     return use(client).finally(() => client.close());
@@ -19,8 +19,8 @@ export async function openPluginSockets(folder: string): Promise<PluginSockets> 
   return {
     async list() {
       const found = new Map<string, string>();
-      for (const name of await readdir(folder, { recursive: true })) {
-        const path = join(folder, name);
+      for (const name of await readdir(directory, { recursive: true })) {
+        const path = join(directory, name);
         const status = await lstat(path).catch(() => undefined);
         if (status?.isSocket() === true) found.set(path, `${status.ino}/${status.ctimeMs}`);
       }
@@ -37,7 +37,7 @@ export async function openPluginSockets(folder: string): Promise<PluginSockets> 
         await call(client.notifyRegistrationStatus.bind(client), status, { timeoutMs, signal });
       }),
     watch(onChange) {
-      const watcher = watch(folder, onChange);
+      const watcher = watch(directory, onChange);
       watcher.on("error", onChange);
       return () => watcher.close();
     },

@@ -25,11 +25,11 @@ it("writes the hosts file anew, however large a container has made it", async ()
 });
 
 it("removes a container's log with its link and its rotated parts, and no other's", async () => {
-  const folder = `${root}/logs/default_web_u/c`;
-  for (const name of ["1.log", "1.log.20260101-000000", "1.log.20251231-000000.gz", "10.log"]) writeFileSync(`${folder}/${name}`, "");
+  const directory = `${root}/logs/default_web_u/c`;
+  for (const name of ["1.log", "1.log.20260101-000000", "1.log.20251231-000000.gz", "10.log"]) writeFileSync(`${directory}/${name}`, "");
   for (const attempt of [1, 10]) await files.linkLog(pod, { name: "c", id: `id${attempt}`, attempt });
-  await files.removeLog(pod, { name: "c", id: "id1", logPath: `${folder}/1.log` });
-  expect([readdirSync(folder), readdirSync(`${root}/links`)]).toEqual([["10.log"], ["web_default_c-id10.log"]]);
+  await files.removeLog(pod, { name: "c", id: "id1", logPath: `${directory}/1.log` });
+  expect([readdirSync(directory), readdirSync(`${root}/links`)]).toEqual([["10.log"], ["web_default_c-id10.log"]]);
 });
 
 it("removes links that pods have left, and keeps that of a container that has yet to start", async () => {

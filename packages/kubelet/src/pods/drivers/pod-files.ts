@@ -21,20 +21,20 @@ export interface PodFilesOptions {
 const linkNameLengthMax = 251;
 
 export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logger }: PodFilesOptions): PodFiles {
-  const folderOf = (uid: string): string => join(rootDirectory, "pods", uid);
+  const directoryOf = (uid: string): string => join(rootDirectory, "pods", uid);
   const logsOf = (pod: PodIdentity): string => podLogDirectory(podLogRoot, pod);
   const linkOf = (pod: PodIdentity, name: string, id: string): string =>
     join(containerLogRoot, `${`${pod.name}_${pod.namespace}_${name}-${id}`.slice(0, linkNameLengthMax)}.log`);
   return {
     prepare: async (pod) => {
-      mkdirSync(join(folderOf(pod.uid), "volumes"), { recursive: true, mode: 0o750 });
+      mkdirSync(join(directoryOf(pod.uid), "volumes"), { recursive: true, mode: 0o750 });
       mkdirSync(logsOf(pod), { recursive: true, mode: 0o755 });
     },
 
     nodeHosts: () => readFile("/etc/hosts", "utf8").catch(() => "127.0.0.1\tlocalhost\n"),
 
     writeHosts: async (uid, text) => {
-      const path = join(folderOf(uid), "etc-hosts");
+      const path = join(directoryOf(uid), "etc-hosts");
       // In place, not by rename: running containers have this very file mounted.
       // They may also have written any amount to it, which is not read.
       const isSame = statSync(path, { throwIfNoEntry: false })?.size === Buffer.byteLength(text) && readFileSync(path, "utf8") === text;
@@ -44,9 +44,9 @@ export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logg
 
     // Writable for whatever user the container runs as.
     makeTerminationLog: async (uid, containerName) => {
-      const folder = join(folderOf(uid), "containers", containerName);
-      mkdirSync(folder, { recursive: true, mode: 0o750 });
-      const path = join(folder, randomBytes(4).toString("hex"));
+      const directory = join(directoryOf(uid), "containers", containerName);
+      mkdirSync(directory, { recursive: true, mode: 0o750 });
+      const path = join(directory, randomBytes(4).toString("hex"));
       writeFileSync(path, "", { flag: "wx" });
       chmodSync(path, 0o666);
       return path;

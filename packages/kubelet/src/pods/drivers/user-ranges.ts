@@ -1,4 +1,4 @@
-// Which pod has which of the node's users (core/pod/user-range.ts).
+// Which pod has which of the node's users (core/user-range.ts).
 //
 // N1. A pod's range is on disk, in its directory, before anything runs in it: a restarted kubelet continues with it, and it is free
 //     again when the directory is gone.
@@ -11,7 +11,7 @@ const fileName = "userns";
 export class UserRanges {
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(readonly podsFolder: string) {}
+  constructor(readonly podsDirectory: string) {}
 
   /** The pod's range. Its directory has to be there. Rejects when all ranges are taken. */
   rangeOf(uid: string): Promise<UserRange> {
@@ -23,12 +23,12 @@ export class UserRanges {
   async #find(uid: string): Promise<UserRange> {
     const known = await this.#read(uid);
     if (known !== undefined) return known;
-    const uids = await readdir(this.podsFolder);
+    const uids = await readdir(this.podsDirectory);
     const taken = await Promise.all(uids.map((other) => this.#read(other)));
     const range = freeUserRange(taken.filter((other) => other !== undefined));
     if (range === undefined) throw new Error("could not find an empty slot to allocate a user namespace");
     const mapping = [{ hostId: range.firstID, containerId: 0, length: usersPerPod }];
-    const path = join(this.podsFolder, uid, fileName);
+    const path = join(this.podsDirectory, uid, fileName);
     await writeFile(`${path}.tmp`, JSON.stringify({ uidMappings: mapping, gidMappings: mapping }), { mode: 0o644 });
     await rename(`${path}.tmp`, path);
     return range;
@@ -36,7 +36,7 @@ export class UserRanges {
 
   async #read(uid: string): Promise<UserRange | undefined> {
     try {
-      const text = await readFile(join(this.podsFolder, uid, fileName), "utf8");
+      const text = await readFile(join(this.podsDirectory, uid, fileName), "utf8");
       const firstID = (JSON.parse(text) as { uidMappings?: { hostId?: number }[] }).uidMappings?.[0]?.hostId;
       return firstID === undefined ? undefined : { firstID };
     } catch (error) {

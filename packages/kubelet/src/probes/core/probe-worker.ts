@@ -1,7 +1,7 @@
 // One probe of one container, as a state machine that is asked what to do at each tick and told each outcome.
 //
 // Owns:  thresholds, initial delay, when probing pauses.
-// Not:   the probe itself and its timer (drivers/probes).
+// Not:   the probe itself and its timer (probe-set.ts).
 // R1. The verdict changes only after failureThreshold failures or successThreshold successes in a row.
 // R2. A new container starts from the probe's initial verdict; one that passed before the kubelet restarted, from success.
 // R3. After a liveness or startup failure probing pauses until the container was replaced.

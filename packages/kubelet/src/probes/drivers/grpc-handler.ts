@@ -24,13 +24,13 @@ export function probeGRPC(host: string, port: number, service: string, timeoutMs
       service,
       new Metadata(),
       { deadline: Date.now() + timeoutMs },
-      (error, answer) => {
+      (error, response) => {
         if (error === null) {
-          if (answer === serving) finish({ result: "success", output: "service healthy" });
+          if (response === serving) finish({ result: "success", output: "service healthy" });
           else
             finish({
               result: "failure",
-              output: `service unhealthy (responded with ${JSON.stringify(statusNames[answer ?? 0] ?? String(answer))})`,
+              output: `service unhealthy (responded with ${JSON.stringify(statusNames[response ?? 0] ?? String(response))})`,
             });
         } else if (error.code === status.UNIMPLEMENTED)
           finish({

@@ -36,9 +36,9 @@ function probeCommand({ command = [] }: corev1.ExecAction, { env = [] }: corev1.
 
 async function probeExec(cri: Commands, containerID: string, command: readonly string[], timeoutMs: number): Promise<ProbeOutcome> {
   try {
-    const answer = await cri.execSync(containerID, command, timeoutMs / 1000);
-    const output = Buffer.concat([answer.stdout, answer.stderr]).subarray(0, bodyBytesMax).toString("utf8");
-    return { result: answer.exitCode === 0 ? "success" : "failure", output };
+    const response = await cri.execSync(containerID, command, timeoutMs / 1000);
+    const output = Buffer.concat([response.stdout, response.stderr]).subarray(0, bodyBytesMax).toString("utf8");
+    return { result: response.exitCode === 0 ? "success" : "failure", output };
   } catch (error) {
     if (criErrorCode(error) === criDeadlineExceeded)
       return { result: "failure", output: `command timed out: ${JSON.stringify(command.join(" "))} timed out after ${timeoutMs / 1000}s` };

@@ -46,31 +46,31 @@ export async function getHTTP(
   const deadline = AbortSignal.timeout(options.timeoutMs);
   let url = first;
   for (let redirects = 0; ; redirects += 1) {
-    const answer = await getOnce(url, headers, deadline);
-    const next = redirectOf(url, answer);
-    if (next === undefined || next.hostname !== new URL(first).hostname) return answer;
+    const reply = await getOnce(url, headers, deadline);
+    const next = redirectOf(url, reply);
+    if (next === undefined || next.hostname !== new URL(first).hostname) return reply;
     if (redirects + 1 >= redirectsMax) throw new Error(`Get ${JSON.stringify(next.href)}: stopped after ${redirectsMax} redirects`);
     url = next.href;
   }
 }
 
-interface Answer {
+interface Reply {
   readonly code: number;
   readonly body: string;
   readonly location: string | undefined;
 }
 
-function redirectOf(url: string, answer: Answer): URL | undefined {
-  if (!redirectCodes.has(answer.code) || answer.location === undefined || answer.location === "") return undefined;
+function redirectOf(url: string, reply: Reply): URL | undefined {
+  if (!redirectCodes.has(reply.code) || reply.location === undefined || reply.location === "") return undefined;
   try {
-    const next = new URL(answer.location, url);
+    const next = new URL(reply.location, url);
     return next.protocol === "http:" || next.protocol === "https:" ? next : undefined;
   } catch {
-    throw new Error(`Get ${JSON.stringify(url)}: failed to parse Location header ${JSON.stringify(answer.location)}`);
+    throw new Error(`Get ${JSON.stringify(url)}: failed to parse Location header ${JSON.stringify(reply.location)}`);
   }
 }
 
-function getOnce(url: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Answer> {
+function getOnce(url: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Reply> {
   const { protocol, hostname, port: given, pathname, search } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, "");
   const port = given === "" ? (protocol === "https:" ? 443 : 80) : Number(given);

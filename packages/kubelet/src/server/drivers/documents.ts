@@ -8,7 +8,7 @@ import { formatMetrics, type MetricFamily } from "../../stats/core/exposition.js
 import { resourceMetrics } from "../../stats/core/resource-metrics.js";
 import { summary } from "../../stats/core/summary.js";
 import type { NodeUsage, PodUsage, VolumeUsage } from "../../stats/core/usage.js";
-import { answerNodeLogs } from "./node-logs.js";
+import { serveNodeLogs } from "./node-logs.js";
 import { sendJSON, sendText } from "./responses.js";
 
 export interface DocumentPorts {
@@ -26,7 +26,7 @@ export interface DocumentPorts {
 }
 
 /** False, having written nothing, for a path that is none of them. */
-export async function answerDocument(
+export async function serveDocument(
   ports: DocumentPorts,
   path: string,
   request: IncomingMessage,
@@ -37,13 +37,13 @@ export async function answerDocument(
   if (document === undefined && !isLog) return false;
   if (request.method !== "GET" && request.method !== "HEAD") sendText(response, 405, "405: Method Not Allowed");
   else if (document !== undefined) await document(ports, response);
-  else await answerNodeLogs(ports.logRoot, decodeURIComponent(path.slice("/logs/".length)), response);
+  else await serveNodeLogs(ports.logRoot, decodeURIComponent(path.slice("/logs/".length)), response);
   return true;
 }
 
-type Answer = (ports: DocumentPorts, response: ServerResponse) => Promise<void> | void;
+type Reply = (ports: DocumentPorts, response: ServerResponse) => Promise<void> | void;
 
-const documents: Readonly<Record<string, Answer>> = {
+const documents: Readonly<Record<string, Reply>> = {
   "/pods": ({ pods }, response) => sendPods(response, pods()),
   "/runningpods": ({ pods, runtimeOf }, response) =>
     sendPods(

@@ -16,7 +16,7 @@ export interface LogHandlerPorts {
   readonly nowMs: () => number;
 }
 
-export async function answerLogs(
+export async function serveContainerLogs(
   ports: LogHandlerPorts,
   request: { pod: corev1.Pod; containerName: string; query: URLSearchParams },
   response: ServerResponse,

@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { sendText } from "./responses.js";
 
 /** `path`: what follows "/logs/", below the directory `root`. Links that lead out of the directory are followed: logs of pods may lie elsewhere; names with ".." are not. */
-export async function answerNodeLogs(root: string, path: string, response: ServerResponse): Promise<void> {
+export async function serveNodeLogs(root: string, path: string, response: ServerResponse): Promise<void> {
   const parts = path.split("/").filter((part) => part !== "" && part !== ".");
   if (parts.includes("..")) return sendText(response, 400, "invalid URL path\n");
   const file = await realpath([root, ...parts].join("/")).catch(() => undefined);

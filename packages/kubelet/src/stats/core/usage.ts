@@ -1,4 +1,4 @@
-// What the node and its pods use, as measured at one moment. Filled by drivers/usage, shown by the documents beside this file.
+// What the node and its pods use, as measured at one moment. Filled by stats/drivers, shown by the documents beside this file.
 // A value that the host or the runtime does not report is undefined and omitted from every document.
 
 export interface CPUUsage {

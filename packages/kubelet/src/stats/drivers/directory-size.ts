@@ -6,23 +6,23 @@ import type { Clock } from "@lenj/base";
 /** Measuring takes at most this share of the time; until it is due again the last result stands. */
 const busyShare = 0.02;
 
-export class FolderSizes {
+export class DirectorySizes {
   readonly #known = new Map<string, { readonly bytes: number; readonly againMs: number }>();
 
   constructor(readonly clock: Clock) {}
 
-  async bytes(folder: string): Promise<number> {
-    const known = this.#known.get(folder);
+  async bytes(directory: string): Promise<number> {
+    const known = this.#known.get(directory);
     const startedMs = this.clock.monotonicMs();
     if (known !== undefined && startedMs < known.againMs) return known.bytes;
-    const bytes = await sizeOf(folder, new Set());
+    const bytes = await sizeOf(directory, new Set());
     const endedMs = this.clock.monotonicMs();
-    this.#known.set(folder, { bytes, againMs: endedMs + (endedMs - startedMs) / busyShare });
+    this.#known.set(directory, { bytes, againMs: endedMs + (endedMs - startedMs) / busyShare });
     return bytes;
   }
 
-  keepOnly(folders: ReadonlySet<string>): void {
-    for (const folder of this.#known.keys()) if (!folders.has(folder)) this.#known.delete(folder);
+  keepOnly(directories: ReadonlySet<string>): void {
+    for (const directory of this.#known.keys()) if (!directories.has(directory)) this.#known.delete(directory);
   }
 }
 

@@ -25,7 +25,7 @@ export class NodeUsageReader {
   async read(): Promise<NodeUsage> {
     const { nodeName, memoryBytes, rootDirectory, nowMs } = this.ports;
     const [nanoSeconds, workingSetBytes, links, defaultLink, fs, uptime, processes] = await Promise.all([
-      readCPUUsage().then((value) => value ?? readMachineCPU()),
+      readCPUUsage().then((value) => value ?? readHostCPU()),
       readWorkingSet(memoryBytes),
       readLinks("/proc/net/dev"),
       readDefaultLink(),
@@ -59,7 +59,7 @@ export class NodeUsageReader {
   }
 }
 
-async function readMachineCPU(): Promise<number> {
+async function readHostCPU(): Promise<number> {
   const ticks = (/^cpu\s+(.*)$/m.exec(await readFile("/proc/stat", "utf8"))?.[1] ?? "").split(" ").map(Number);
   // user, nice, system, (idle, iowait,) irq, softirq, steal.
   return [0, 1, 2, 5, 6, 7].reduce((sum, position) => sum + (ticks[position] ?? 0), 0) * tickNanoSeconds;

@@ -5,16 +5,16 @@ import { podContainers } from "../../pods/core/containers.js";
 /** Relative to the volume's root, and never outside it. */
 export function nestedMountPoints(pod: corev1.Pod, volume: string): string[] {
   return podContainers(pod).flatMap(({ container: { volumeMounts = [] } }) => {
-    const wholes = volumeMounts.filter(({ name, subPath, subPathExpr }) => name === volume && !subPath && !subPathExpr).map(folderOf);
-    const folders = volumeMounts.map(folderOf);
+    const wholes = volumeMounts.filter(({ name, subPath, subPathExpr }) => name === volume && !subPath && !subPathExpr).map(directoryOf);
+    const directories = volumeMounts.map(directoryOf);
     return wholes.flatMap((whole) =>
-      folders.filter((folder) => folder !== whole && folder.startsWith(whole)).map((folder) => folder.slice(whole.length, -1)),
+      directories.filter((directory) => directory !== whole && directory.startsWith(whole)).map((directory) => directory.slice(whole.length, -1)),
     );
   });
 }
 
 /** With a slash at its end, and without "." and "..". */
-function folderOf({ mountPath }: corev1.VolumeMount): string {
+function directoryOf({ mountPath }: corev1.VolumeMount): string {
   const parts: string[] = [];
   for (const part of mountPath.split("/")) {
     if (part === "..") parts.pop();

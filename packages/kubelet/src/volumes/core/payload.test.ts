@@ -56,7 +56,7 @@ describe("volumePayload", () => {
     ),
   );
 
-  it("gathers projected sources in one folder, later ones over earlier", () => {
+  it("gathers projected sources in one directory, later ones over earlier", () => {
     const projected: corev1.ProjectedVolumeSource = {
       defaultMode: 0o640,
       sources: [

@@ -88,7 +88,7 @@ describe("planEmptyDir()", () => {
     });
   });
 
-  it("gives the folder to the pod's group", () => {
+  it("gives the directory to the pod's group", () => {
     expect(planEmptyDir({}, pod({ securityContext: { fsGroup: 70 } }), 0)).toEqual({ medium: "disk", mode: 0o2777, gid: 70 });
     expect(planEmptyDir({}, pod({}), 0)).toEqual({ medium: "disk", mode: 0o777, gid: undefined });
   });

@@ -1,4 +1,4 @@
-// Volume plan: (pod, what is set up of it) → what to do for each volume now. Pure; drivers/volumes executes it.
+// Volume plan: (pod, what is set up of it) → what to do for each volume now. Pure; pod-volumes.ts executes it.
 //
 // V1. A volume is set up once. Later syncs leave it alone: modes and owners that containers gave it stay.
 // V2. Only volumes made from API objects are refreshed, since those objects change under a running pod, and those whose driver asks for it.

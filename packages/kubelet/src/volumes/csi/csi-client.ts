@@ -1,4 +1,4 @@
-// The node service of a storage driver, as volumes need it. drivers/plugins/csi-client.ts has the one behind a socket.
+// The node service of a storage driver, as volumes need it. plugins/drivers/csi-client.ts has the one behind a socket.
 import type { csi } from "@lenj/proto/plugins";
 import type { Draft } from "../../cri/core/draft.js";
 

@@ -35,7 +35,7 @@ export interface CSIVolumesOptions {
 }
 
 /** Polling interval while a volume is being attached. */
-const attachLookMs = 500;
+const attachPollMs = 500;
 /** After a failure, twice as long each time. */
 const [unstageRetryMsMin, unstageRetryMsMax] = [500, 120_000];
 
@@ -313,7 +313,7 @@ export class CSIVolumes {
       if (!needsAttaching(await this.#driver(source, signal))) return {};
       if (clock.monotonicMs() >= deadlineMs)
         throw new Error(`timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volumeHandle}`);
-      await delay(clock, attachLookMs, signal);
+      await delay(clock, attachPollMs, signal);
     }
   }
 

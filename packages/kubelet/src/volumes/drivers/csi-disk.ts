@@ -14,7 +14,7 @@ import { giveToGroup } from "./group-ownership.js";
 import { isMountPoint } from "./mounts.js";
 
 const recordFile = "vol_data.json";
-const pluginFolder = "kubernetes.io~csi";
+const pluginDirectory = "kubernetes.io~csi";
 
 interface VolumeRecord {
   readonly specVolID?: string;
@@ -31,7 +31,7 @@ export function openCSIDisk(rootDirectory: string, nodeName: string): CSIDisk {
   const devices = join(plugin, "volumeDevices");
   const pods = join(rootDirectory, "pods");
   const deviceRecord = (name: string): string => join(devices, name, "data");
-  const deviceLinks = (uid: string): string => join(pods, uid, "volumeDevices", pluginFolder);
+  const deviceLinks = (uid: string): string => join(pods, uid, "volumeDevices", pluginDirectory);
 
   const disk: CSIDisk = {
     stagingPath: ({ driver, volumeHandle, specName, isBlock }) =>
@@ -39,7 +39,7 @@ export function openCSIDisk(rootDirectory: string, nodeName: string): CSIDisk {
         ? join(devices, "staging", specName)
         : join(plugin, driver, createHash("sha256").update(volumeHandle).digest("hex"), "globalmount"),
     targetPath: ({ specName, isBlock }, uid) =>
-      isBlock ? join(devices, "publish", specName, uid) : join(pods, uid, "volumes", pluginFolder, specName, "mount"),
+      isBlock ? join(devices, "publish", specName, uid) : join(pods, uid, "volumes", pluginDirectory, specName, "mount"),
 
     async isSetUp(target) {
       if (target.startsWith(devices)) return (await stat(target).catch(() => undefined))?.isBlockDevice() === true;
@@ -78,12 +78,12 @@ export function openCSIDisk(rootDirectory: string, nodeName: string): CSIDisk {
     async published(only) {
       const found: PublishedVolume[] = [];
       for (const uid of only === undefined ? await names(pods) : [only]) {
-        for (const [folder, isBlock] of [
-          [join(pods, uid, "volumes", pluginFolder), false],
+        for (const [directory, isBlock] of [
+          [join(pods, uid, "volumes", pluginDirectory), false],
           [deviceLinks(uid), true],
         ] as const) {
-          for (const specName of await names(folder)) {
-            const record = await readRecord(isBlock ? deviceRecord(specName) : join(folder, specName));
+          for (const specName of await names(directory)) {
+            const record = await readRecord(isBlock ? deviceRecord(specName) : join(directory, specName));
             if (record === undefined) continue;
             const { driverName: driver, volumeHandle } = record;
             found.push({ uid, driver, volumeHandle, specName, isBlock, target: disk.targetPath({ specName, isBlock }, uid) });
@@ -94,9 +94,9 @@ export function openCSIDisk(rootDirectory: string, nodeName: string): CSIDisk {
     },
     async staged() {
       const found: StagedVolume[] = [];
-      const note = async (folder: string, specName: string, isBlock: boolean): Promise<void> => {
+      const note = async (directory: string, specName: string, isBlock: boolean): Promise<void> => {
         // A corrupt record cannot be unstaged, and it must not prevent the kubelet from starting.
-        const record = await readRecord(folder).catch(() => undefined);
+        const record = await readRecord(directory).catch(() => undefined);
         if (record !== undefined) found.push({ driver: record.driverName, volumeHandle: record.volumeHandle, specName, isBlock });
       };
       for (const specName of await names(join(devices, "staging"))) await note(deviceRecord(specName), specName, true);
@@ -136,23 +136,23 @@ async function removeUnmounted(path: string): Promise<void> {
   });
 }
 
-async function names(folder: string): Promise<string[]> {
+async function names(directory: string): Promise<string[]> {
   // Most pods have none.
-  return existsSync(folder) ? readdir(folder).catch(() => []) : [];
+  return existsSync(directory) ? readdir(directory).catch(() => []) : [];
 }
 
-async function readRecord(folder: string): Promise<VolumeRecord | undefined> {
+async function readRecord(directory: string): Promise<VolumeRecord | undefined> {
   try {
-    return JSON.parse(await readFile(join(folder, recordFile), "utf8")) as VolumeRecord;
+    return JSON.parse(await readFile(join(directory, recordFile), "utf8")) as VolumeRecord;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT" || (error as NodeJS.ErrnoException).code === "ENOTDIR") return undefined;
-    throw new Error(`failed to read ${join(folder, recordFile)}: ${(error as Error).message}`, { cause: error });
+    throw new Error(`failed to read ${join(directory, recordFile)}: ${(error as Error).message}`, { cause: error });
   }
 }
 
-async function writeRecord(folder: string, record: VolumeRecord): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o750 });
-  const draft = join(folder, `.${basename(recordFile)}`);
+async function writeRecord(directory: string, record: VolumeRecord): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o750 });
+  const draft = join(directory, `.${basename(recordFile)}`);
   await writeFile(draft, JSON.stringify(record), { mode: 0o640 });
-  await rename(draft, join(folder, recordFile));
+  await rename(draft, join(directory, recordFile));
 }

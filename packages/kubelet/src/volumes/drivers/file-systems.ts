@@ -60,8 +60,8 @@ export const fileSystems: FileSystems = {
 async function mount(volume: FileSystemVolume, target: string): Promise<void> {
   if (await isMountPoint(target)) return;
   await mkdir(target, { recursive: true, mode: 0o750 });
-  await (volume.kind === "folder"
-    ? bindFolder(volume, target)
+  await (volume.kind === "directory"
+    ? bindDirectory(volume, target)
     : runLocked("mount", volume.kind === "device" ? mountDevice : mountFile, volume, target));
   if (volume.group === undefined || (await isOfAnotherPod(target))) return;
   await giveToGroup(target, volume.group.id, volume.group.always).catch(async (error: unknown) => {
@@ -71,7 +71,7 @@ async function mount(volume: FileSystemVolume, target: string): Promise<void> {
   });
 }
 
-function bindFolder({ path, mountOptions }: FileSystemVolume, target: string): Promise<void> {
+function bindDirectory({ path, mountOptions }: FileSystemVolume, target: string): Promise<void> {
   return runCommand("mount", ["-o", ["bind", ...mountOptions].join(), "--", path, target]);
 }
 

@@ -17,7 +17,7 @@ export async function mountSubPath(volume: string, subPath: string, target: stri
     if (error.code !== "ENOENT") throw error;
     return undefined;
   });
-  const handle = found === undefined ? await makeFolders(base, relative(base, wanted)) : await openInside(base, found);
+  const handle = found === undefined ? await makeDirectories(base, relative(base, wanted)) : await openInside(base, found);
   try {
     await bind(handle, target);
   } finally {
@@ -73,7 +73,7 @@ async function openInside(base: string, path: string): Promise<FileHandle> {
 }
 
 /** Makes the directories of `path` that are missing below `base`, one by one from the handle of the one before (P2). */
-async function makeFolders(base: string, path: string): Promise<FileHandle> {
+async function makeDirectories(base: string, path: string): Promise<FileHandle> {
   const mode = (await stat(base)).mode & 0o7777;
   let parent = await openInside(base, base);
   for (const name of path.split("/").filter((part) => part !== "")) {

@@ -8,7 +8,7 @@ import { basename, dirname, join } from "node:path";
 import { removeTree } from "@lenj/component-base";
 import { isMountPoint, mountTmpfs } from "./mounts.js";
 
-export class MemoryFolders {
+export class MemoryDirectories {
   readonly #root: string;
   #mounted: Promise<void> | undefined;
 
@@ -17,18 +17,18 @@ export class MemoryFolders {
   }
 
   /** Where the content of the volume at `directory` goes; made when it is not there. */
-  async ensure(uid: string, folder: string): Promise<string> {
-    const present = lstatSync(folder, { throwIfNoEntry: false });
+  async ensure(uid: string, directory: string): Promise<string> {
+    const present = lstatSync(directory, { throwIfNoEntry: false });
     // Earlier kubelets mounted one file system a volume.
-    if (present?.isDirectory() === true && (await isMountPoint(folder))) return folder;
+    if (present?.isDirectory() === true && (await isMountPoint(directory))) return directory;
     await (this.#mounted ??= this.#mount());
     // The name of a volume is unique in its pod.
-    const place = join(this.#root, uid, basename(folder));
+    const place = join(this.#root, uid, basename(directory));
     mkdirSync(place, { recursive: true, mode: 0o755 });
-    if (present?.isSymbolicLink() === true && readlinkSync(folder) === place) return place;
-    removeTree(folder);
-    mkdirSync(dirname(folder), { recursive: true });
-    symlinkSync(place, folder);
+    if (present?.isSymbolicLink() === true && readlinkSync(directory) === place) return place;
+    removeTree(directory);
+    mkdirSync(dirname(directory), { recursive: true });
+    symlinkSync(place, directory);
     return place;
   }
 

@@ -18,14 +18,14 @@ import { contentPlugin } from "./plugins/content.js";
 import { emptyDirPlugin } from "./plugins/empty-dir.js";
 import { hostPathPlugin, prepareHostPath } from "./plugins/host-path.js";
 import { mountSubPath, readVolumeFile } from "./sub-path.js";
-import { MemoryFolders } from "./tmpfs.js";
+import { MemoryDirectories } from "./tmpfs.js";
 
 export function openVolumeDisk(
   rootDirectory: string,
   { csi, client, ...sources }: ContentSources & { readonly csi: CSIVolumes; readonly client: ApiClient },
 ): VolumePlace {
   const pods = join(rootDirectory, "pods");
-  const memory = new MemoryFolders(rootDirectory);
+  const memory = new MemoryDirectories(rootDirectory);
   const onDisk = contentPlugin(sources);
   const inMemory = contentPlugin(sources, memory);
   return {
@@ -37,22 +37,22 @@ export function openVolumeDisk(
       "downward-api": onDisk,
       projected: inMemory,
       csi: inlinePlugin(csi),
-      claim: claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, machine: { csi, fileSystems, client } }),
+      claim: claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, host: { csi, fileSystems, client } }),
     },
-    folderOf: (uid) => join(pods, uid, "volumes"),
+    directoryOf: (uid) => join(pods, uid, "volumes"),
     makeParent: async (path) => void mkdirSync(dirname(path), { recursive: true }),
     remove: async (uid) => {
-      const folder = join(pods, uid);
+      const directory = join(pods, uid);
       // A container's view of a part of a volume keeps the volume busy.
-      const subPaths = join(folder, "volume-subpaths");
+      const subPaths = join(directory, "volume-subpaths");
       if (existsSync(subPaths)) await unmountBelow(subPaths);
       await csi.tearDown(uid, new AbortController().signal);
-      await unmountBelow(folder);
+      await unmountBelow(directory);
       memory.remove(uid);
       // Only here can a pod have written much.
-      const written = join(folder, "volumes", "kubernetes.io~empty-dir");
+      const written = join(directory, "volumes", "kubernetes.io~empty-dir");
       if (existsSync(written)) await rm(written, { recursive: true, force: true });
-      removeTree(folder);
+      removeTree(directory);
     },
     present: () => readdir(pods).catch(() => []),
     mountSubPath: async ({ uid, path, subPath, volumeName, containerName, position }) => {

@@ -27,7 +27,7 @@ export function parseNetworkList(text: string): NetworkList {
 }
 
 /** What the runtime knows and plugins may ask for by their capabilities. */
-export interface PodWishes {
+export interface PodSettings {
   readonly config: PodSandboxConfig;
   /** Ranges of the node's pods, one a family. */
   readonly ranges: readonly string[];
@@ -35,7 +35,7 @@ export interface PodWishes {
 
 const protocols = ["tcp", "udp", "sctp"];
 
-function capabilityValues({ config, ranges }: PodWishes): Readonly<Record<string, unknown>> {
+function capabilityValues({ config, ranges }: PodSettings): Readonly<Record<string, unknown>> {
   const { portMappings, dnsConfig } = config;
   const ports = portMappings
     .filter(({ hostPort }) => hostPort > 0)
@@ -53,8 +53,8 @@ export function mapsPorts({ plugins }: NetworkList): boolean {
 }
 
 /** A plugin's standard input. */
-export function pluginInput(list: NetworkList, plugin: NetworkPlugin, wishes: PodWishes, prevResult: unknown): string {
-  const values = Object.entries(capabilityValues(wishes)).filter(([name]) => plugin.capabilities?.[name] === true);
+export function pluginInput(list: NetworkList, plugin: NetworkPlugin, settings: PodSettings, prevResult: unknown): string {
+  const values = Object.entries(capabilityValues(settings)).filter(([name]) => plugin.capabilities?.[name] === true);
   return JSON.stringify({
     ...plugin,
     cniVersion: list.cniVersion,

@@ -1,7 +1,7 @@
 // The program of a container: a shim that outlives the runtime, and the container's first process.
 //
 // Owns:  the order of calls from fork to execve, and the shim's duties afterwards.
-// Not:   what is mounted (mount-steps.ts), identity and privileges (process-steps.ts), files read back (drivers/launcher.ts).
+// Not:   what is mounted (mount-steps.ts), identity and privileges (process-steps.ts), files read back (drivers/launcher/launcher.ts).
 // C1. Output that the runtime has not written to the log stays with the shim: a runtime that dies and comes back gets it again.
 // C2. The exit file appears atomically (written beside, renamed) and after that the container's process is gone.
 // C3. The status descriptor closes when execve has succeeded and the pid file is complete, or carries a failure report.
@@ -53,7 +53,7 @@ import {
   type PipeEnds,
 } from "./relay-steps.js";
 import { emitFailureReport, emitStartedReport, statusDescriptor } from "./reports.js";
-import { emitEnterUsers, emitOpenUsers, hostIDOf, type OwnUsers } from "./user-namespace.js";
+import { emitEnterUsers, emitOpenUsers, hostIDOf, type UserNamespace } from "./user-namespace.js";
 
 /** Bytes of an exit file: 64-bit words wait status, seconds, nanoseconds of the exit's wall-clock time. */
 export const exitFileBytes = 24;
@@ -98,7 +98,7 @@ export interface ContainerLaunch {
   readonly rootfs: string;
   readonly overlayOptions: string;
   /** Undefined: the node's users. Else `image` is shown at `lower`, of which the overlay is made. */
-  readonly users?: (OwnUsers & { readonly image: string; readonly lower: string }) | undefined;
+  readonly users?: (UserNamespace & { readonly image: string; readonly lower: string }) | undefined;
   readonly mounts: readonly MountStep[];
   readonly readonlyRootfs: boolean;
   readonly process: ProcessSpec;
@@ -256,7 +256,7 @@ function emitChild(program: Program, launch: ContainerLaunch, state: { terminalR
 }
 
 /** Whose the process's streams have to be, as the node numbers users; undefined: they are already. */
-export function ownerOf({ uid, setsIdentity }: ProcessSpec, users: OwnUsers | undefined): number | undefined {
+export function ownerOf({ uid, setsIdentity }: ProcessSpec, users: UserNamespace | undefined): number | undefined {
   if (users !== undefined) return hostIDOf(users.uids, uid);
   return uid === 0 || !setsIdentity ? undefined : uid;
 }

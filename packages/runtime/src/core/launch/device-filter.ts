@@ -51,7 +51,7 @@ function compile(rules: readonly DeviceRule[]): bigint[] {
     instruction(operation.loadWord, register.major, { source: register.request, offset: 4 }),
     instruction(operation.loadWord, register.minor, { source: register.request, offset: 8 }),
     ...rules.flatMap(compileRule),
-    ...answer(0),
+    ...response(0),
   ];
 }
 
@@ -64,7 +64,7 @@ function compileRule({ kind, major, minor, permissions }: DeviceRule): bigint[] 
     { code: operation.skipUnless, target: register.major, value: major },
     { code: operation.skipUnless, target: register.minor, value: minor },
   ].filter(({ value }) => value !== undefined);
-  const allow = answer(1);
+  const allow = response(1);
   return [
     ...tests.map(({ code, target, value = 0 }, place) =>
       instruction(code, target, { value, offset: tests.length - 1 - place + allow.length }),
@@ -73,7 +73,7 @@ function compileRule({ kind, major, minor, permissions }: DeviceRule): bigint[] 
   ];
 }
 
-const answer = (value: number): bigint[] => [instruction(operation.set, register.result, { value }), instruction(operation.exit, 0, {})];
+const response = (value: number): bigint[] => [instruction(operation.set, register.result, { value }), instruction(operation.exit, 0, {})];
 
 function instruction(code: number, target: number, { source = 0, offset = 0, value = 0 }): bigint {
   return BigInt(code | (target << 8) | (source << 12) | (offset << 16)) | (BigInt(value) << 32n);

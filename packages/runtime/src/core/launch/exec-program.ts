@@ -42,7 +42,7 @@ import {
   type PipeEnds,
 } from "./relay-steps.js";
 import { emitExitedReport, emitFailureReport, emitStartedReport, statusDescriptor } from "./reports.js";
-import { emitEnterUsers, emitOpenUsers, type OwnUsers } from "./user-namespace.js";
+import { emitEnterUsers, emitOpenUsers, type UserNamespace } from "./user-namespace.js";
 
 export const controlDescriptor = 4;
 const masterDescriptor = 110;
@@ -58,7 +58,7 @@ export interface ExecLaunch {
   readonly stdin: boolean;
   readonly process: ProcessSpec;
   /** Undefined: the node's users. */
-  readonly users?: OwnUsers | undefined;
+  readonly users?: UserNamespace | undefined;
 }
 
 /** Compiles an exec. The process joins every namespace of the container's first process. */

@@ -147,18 +147,18 @@ export function emitPivotRoot(program: Program, rootfs: string): void {
 }
 
 export function emitMountSteps(program: Program, steps: readonly MountStep[], sources: ReadonlyMap<MountStep, Variable>): void {
-  const folders = new Folders(program);
+  const directories = new Directories(program);
   for (const step of steps) {
-    emitStep(program, step, sources, folders);
-    folders.onMounted(step);
+    emitStep(program, step, sources, directories);
+    directories.onMounted(step);
   }
 }
 
-function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountStep, Variable>, folders: Folders): void {
+function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountStep, Variable>, directories: Directories): void {
   const target = program.text(step.target);
   switch (step.type) {
     case "filesystem":
-      folders.emitMake(step.target);
+      directories.emitMake(step.target);
       if (sources.has(step)) {
         program.call(
           "move_mount",
@@ -178,19 +178,19 @@ function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountS
       );
       break;
     case "bind":
-      emitBind(program, step, sources.get(step) as Variable, folders);
+      emitBind(program, step, sources.get(step) as Variable, directories);
       break;
     case "node":
-      folders.emitMake(parentOf(step.target));
+      directories.emitMake(parentOf(step.target));
       program.call("mknodat", [AT_FDCWD, target, step.mode, step.device], { note: step.target });
       program.call("fchownat", [AT_FDCWD, target, step.uid, step.gid, 0], { onError: "ignore" });
       program.call("fchmodat", [AT_FDCWD, target, step.mode & 0o7777], { note: step.target });
       break;
     case "directory":
-      folders.emitMake(step.target);
+      directories.emitMake(step.target);
       break;
     case "writable":
-      folders.emitMake(step.target);
+      directories.emitMake(step.target);
       program.call("mount", [target, target, 0, MS_BIND, 0], { note: `${step.target} writable` });
       break;
     case "symlink":
@@ -208,11 +208,11 @@ function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountS
   }
 }
 
-function emitBind(program: Program, step: MountStep & { type: "bind" }, source: Variable, folders: Folders): void {
+function emitBind(program: Program, step: MountStep & { type: "bind" }, source: Variable, directories: Directories): void {
   const target = program.text(step.target);
   const empty = program.text("");
-  if (step.isDirectory) folders.emitMake(step.target);
-  else emitMakeFile(program, step.target, folders);
+  if (step.isDirectory) directories.emitMake(step.target);
+  else emitMakeFile(program, step.target, directories);
   program.call("move_mount", [source, empty, AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS], {
     note: `${step.source} on ${step.target}`,
   });
@@ -263,7 +263,7 @@ function emitSkipIfMissing(program: Program, label: ReturnType<Program["label"]>
 }
 
 /** Makes each directory once. */
-class Folders {
+class Directories {
   readonly #made = new Set<string>();
 
   constructor(private readonly program: Program) {}
@@ -284,8 +284,8 @@ class Folders {
   }
 }
 
-function emitMakeFile(program: Program, path: string, folders: Folders): void {
-  folders.emitMake(parentOf(path));
+function emitMakeFile(program: Program, path: string, directories: Directories): void {
+  directories.emitMake(parentOf(path));
   const descriptor = program.variable();
   program.call("openat", [AT_FDCWD, program.text(path), O_RDONLY | O_CREAT | O_CLOEXEC, 0o644], { into: descriptor, onError: "ignore" });
   program.call("close", [descriptor], { onError: "ignore" });

@@ -154,11 +154,11 @@ export function emitNetlinkSocket(program: Program): Variable {
 
 /** Sends one message and fails like a system call when the kernel refuses it. */
 export function emitNetlink(program: Program, socket: Variable, request: Uint8Array, note: string): void {
-  const answer = program.buffer(512);
+  const response = program.buffer(512);
   program.call("sendto", [socket, program.bytes(request), request.length, 0, 0, 0], { note });
-  program.call("recvfrom", [socket, answer, 512, 0, 0, 0], { note });
+  program.call("recvfrom", [socket, response, 512, 0, 0, 0], { note });
   // struct nlmsghdr (16 bytes), then struct nlmsgerr, which starts with the negative error number.
-  program.check32(offsetPointer(answer, 16), note);
+  program.check32(offsetPointer(response, 16), note);
 }
 
 function interfaceHeader(index: number, flags: number): Uint8Array {

@@ -6,7 +6,7 @@
 // G2. The helper ends when nothing holds the container's output any more and all of it was taken.
 
 import { type Argument, O_CLOEXEC, offsetPointer, POLLIN, type Program, type Variable } from "@lenj/syscalls";
-import { answerBytes, frameHeaderBytes, takenAnswer } from "../output-frames.js";
+import { ackBytes, frameHeaderBytes, takenAck } from "../output-frames.js";
 import { emitFork, scratchAddress, scratchBytes } from "./relay-steps.js";
 
 const firstSource = 100;
@@ -93,7 +93,7 @@ function emitSend(
   program: Program,
   { send, header, length }: { send: ReturnType<Program["label"]>; header: Argument; length: Variable },
 ): void {
-  const answer = program.buffer(answerBytes);
+  const response = program.buffer(ackBytes);
   const [at, left, written] = [program.variable(), program.variable(), program.variable()];
   const write = program.label();
   const wait = program.label();
@@ -109,9 +109,9 @@ function emitSend(
   program.subtract(left, written);
   program.jump(write);
   program.place(wait);
-  program.call("read", [answers, answer, answerBytes]);
-  program.jumpIfEqual({ kind: "variable", cell: answer }, takenAnswer, taken);
-  program.call("write", [feed, answer, answerBytes]);
+  program.call("read", [answers, response, ackBytes]);
+  program.jumpIfEqual({ kind: "variable", cell: response }, takenAck, taken);
+  program.call("write", [feed, response, ackBytes]);
   program.jump(send);
   program.place(taken);
 }

@@ -1,7 +1,7 @@
 // The program of a pod sandbox: its namespaces, its network, and the process that stands for it.
 //
 // Owns:  the order in which namespaces, links, addresses and pins are made; the sandbox's first process (the pause process).
-// Not:   which address and link names (core/ipam.ts), files of the pod (drivers/sandbox-files.ts).
+// Not:   which address and link names (core/address-pool.ts), files of the pod (drivers/sandboxes/sandbox-files.ts).
 // B1. The pause process runs in all namespaces of the sandbox; its end is the sandbox's end.
 // B2. As first process of a shared pid namespace it reaps what it inherits.
 // B3. A network namespace for plugins is pinned by a bind mount: they take their links away when no process is left. No other is, for each

@@ -33,7 +33,7 @@ export interface IDMapping {
   readonly length: number;
 }
 
-export interface OwnUsers {
+export interface UserNamespace {
   /** File that pins the user namespace. */
   readonly pin: string;
   readonly uids: readonly IDMapping[];

@@ -6,26 +6,26 @@ import type { Logger } from "@lenj/base";
 import type { CDISpec } from "../../core/cdi.js";
 
 /** The later one wins. Upstream: cdi.DefaultSpecDirs. */
-const folders = ["/etc/cdi", "/var/run/cdi"];
+const directories = ["/etc/cdi", "/var/run/cdi"];
 
 export function readCDISpecs(logger: Logger): CDISpec[] {
-  return folders.flatMap((folder) =>
-    namesIn(folder).flatMap((name) => {
+  return directories.flatMap((directory) =>
+    namesIn(directory).flatMap((name) => {
       try {
-        const text = readFileSync(join(folder, name), "utf8");
+        const text = readFileSync(join(directory, name), "utf8");
         const spec = (name.endsWith(".json") ? JSON.parse(text) : parseYAML(text).value) as CDISpec | null;
         return Array.isArray(spec?.devices) ? [spec] : [];
       } catch (error) {
-        logger.warn("Cannot read a CDI spec", { file: join(folder, name), error: (error as Error).message });
+        logger.warn("Cannot read a CDI spec", { file: join(directory, name), error: (error as Error).message });
         return [];
       }
     }),
   );
 }
 
-function namesIn(folder: string): string[] {
+function namesIn(directory: string): string[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directory)
       .filter((name) => /\.(json|ya?ml)$/.test(name))
       .sort();
   } catch {

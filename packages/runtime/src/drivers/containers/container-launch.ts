@@ -15,10 +15,10 @@ import type { ContainerRecord, SandboxRecord } from "../../core/records.js";
 import { parseSeccompProfile, type SeccompProfile } from "../../core/seccomp/bpf.js";
 import type { Environment } from "../environment.js";
 import { resolveInRoot } from "../host/rooted-path.js";
-import { accountsOf, linkedFolder, realPathOf } from "../images/image-facts.js";
+import { accountsOf, linkedDirectory, realPathOf } from "../images/image-facts.js";
 import type { StoredImage } from "../images/image-store.js";
 import { provideSandboxFiles, readHostname } from "../sandboxes/sandbox-files.js";
-import { ownUsersOf } from "../sandboxes/user-namespaces.js";
+import { userNamespaceOf } from "../sandboxes/user-namespaces.js";
 import { exitDraft, pidFile, pipe, runDirectory, sharedMemory, shimName } from "../state/layout.js";
 
 const seccompLocalhost = 2;
@@ -44,7 +44,7 @@ export function describeProcess(
     config,
     image: image.config,
     accounts: accountsOf(image),
-    rights: environment.rights,
+    privileges: environment.privileges,
     hostname: readHostname(environment.sandboxRecords.directoryOf(sandbox.id)),
     localhostSeccomp: loadLocalhostSeccomp(environment, config.linux?.securityContext),
   });
@@ -79,7 +79,7 @@ export function describeLaunch(
   image: StoredImage,
   { targetPID, layerWith }: LaunchSurroundings,
 ): ContainerLaunch {
-  const { layout, rights, cgroups, exits } = environment;
+  const { layout, privileges, cgroups, exits } = environment;
   const { id, config } = record;
   const context = config.linux?.securityContext;
   const privileged = context?.privileged ?? false;
@@ -87,7 +87,7 @@ export function describeLaunch(
   const rootfs = `${runDirectory(layout, id)}/rootfs`;
   mkdirSync(rootfs, { recursive: true });
   for (const name of ["upper", "work"]) mkdirSync(`${directory}/${name}`, { recursive: true, mode: 0o755 });
-  const users = ownUsersOf(environment, sandbox.id, sandbox.config);
+  const users = userNamespaceOf(environment, sandbox.id, sandbox.config);
   const lower = users === undefined ? image.rootfs : join(runDirectory(layout, id), "image");
   if (users !== undefined) {
     mkdirSync(lower, { recursive: true });
@@ -104,13 +104,13 @@ export function describeLaunch(
     requested,
     sandboxFiles,
     writablePaths,
-    linkedFolders: targets.flatMap((target) => linkedFolder(image, target) ?? []),
+    linkedDirectories: targets.flatMap((target) => linkedDirectory(image, target) ?? []),
     sharedMemory: ownsIPC ? sharedMemory(layout, sandbox.id) : "/dev/shm",
     devices: observeDevices(config),
     cgroups: cgroups.views,
     privileged,
-    makesDevices: rights.makesDevices,
-    ownsNetwork: namespaces.joinNamespaces.some((namespace) => namespace.type === CLONE_NEWNET) || rights.makesDevices,
+    makesDevices: privileges.makesDevices,
+    ownsNetwork: namespaces.joinNamespaces.some((namespace) => namespace.type === CLONE_NEWNET) || privileges.makesDevices,
     terminal: config.tty,
     maskedPaths: context?.maskedPaths ?? [],
     readonlyPaths: context?.readonlyPaths ?? [],
@@ -119,7 +119,7 @@ export function describeLaunch(
   // A shared layer's files would belong to none of the pod's own users.
   const below = users === undefined ? layerWith(points) : undefined;
   return {
-    architecture: rights.architecture,
+    architecture: privileges.architecture,
     shimName,
     pidFile: pidFile(layout, id),
     exitFile: exits.fileOf(id),

@@ -7,17 +7,17 @@ import { silentLogger } from "@lenj/base";
 import { ContainerOutput } from "./container-output.js";
 
 it("reads the plain pipes of containers that are older than this runtime", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "lenj-output-"));
+  const directory = mkdtempSync(join(tmpdir(), "lenj-output-"));
   try {
-    const [stdout, stderr, logPath] = ["stdout", "stderr", "0.log"].map((name) => join(folder, name)) as [string, string, string];
+    const [stdout, stderr, logPath] = ["stdout", "stderr", "0.log"].map((name) => join(directory, name)) as [string, string, string];
     execFileSync("mkfifo", [stdout, stderr]);
     // Opened for both ways, as such a shim has them: the reader may come later.
     const shim = spawn("sh", ["-c", `exec 3<>${stdout} 4<>${stderr}; echo one >&3; echo two >&4; printf three >&3; read x`]);
     const output = new ContainerOutput({
       logPath,
-      journalPath: join(folder, "journal"),
-      outputPipe: join(folder, "output"),
-      answersPipe: join(folder, "output-answers"),
+      journalPath: join(directory, "journal"),
+      outputPipe: join(directory, "output"),
+      answersPipe: join(directory, "output-answers"),
       plainPipes: [
         ["stdout", stdout],
         ["stderr", stderr],
@@ -32,6 +32,6 @@ it("reads the plain pipes of containers that are older than this runtime", async
       ["", "1970-01-01T00:00:00Z stderr F two", "1970-01-01T00:00:00Z stdout F one", "1970-01-01T00:00:00Z stdout P three"].sort(),
     );
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 });

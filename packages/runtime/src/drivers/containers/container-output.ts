@@ -10,7 +10,7 @@ import { closeSync, constants, existsSync, openSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Logger } from "@lenj/base";
 import { formatTimestamp, LogFormatter, type LogStream } from "../../core/log-format.js";
-import { answerBytes, encodeMark, encodeTaken, FrameReader, type OutputFrame } from "../../core/output-frames.js";
+import { ackBytes, encodeMark, encodeTaken, FrameReader, type OutputFrame } from "../../core/output-frames.js";
 import { LogFile } from "./log-file.js";
 import { type JournalEntry, OutputJournal } from "./output-journal.js";
 
@@ -78,7 +78,7 @@ export class ContainerOutput {
   async #readFrames(): Promise<void> {
     const { outputPipe, answersPipe, journalPath, logger } = this.#options;
     let answers: number;
-    const mark = encodeMark(randomBytes(answerBytes));
+    const mark = encodeMark(randomBytes(ackBytes));
     try {
       answers = openSync(answersPipe, constants.O_WRONLY | constants.O_NONBLOCK);
     } catch (error) {
@@ -92,7 +92,7 @@ export class ContainerOutput {
       this.#lastSequence = last.sequence;
       for (const stream of ["stdout", "stderr"] as const) this.#formatters[stream] = new LogFormatter(stream, last.heldAfter[stream]);
     }
-    const answer = (message: Buffer): void => {
+    const response = (message: Buffer): void => {
       try {
         writeSync(answers, message);
       } catch (error) {
@@ -105,10 +105,10 @@ export class ContainerOutput {
     const ended = this.#read(outputPipe, (chunk) => {
       for (const frame of reader.push(chunk)) {
         this.#onFrame(frame, journal, last);
-        answer(taken);
+        response(taken);
       }
     });
-    answer(mark);
+    response(mark);
     await ended;
     closeSync(answers);
     journal.close();

@@ -202,10 +202,10 @@ export class Containers {
 
   #limitDevices({ config, cgroupPath }: ContainerRecord): DeviceFilter | undefined {
     if (config.linux?.securityContext?.privileged === true) return undefined;
-    const { cgroups, rights } = this.environment;
+    const { cgroups, privileges } = this.environment;
     const filter = cgroups.applyDeviceRules(cgroupPath, planDeviceRules(observeDevices(config)));
     // In a user namespace neither filters nor device files can be made.
-    return rights.makesDevices ? filter : undefined;
+    return privileges.makesDevices ? filter : undefined;
   }
 
   #targetPID(record: ContainerRecord): number | undefined {

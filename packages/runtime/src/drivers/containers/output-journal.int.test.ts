@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { LogFile } from "./log-file.js";
 import { type JournalEntry, OutputJournal } from "./output-journal.js";
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "lenj-journal-"));
+  directory = mkdtempSync(join(tmpdir(), "lenj-journal-"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 it.each([false, true])("completes an append that was cut anywhere (log renamed since: %s)", (isRenamed) => {
-  const path = join(folder, "0.log");
+  const path = join(directory, "0.log");
   const lines = Buffer.from("T stdout F one\nT stdout F two\n");
   for (let written = 0; written <= lines.length; written += 1) {
     writeFileSync(path, "before\n");
@@ -33,7 +33,7 @@ it.each([false, true])("completes an append that was cut anywhere (log renamed s
 });
 
 it("reads the newest entry that was written whole", () => {
-  const path = join(folder, "journal");
+  const path = join(directory, "journal");
   const entry = (sequence: bigint): JournalEntry => ({
     sequence,
     stream: "stderr",

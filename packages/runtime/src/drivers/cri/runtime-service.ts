@@ -216,7 +216,7 @@ function describeRuntime(runtime: Runtime, verbose: boolean): StatusResponse {
               reason: "NetworkPluginNotReady",
               message: `Network plugin returns error: ${problem}`,
             },
-        ...describeLimits(runtime.environment.rights, runtime.cgroups.hasLimits),
+        ...describeLimits(runtime.environment.privileges, runtime.cgroups.hasLimits),
       ],
     },
     info: verbose
@@ -230,7 +230,7 @@ function describeRuntime(runtime: Runtime, verbose: boolean): StatusResponse {
       : {},
     runtimeHandlers: ["", runtimeName].map((name) => ({
       name,
-      features: { recursiveReadOnlyMounts: true, userNamespaces: runtime.environment.rights.shiftsOwners },
+      features: { recursiveReadOnlyMounts: true, userNamespaces: runtime.environment.privileges.shiftsOwners },
     })),
     features: { supplementalGroupsPolicy: true },
   };

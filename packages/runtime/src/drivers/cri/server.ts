@@ -30,7 +30,7 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
   mkdirSync(dirname(path), { recursive: true });
   if (existsSync(path)) {
     if (!statSync(path).isSocket()) throw new Error(`Cannot listen on ${path}: the file exists and is not a socket`);
-    if (await isAnswered(path)) throw new Error(`listen unix ${path}: bind: address already in use`);
+    if (await isListening(path)) throw new Error(`listen unix ${path}: bind: address already in use`);
     rmSync(path, { force: true });
   }
   const { logger } = runtime.environment;
@@ -53,7 +53,7 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
 }
 
 /** A socket's file is there before anybody listens, and after. */
-export function isAnswered(path: string): Promise<boolean> {
+export function isListening(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
     socket.once("connect", () => {

@@ -222,7 +222,7 @@ export class Cgroups {
       mkdirSync(directory, { recursive: true });
     }
     if (this.kind === "v2") handControllersDown(dirname(directory));
-    else if (hierarchy.controllers.includes("cpuset")) inheritProcessors(directory);
+    else if (hierarchy.controllers.includes("cpuset")) inheritCPUAffinity(directory);
   }
 
   #find(controller: string): Hierarchy | undefined {
@@ -287,7 +287,7 @@ function isWritable(hierarchy: Hierarchy): boolean {
 const fromRoot = (path: string): string => normalize(`/${path}`);
 
 /** A new version 1 cpuset is empty and takes no process, unless its parent has the kernel fill it. */
-function inheritProcessors(directory: string): void {
+function inheritCPUAffinity(directory: string): void {
   if (readFileSync(`${directory}/cpuset.cpus`, "utf8").trim() !== "") return;
   for (const file of ["cpuset.cpus", "cpuset.mems"]) writeFileSync(`${directory}/${file}`, readFileSync(`${dirname(directory)}/${file}`));
 }

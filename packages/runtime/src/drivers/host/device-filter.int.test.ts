@@ -15,17 +15,17 @@ const unified = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/self/mounts", 
 
 /** What a script prints in a group with these rules, in a directory with the files of devices that no driver has. */
 async function outputUnder(rules: readonly DeviceRule[], script: string): Promise<string> {
-  const folder = mkdtempSync(`${tmpdir()}/lenj-devices-`);
-  const directory = `${unified}/${basename(folder)}`;
+  const baseDirectory = mkdtempSync(`${tmpdir()}/lenj-devices-`);
+  const directory = `${unified}/${basename(baseDirectory)}`;
   mkdirSync(directory);
   try {
-    execFileSync("sh", ["-c", "mknod b1 b 4000 1; mknod b2 b 4000 2; mknod c1 c 4000 1"], { cwd: folder });
+    execFileSync("sh", ["-c", "mknod b1 b 4000 1; mknod b2 b 4000 2; mknod c1 c 4000 1"], { cwd: baseDirectory });
     const program = new Program(architecture());
     const failed = program.label();
     program.failure = failed;
     emitDeviceFilter(program, { directory, rules });
     emitJoinCgroups(program, [`${directory}/cgroup.procs`]);
-    const argv = program.textArray(["sh", "-c", `exec 2>&1; cd ${folder}; ${script}`]);
+    const argv = program.textArray(["sh", "-c", `exec 2>&1; cd ${baseDirectory}; ${script}`]);
     program.call("execve", [program.text("/bin/sh"), argv, program.textArray(["PATH=/usr/bin:/bin", "LC_ALL=C"])]);
     program.place(failed);
     program.call("exit_group", [125]);
@@ -35,7 +35,7 @@ async function outputUnder(rules: readonly DeviceRule[], script: string): Promis
     return Buffer.concat(chunks ?? []).toString();
   } finally {
     rmdirSync(directory);
-    rmSync(folder, { recursive: true });
+    rmSync(baseDirectory, { recursive: true });
   }
 }
 

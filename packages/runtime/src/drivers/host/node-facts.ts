@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { release } from "node:os";
 import type { Architecture } from "@lenj/syscalls";
 import { RuntimeError } from "../../core/errors.js";
-import type { NodeRights } from "../../core/process-plan.js";
+import type { NodePrivileges } from "../../core/process-plan.js";
 
 /** Throws RuntimeError FAILED_PRECONDITION on a CPU without a launcher. */
-export function observeNodeRights(): NodeRights {
+export function observeNodePrivileges(): NodePrivileges {
   const uidMap = readFileSync("/proc/self/uid_map", "utf8").trim().split(/\s+/).map(Number);
   const status = readFileSync("/proc/self/status", "utf8");
   const effective = /^CapEff:\s*([0-9a-f]+)$/m.exec(status)?.[1] ?? "0";

@@ -18,7 +18,7 @@ export function accountsOf({ config, rootfs }: StoredImage): AccountFiles {
 }
 
 /** The directory that has to be there for a mount whose path leads through a link of the image; undefined: there is no link. */
-export function linkedFolder(
+export function linkedDirectory(
   image: StoredImage,
   mount: { readonly containerPath: string; readonly isDirectory?: boolean },
 ): string | undefined {

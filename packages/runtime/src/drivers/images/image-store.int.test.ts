@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@lenj/base";
 import { TestRegistry } from "../../testing/test-registry.js";
-import { observeNodeRights } from "../host/node-facts.js";
+import { observeNodePrivileges } from "../host/node-facts.js";
 import { Launcher } from "../launcher/launcher.js";
 import { ImageStore } from "./image-store.js";
 
@@ -22,14 +22,14 @@ describe("ImageStore", () => {
   let directory: string;
   let registry: TestRegistry;
   const open = (mirror: string, node = "."): ImageStore => {
-    const rights = observeNodeRights();
+    const privileges = observeNodePrivileges();
     return new ImageStore({
       indexDirectory: join(directory, node),
       storeDirectory: join(directory, "images"),
       userName: `node${node}`,
       mirrors: [mirror],
-      rights,
-      launcher: new Launcher(join(directory, node, "bin"), rights.architecture),
+      privileges,
+      launcher: new Launcher(join(directory, node, "bin"), privileges.architecture),
       logger: silentLogger,
     });
   };

@@ -25,7 +25,7 @@ import { RuntimeError } from "../../core/errors.js";
 import type { Descriptor } from "../../core/image-manifest.js";
 import { formatImageReference, formatRepository, type ImageReference, isImageID, parseImageReference } from "../../core/image-reference.js";
 import { assembleFixups } from "../../core/launch/file-fixups.js";
-import type { ImageConfig, NodeRights } from "../../core/process-plan.js";
+import type { ImageConfig, NodePrivileges } from "../../core/process-plan.js";
 import type { Launcher } from "../launcher/launcher.js";
 import { LayerTree } from "./layer-apply.js";
 import { applyLayer } from "./layer-stream.js";
@@ -59,7 +59,7 @@ export interface ImageStoreOptions extends RegistrySettings {
   readonly storeDirectory: string;
   /** Name of this node among the store's users. */
   readonly userName: string;
-  readonly rights: NodeRights;
+  readonly privileges: NodePrivileges;
   readonly launcher: Launcher;
   readonly logger: Logger;
 }
@@ -130,7 +130,7 @@ export class ImageStore {
     const top = await client.manifest(reference.digest ?? reference.tag ?? "latest", signal);
     const { config: configDescriptor, layers } = await resolveRemoteImage(
       top.body.toString("utf8"),
-      this.options.rights.architecture,
+      this.options.privileges.architecture,
       async (entry) => (await client.manifest(entry.digest, signal)).body.toString("utf8"),
     );
     const { digest: id } = configDescriptor;
@@ -171,12 +171,12 @@ export class ImageStore {
     id: string,
     { layers, diffIDs, signal }: { layers: readonly Descriptor[]; diffIDs: readonly string[]; signal: AbortSignal },
   ): Promise<void> {
-    const { rights, launcher, storeDirectory } = this.options;
+    const { privileges, launcher, storeDirectory } = this.options;
     const draft = join(storeDirectory, "drafts", `${hexOf(id)}-${randomBytes(6).toString("hex")}`);
     try {
       const tree = new LayerTree(draft, {
-        setsOwner: rights.manyIDs && process.geteuid?.() === 0,
-        runFixups: (fixups) => launcher.runToEnd(assembleFixups(rights.architecture, fixups)),
+        setsOwner: privileges.manyIDs && process.geteuid?.() === 0,
+        runFixups: (fixups) => launcher.runToEnd(assembleFixups(privileges.architecture, fixups)),
         signal,
       });
       for (const [position, layer] of layers.entries()) {

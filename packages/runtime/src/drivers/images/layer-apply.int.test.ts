@@ -9,7 +9,7 @@ import { startContainerd } from "../../testing/containerd.js";
 import { createTestNode, type TestNode } from "../../testing/node-harness.js";
 import { type RawEntry, rawTar } from "../../testing/raw-tar.js";
 import { packFiles } from "../../testing/test-registry.js";
-import { observeNodeRights } from "../host/node-facts.js";
+import { observeNodePrivileges } from "../host/node-facts.js";
 import { Launcher } from "../launcher/launcher.js";
 import { LayerTree } from "./layer-apply.js";
 
@@ -93,7 +93,7 @@ describeNeeding(["root", "ip", "containerd", "python"], "layers", () => {
   beforeAll(async () => {
     node = await createTestNode(startContainerd);
     await node.startRuntime();
-    launcher = new Launcher(`${node.directory}/bin`, observeNodeRights().architecture);
+    launcher = new Launcher(`${node.directory}/bin`, observeNodePrivileges().architecture);
   });
   afterAll(async () => {
     launcher.close();

@@ -10,13 +10,13 @@ import { TestRegistry } from "../../testing/test-registry.js";
 import { RegistryConnections } from "./registry-connections.js";
 
 describeNeeding(["openssl"], "registries behind a proxy", () => {
-  let folder: string;
+  let directory: string;
   let proxy: Server;
   let seen: string[];
   const sockets = new Set<Socket>();
 
   beforeEach(async () => {
-    folder = mkdtempSync(`${tmpdir()}/lenj-proxy-`);
+    directory = mkdtempSync(`${tmpdir()}/lenj-proxy-`);
     seen = [];
     proxy = createServer((incoming, response) => {
       seen.push(`${incoming.method} ${incoming.url?.replace(/:\d+/, "")}`);
@@ -39,21 +39,21 @@ describeNeeding(["openssl"], "registries behind a proxy", () => {
     for (const socket of sockets) socket.destroy();
     proxy.closeAllConnections();
     await new Promise((resolve) => proxy.close(resolve));
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   it.each(["http", "https"])(
     "are reached over %s",
     async (scheme) => {
       const registry = new TestRegistry();
-      const { ca, tls } = makeCertificates(folder);
-      writeFileSync(`${folder}/authorities.pem`, ca);
+      const { ca, tls } = makeCertificates(directory);
+      writeFileSync(`${directory}/authorities.pem`, ca);
       await registry.listen(scheme === "https" ? { tls } : {});
       const uri = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
       const connections = new RegistryConnections(undefined, {
         HTTP_PROXY: uri,
         https_proxy: uri,
-        SSL_CERT_FILE: `${folder}/authorities.pem`,
+        SSL_CERT_FILE: `${directory}/authorities.pem`,
       });
       try {
         const url = registry.url.replace("127.0.0.1", "registry.test");

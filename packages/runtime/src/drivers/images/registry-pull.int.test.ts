@@ -8,7 +8,7 @@ import { describeNeeding } from "@lenj/base/testing";
 import { parseImageReference } from "../../core/image-reference.js";
 import { makeCertificates } from "../../testing/test-certificates.js";
 import { TestRegistry } from "../../testing/test-registry.js";
-import { observeNodeRights } from "../host/node-facts.js";
+import { observeNodePrivileges } from "../host/node-facts.js";
 import { Launcher } from "../launcher/launcher.js";
 import { ImageStore } from "./image-store.js";
 import { hostsFor, RegistryClient } from "./registry-client.js";
@@ -24,7 +24,7 @@ describeNeeding(["openssl"], "a registry over HTTPS", () => {
   let certificates: ReturnType<typeof makeCertificates>;
   const name = (image: string): string => `${registry.host}/${image}`;
   const open = (insecureRegistries: readonly string[] = []): ImageStore => {
-    const rights = observeNodeRights();
+    const privileges = observeNodePrivileges();
     return new ImageStore({
       indexDirectory: directory,
       storeDirectory: join(directory, "images"),
@@ -32,15 +32,15 @@ describeNeeding(["openssl"], "a registry over HTTPS", () => {
       mirrors: [],
       insecureRegistries,
       certificatesDirectory: join(directory, "certs"),
-      rights,
-      launcher: new Launcher(join(directory, "bin"), rights.architecture),
+      privileges,
+      launcher: new Launcher(join(directory, "bin"), privileges.architecture),
       logger: silentLogger,
     });
   };
   const trust = (): void => {
-    const folder = join(directory, "certs", registry.host);
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, "ca.crt"), certificates.ca);
+    const baseDirectory = join(directory, "certs", registry.host);
+    mkdirSync(baseDirectory, { recursive: true });
+    writeFileSync(join(baseDirectory, "ca.crt"), certificates.ca);
   };
 
   beforeEach(async () => {

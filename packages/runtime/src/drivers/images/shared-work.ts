@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const touchMs = 500;
 const silentMsMax = 3_000;
-const lookMs = 20;
+const rescanMs = 20;
 
 /** `file` exists while a process does the work, and that process keeps updating its modification time. */
 export async function shareWork(
@@ -24,7 +24,7 @@ export async function shareWork(
     }
     if (mark !== seen.mark) seen = { mark, atMs: performance.now() };
     else if (performance.now() - seen.atMs > silentMsMax) rmSync(file, { force: true });
-    await sleep(lookMs, undefined, { signal }).catch(() => undefined);
+    await sleep(rescanMs, undefined, { signal }).catch(() => undefined);
   }
 }
 

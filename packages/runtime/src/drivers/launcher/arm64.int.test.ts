@@ -10,18 +10,18 @@ import { decodeReport, emitFailureReport, emitStartedReport, reportBytes } from 
 const emulator = "qemu-aarch64";
 
 describeNeeding(["qemuUser"], "the launcher on arm64", () => {
-  let folder: string;
+  let directory: string;
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), "lenj-arm64-"));
-    writeFileSync(join(folder, "launcher"), encodeLauncher("arm64"));
-    chmodSync(join(folder, "launcher"), 0o755);
+    directory = mkdtempSync(join(tmpdir(), "lenj-arm64-"));
+    writeFileSync(join(directory, "launcher"), encodeLauncher("arm64"));
+    chmodSync(join(directory, "launcher"), 0o755);
   });
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
   const run = (program: Program) => {
     const assembled = program.assemble();
-    writeFileSync(join(folder, "program"), assembled.image);
-    const files = [join(folder, "launcher"), join(folder, "program")];
+    writeFileSync(join(directory, "program"), assembled.image);
+    const files = [join(directory, "launcher"), join(directory, "program")];
     const { status, output } = spawnSync(emulator, files, { stdio: ["ignore", "pipe", "pipe", "pipe"] });
     const [, stdout, , reports] = output as unknown as (Buffer | null)[];
     const report = (reports?.length ?? 0) < reportBytes ? undefined : decodeReport((reports as Buffer).subarray(0, reportBytes));

@@ -7,17 +7,17 @@ import { emitFailureReport, emitStartedReport } from "../../core/launch/reports.
 import { LaunchError, Launcher } from "./launcher.js";
 
 const architecture = process.arch === "arm64" ? "arm64" : "x64";
-let folder: string;
+let directory: string;
 let launcher: Launcher;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "lenj-starter-"));
-  launcher = new Launcher(folder, architecture);
+  directory = mkdtempSync(join(tmpdir(), "lenj-starter-"));
+  launcher = new Launcher(directory, architecture);
 });
 
 afterEach(() => {
   launcher.close();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 /** Says that it has started, and waits for a signal. */

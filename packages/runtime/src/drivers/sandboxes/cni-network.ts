@@ -21,18 +21,18 @@ import type { CNIRecord } from "../../core/records.js";
 
 const pluginMsMax = 120_000;
 
-export interface CNIFolders {
+export interface CNIDirectories {
   /** Of configurations; empty: there are none. */
   readonly configurations: string;
   readonly programs: readonly string[];
 }
 
 export class CNINetwork {
-  constructor(readonly folders: CNIFolders) {}
+  constructor(readonly directories: CNIDirectories) {}
 
   /** The first configuration by name, as other runtimes choose it; undefined: pods have the runtime's own network. Throws RuntimeError. */
   current(): NetworkList | undefined {
-    const { configurations } = this.folders;
+    const { configurations } = this.directories;
     if (configurations === "" || !existsSync(configurations)) return undefined;
     const [name] = readdirSync(configurations)
       .filter((file) => /\.(conflist|conf|json)$/.test(file))
@@ -70,8 +70,8 @@ export class CNINetwork {
 
   #call(command: Command, call: { pod: Attachment; plugin: NetworkPlugin; input: string }): Promise<string> {
     const { type } = call.plugin;
-    const { programs } = this.folders;
-    const program = programs.map((folder) => `${folder}/${type}`).find((path) => existsSync(path));
+    const { programs } = this.directories;
+    const program = programs.map((directory) => `${directory}/${type}`).find((path) => existsSync(path));
     if (program === undefined)
       return Promise.reject(new RuntimeError("NOT_FOUND", `failed to find plugin ${JSON.stringify(type)} in path [${programs.join(" ")}]`));
     return new Promise((resolve, reject) => {

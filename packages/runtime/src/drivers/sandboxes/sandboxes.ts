@@ -27,7 +27,7 @@ import { settlesWithin } from "../settles-within.js";
 import { exitDraft, networkPin, networkPinsDirectory, pidFile, runDirectory, sharedMemory, shimName, usersPin } from "../state/layout.js";
 import { HostPortRules, routeLoopback } from "./host-port-rules.js";
 import { writeSandboxFiles } from "./sandbox-files.js";
-import { checkOwnUsers, holdNamespaces, ownUsersOf } from "./user-namespaces.js";
+import { checkUserNamespace, holdNamespaces, userNamespaceOf } from "./user-namespaces.js";
 
 const sharedMemoryBytes = 64 * 1024 * 1024;
 /** Host ends of pods' links get interface indexes from here on: the last part is the pod's address. */
@@ -99,7 +99,7 @@ export class Sandboxes {
 
   async run(config: PodSandboxConfig, runtimeHandler: string): Promise<string> {
     validateConfig(config);
-    checkOwnUsers(config, this.environment.rights.shiftsOwners);
+    checkUserNamespace(config, this.environment.privileges.shiftsOwners);
     const id = randomBytes(32).toString("hex");
     const name = sandboxName(config);
     const holder = this.#names.get(name);
@@ -203,7 +203,7 @@ export class Sandboxes {
 
   async #start(record: SandboxRecord, hostname: string, network: SandboxNetwork): Promise<StartedShim> {
     const { environment } = this;
-    const users = ownUsersOf(environment, record.id, record.config);
+    const users = userNamespaceOf(environment, record.id, record.config);
     if (users === undefined) return environment.launcher.startShim(assembleSandbox(this.#plan(record, hostname, network, undefined)));
     const holder = await holdNamespaces(environment, record.config, CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC);
     try {
@@ -220,13 +220,13 @@ export class Sandboxes {
     network: SandboxNetwork,
     users: Parameters<typeof assembleSandbox>[0]["users"],
   ): Parameters<typeof assembleSandbox>[0] {
-    const { layout, cgroups, rights, exits } = this.environment;
+    const { layout, cgroups, privileges, exits } = this.environment;
     const { id, config } = record;
     const namespaces = config.linux?.securityContext?.namespaceOptions;
     const ownIPC = namespaces?.ipc !== NamespaceMode.NODE;
     if (ownIPC) mkdirSync(sharedMemory(layout, id), { recursive: true });
     return {
-      architecture: rights.architecture,
+      architecture: privileges.architecture,
       shimName,
       pidFile: pidFile(layout, id),
       exitFile: exits.fileOf(id),
@@ -283,7 +283,7 @@ export class Sandboxes {
   }
 
   async #release(id: string): Promise<void> {
-    const { layout, cgroups, launcher, exits, rights } = this.environment;
+    const { layout, cgroups, launcher, exits, privileges } = this.environment;
     exits.forget(id);
     const tidy = this.#tidyShims.get(id);
     this.#tidyShims.delete(id);
@@ -293,7 +293,7 @@ export class Sandboxes {
     if (record !== undefined) await cgroups.remove(record.cgroupPath);
     if (record?.cni !== undefined) await this.#disconnect(record, record.cni);
     const isTornDown = tidy !== undefined && (await settlesWithin(tidy.ended, shimTeardownMsMax)) && existsSync(exits.fileOf(id));
-    if (!isTornDown) await launcher.runToEnd(assembleTeardown(rights.architecture, this.#teardownOf(id)));
+    if (!isTornDown) await launcher.runToEnd(assembleTeardown(privileges.architecture, this.#teardownOf(id)));
     for (const pin of [networkPin(layout, id), usersPin(layout, id)]) removeFile(pin);
     removeTree(runDirectory(layout, id));
     removeFile(exits.fileOf(id));

@@ -2,19 +2,19 @@
 import { writeFileSync } from "node:fs";
 import { NamespaceMode, type PodSandboxConfig, type IDMapping as WireMapping } from "@lenj/proto/cri";
 import { RuntimeError } from "../../core/errors.js";
-import { assembleNamespaceHolder, type IDMapping, type OwnUsers } from "../../core/launch/user-namespace.js";
+import { assembleNamespaceHolder, type IDMapping, type UserNamespace } from "../../core/launch/user-namespace.js";
 import type { Environment } from "../environment.js";
 import { shimName, usersPin } from "../state/layout.js";
 
 /** Undefined: the pod has the node's users. */
-export function ownUsersOf({ layout }: Pick<Environment, "layout">, sandboxID: string, config: PodSandboxConfig): OwnUsers | undefined {
+export function userNamespaceOf({ layout }: Pick<Environment, "layout">, sandboxID: string, config: PodSandboxConfig): UserNamespace | undefined {
   const options = config.linux?.securityContext?.namespaceOptions?.usernsOptions;
   if (options === undefined || options.mode !== NamespaceMode.POD) return undefined;
   return { pin: usersPin(layout, sandboxID), uids: mappingsOf(options.uids) };
 }
 
 /** Throws RuntimeError INVALID_ARGUMENT for users that cannot be. */
-export function checkOwnUsers(config: PodSandboxConfig, isSupported: boolean): void {
+export function checkUserNamespace(config: PodSandboxConfig, isSupported: boolean): void {
   const namespaces = config.linux?.securityContext?.namespaceOptions;
   if (namespaces?.usernsOptions?.mode !== NamespaceMode.POD) return;
   const refuse = (why: string): RuntimeError => new RuntimeError("INVALID_ARGUMENT", why);
@@ -33,11 +33,11 @@ export interface NamespaceHolder {
 
 /** Creates the pod's user namespace, and the namespaces `types` (CLONE_NEW…) in it. They last while the holder or any process that joined them runs. */
 export async function holdNamespaces(
-  { launcher, rights }: Pick<Environment, "launcher" | "rights">,
+  { launcher, privileges }: Pick<Environment, "launcher" | "rights">,
   config: PodSandboxConfig,
   types: number,
 ): Promise<NamespaceHolder> {
-  const { shimPID: pid } = await launcher.startShim(assembleNamespaceHolder(rights.architecture, shimName, types));
+  const { shimPID: pid } = await launcher.startShim(assembleNamespaceHolder(privileges.architecture, shimName, types));
   const end = (): void => void process.kill(pid, "SIGKILL");
   const options = config.linux?.securityContext?.namespaceOptions?.usernsOptions;
   const lines = (mappings: readonly WireMapping[] = []): string =>

@@ -14,7 +14,7 @@ import type { Runtime } from "../runtime.js";
 import { pipe } from "../state/layout.js";
 
 /** As in containerd, a client is detached when its input ends while the container's stays open. It still gets output for this long. */
-const lastAnswerMs = 1_000;
+const lastOutputMs = 1_000;
 
 /** The process dies when its client goes away. */
 export async function serveExec(runtime: Runtime, request: ExecRequest, client: CommandStreams): Promise<void> {
@@ -81,7 +81,7 @@ export async function serveAttach(runtime: Runtime, request: AttachRequest, clie
     client.stdin?.pipe(input);
     input.once("finish", () => {
       if (closesInput) void sendControl(closeStdinMessage).catch(ignoreEnded);
-      else setTimeout(onInputOver, lastAnswerMs).unref();
+      else setTimeout(onInputOver, lastOutputMs).unref();
     });
   } else client.stdin?.resume();
   if (client.resize !== undefined)

@@ -1,9 +1,9 @@
 // A connection of D-Bus on a unix socket. Source: the D-Bus specification, "Authentication Protocol".
 import { connect, type Socket } from "node:net";
-import { type Answer, type Call, decodeAnswer, encodeCall } from "./message.js";
+import { type Reply, type Call, decodeReply, encodeCall } from "./message.js";
 
 /** Sends `calls` in order and reports every incoming message. The caller handles the socket's errors and destroys it. */
-export function connectBus(path: string, calls: readonly Call[], onMessage: (message: Answer) => void): Socket {
+export function connectBus(path: string, calls: readonly Call[], onMessage: (message: Reply) => void): Socket {
   const socket = connect(path);
   let received = Buffer.alloc(0);
   let isGreeted = false;
@@ -17,7 +17,7 @@ export function connectBus(path: string, calls: readonly Call[], onMessage: (mes
       received = received.subarray(greetingEnd + 2);
       socket.write(Buffer.concat(calls.map((call, place) => encodeCall(call, place + 1))));
     }
-    for (let message = decodeAnswer(received); message !== undefined && !socket.destroyed; message = decodeAnswer(received)) {
+    for (let message = decodeReply(received); message !== undefined && !socket.destroyed; message = decodeReply(received)) {
       received = received.subarray(message.length);
       onMessage(message);
     }

@@ -28,23 +28,23 @@ export function encodeCall(call: Call, serial: number): Buffer {
   return Buffer.from([...head.bytes, ...body.bytes]);
 }
 
-export interface Answer {
+export interface Reply {
   /** Bytes of it; more may follow. */
   readonly length: number;
   readonly isError: boolean;
   /** False for signals. */
-  readonly isAnswer: boolean;
+  readonly isReply: boolean;
   /** Header and body as text, for names and messages in it. */
   readonly text: string;
 }
 
 /** Undefined: not all of it is there yet. */
-export function decodeAnswer(bytes: Buffer): Answer | undefined {
+export function decodeReply(bytes: Buffer): Reply | undefined {
   if (bytes.length < 16) return undefined;
   const length = 16 + Math.ceil(bytes.readUInt32LE(12) / 8) * 8 + bytes.readUInt32LE(4);
   if (bytes.length < length) return undefined;
   const kind = bytes[1];
-  return { length, isError: kind === 3, isAnswer: kind === 2 || kind === 3, text: bytes.toString("latin1", 16, length) };
+  return { length, isError: kind === 3, isReply: kind === 2 || kind === 3, text: bytes.toString("latin1", 16, length) };
 }
 
 class Writer {

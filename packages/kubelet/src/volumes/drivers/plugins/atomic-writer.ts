@@ -37,16 +37,16 @@ export interface Ownership {
 }
 
 /** The name of the directory whose content is shown; undefined before the first write. */
-export function shownIn(folder: string): string | undefined {
-  const link = join(folder, dataLink);
+export function shownIn(directory: string): string | undefined {
+  const link = join(directory, dataLink);
   return lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(link) : undefined;
 }
 
 /** True when something was written. */
-export function writeAtomically(folder: string, payload: Payload, owner: Ownership = {}): boolean {
-  const before = shownIn(folder);
-  if (before !== undefined && isSame(join(folder, before), payload, owner)) return false;
-  const fresh = mkdtempSync(join(folder, `..${stamp()}.`));
+export function writeAtomically(directory: string, payload: Payload, owner: Ownership = {}): boolean {
+  const before = shownIn(directory);
+  if (before !== undefined && isSame(join(directory, before), payload, owner)) return false;
+  const fresh = mkdtempSync(join(directory, `..${stamp()}.`));
   chmodSync(fresh, 0o755);
   for (const [path, file] of payload) {
     const target = join(fresh, path);
@@ -54,12 +54,12 @@ export function writeAtomically(folder: string, payload: Payload, owner: Ownersh
     writeFileSync(target, file.content, { mode: file.mode });
     setAccess(target, file, owner);
   }
-  const staged = join(folder, "..data_tmp");
+  const staged = join(directory, "..data_tmp");
   removeFile(staged);
-  symlinkSync(fresh.slice(folder.length + 1), staged);
-  renameSync(staged, join(folder, dataLink));
-  updateVisibleLinks(folder, payload);
-  removeOthers(folder, fresh.slice(folder.length + 1));
+  symlinkSync(fresh.slice(directory.length + 1), staged);
+  renameSync(staged, join(directory, dataLink));
+  updateVisibleLinks(directory, payload);
+  removeOthers(directory, fresh.slice(directory.length + 1));
   return true;
 }
 
@@ -74,10 +74,10 @@ function effectiveMode(mode: number, owner: Ownership): number {
   return owner.gid === undefined ? mode : mode | 0o440;
 }
 
-function isSame(folder: string, payload: Payload, owner: Ownership): boolean {
-  if (!existsSync(folder) || filesBelow(folder).length !== payload.size) return false;
+function isSame(directory: string, payload: Payload, owner: Ownership): boolean {
+  if (!existsSync(directory) || filesBelow(directory).length !== payload.size) return false;
   for (const [path, file] of payload) {
-    const target = join(folder, path);
+    const target = join(directory, path);
     const status = existsSync(target) ? statSync(target) : undefined;
     if (status === undefined || (status.mode & 0o777) !== effectiveMode(file.mode, owner)) return false;
     if (Buffer.compare(readFileSync(target), file.content) !== 0) return false;
@@ -85,29 +85,29 @@ function isSame(folder: string, payload: Payload, owner: Ownership): boolean {
   return true;
 }
 
-function filesBelow(folder: string, prefix = ""): string[] {
-  const entries = readdirSync(join(folder, prefix), { withFileTypes: true });
-  return entries.flatMap((entry) => (entry.isDirectory() ? filesBelow(folder, join(prefix, entry.name)) : [join(prefix, entry.name)]));
+function filesBelow(directory: string, prefix = ""): string[] {
+  const entries = readdirSync(join(directory, prefix), { withFileTypes: true });
+  return entries.flatMap((entry) => (entry.isDirectory() ? filesBelow(directory, join(prefix, entry.name)) : [join(prefix, entry.name)]));
 }
 
-function updateVisibleLinks(folder: string, payload: Payload): void {
+function updateVisibleLinks(directory: string, payload: Payload): void {
   const wanted = new Set([...payload.keys()].map((path) => path.split("/")[0] as string));
   for (const name of wanted) {
-    const link = join(folder, name);
+    const link = join(directory, name);
     const status = lstatSync(link, { throwIfNoEntry: false });
     if (status?.isSymbolicLink() === true) continue;
     // A sub-path that was mounted before its key existed left a directory, which is empty: volumes like these are read-only.
     if (status?.isDirectory() === true) rmdirSync(link);
     symlinkSync(join(dataLink, name), link);
   }
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    if (entry.isSymbolicLink() && !entry.name.startsWith("..") && !wanted.has(entry.name)) unlinkSync(join(folder, entry.name));
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    if (entry.isSymbolicLink() && !entry.name.startsWith("..") && !wanted.has(entry.name)) unlinkSync(join(directory, entry.name));
   }
 }
 
-function removeOthers(folder: string, kept: string): void {
-  for (const name of readdirSync(folder)) {
-    if (/^\.\.\d{4}_/.test(name) && name !== kept) removeTree(join(folder, name));
+function removeOthers(directory: string, kept: string): void {
+  for (const name of readdirSync(directory)) {
+    if (/^\.\.\d{4}_/.test(name) && name !== kept) removeTree(join(directory, name));
   }
 }
 

@@ -8,21 +8,21 @@ import { nestedMountPoints } from "../../core/nested-mounts.js";
 import { volumePayload } from "../../core/payload.js";
 import { type ContentSources, payloadSources } from "../../payload-sources.js";
 import type { VolumePlugin } from "../../plugin.js";
-import type { MemoryFolders } from "../tmpfs.js";
+import type { MemoryDirectories } from "../tmpfs.js";
 import { shownIn, writeAtomically } from "./atomic-writer.js";
 
 /** `memory`: where files are that must not reach the disk; undefined: they may. */
-export function contentPlugin(from: ContentSources, memory?: MemoryFolders): VolumePlugin {
+export function contentPlugin(from: ContentSources, memory?: MemoryDirectories): VolumePlugin {
   return {
-    async find({ folder }) {
-      return shownIn(folder) === undefined ? undefined : { path: await realpath(folder), isReadOnly: true };
+    async find({ directory }) {
+      return shownIn(directory) === undefined ? undefined : { path: await realpath(directory), isReadOnly: true };
     },
 
     async setUp(request) {
-      const { volume, facts, folder } = request;
+      const { volume, facts, directory } = request;
       const payload = volumePayload(volume, await payloadSources(from, request));
-      if (memory === undefined) await mkdir(folder, { recursive: true });
-      const path = memory === undefined ? folder : await memory.ensure(podUID(facts.pod), folder);
+      if (memory === undefined) await mkdir(directory, { recursive: true });
+      const path = memory === undefined ? directory : await memory.ensure(podUID(facts.pod), directory);
       writeAtomically(path, payload, { gid: facts.pod.spec?.securityContext?.fsGroup });
       // What the content has is a place to mount on already.
       for (const point of nestedMountPoints(facts.pod, volume.name))

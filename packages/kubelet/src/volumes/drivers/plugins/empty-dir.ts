@@ -7,26 +7,26 @@ import type { VolumePlugin, VolumeRequest } from "../../plugin.js";
 import { isMountPoint, mountTmpfs } from "../mounts.js";
 
 export const emptyDirPlugin: VolumePlugin = {
-  async find({ volume, folder }) {
+  async find({ volume, directory }) {
     const isThere =
-      volume.emptyDir?.medium === "Memory" ? await isMountPoint(folder) : (await stat(folder).catch(() => undefined))?.isDirectory();
-    return isThere === true ? { path: folder } : undefined;
+      volume.emptyDir?.medium === "Memory" ? await isMountPoint(directory) : (await stat(directory).catch(() => undefined))?.isDirectory();
+    return isThere === true ? { path: directory } : undefined;
   },
 
-  async setUp({ volume, facts, folder }: VolumeRequest) {
+  async setUp({ volume, facts, directory }: VolumeRequest) {
     const plan = planEmptyDir(volume.emptyDir ?? {}, facts.pod, wholeUnits(facts.allocatable["memory"]));
     if (plan.medium === "memory") {
-      await mkdir(folder, { recursive: true });
-      await mountTmpfs(folder, plan);
-      return { path: folder };
+      await mkdir(directory, { recursive: true });
+      await mountTmpfs(directory, plan);
+      return { path: directory };
     }
     // It appears with its owner and mode or not at all: a directory that is there is never touched again.
-    const draft = join(dirname(folder), "..", "..", `new-${basename(folder)}`);
+    const draft = join(dirname(directory), "..", "..", `new-${basename(directory)}`);
     await rm(draft, { recursive: true, force: true });
     await mkdir(draft);
     if (plan.gid !== undefined) await chown(draft, 0, plan.gid);
     await chmod(draft, plan.mode);
-    await rename(draft, folder);
-    return { path: folder };
+    await rename(draft, directory);
+    return { path: directory };
   },
 };

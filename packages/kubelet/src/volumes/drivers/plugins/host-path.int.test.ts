@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { hostPathPlugin, prepareHostPath } from "./host-path.js";
 
 it("makes what it may make, and refuses what is something else", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "lenj-host-path-"));
+  const baseDirectory = await mkdtemp(join(tmpdir(), "lenj-host-path-"));
   try {
-    const file = join(folder, "a", "file");
+    const file = join(baseDirectory, "a", "file");
     const volume = { name: "v", hostPath: { path: file, type: "FileOrCreate" } };
     expect(await hostPathPlugin.setUp({ volume } as never)).toEqual({ path: file });
     await prepareHostPath(file, "File");
@@ -14,6 +14,6 @@ it("makes what it may make, and refuses what is something else", async () => {
     await expect(prepareHostPath(file, "BlockDevice")).rejects.toThrow(`hostPath type check failed: ${file} is not a block device`);
     expect(await prepareHostPath(file, "")).toBe(false);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(baseDirectory, { recursive: true });
   }
 });
