@@ -68,13 +68,17 @@ export const kubeletFlags = {
     "none",
   ),
   "cpu-manager-reconcile-period": durationFlag("Interval at which the CPU manager reconciles the cpusets of containers", 10_000),
-  "reserved-cpus": stringFlag("CPUs that are never assigned exclusively, such as 0,2-3; defaults to as many as --system-reserved and --kube-reserved reserve"),
+  "reserved-cpus": stringFlag(
+    "CPUs that are never assigned exclusively, such as 0,2-3; defaults to as many as --system-reserved and --kube-reserved reserve",
+  ),
   "memory-manager-policy": stringFlag(
     "Memory manager policy: Static pins containers of Guaranteed pods to as few NUMA nodes as possible; None leaves it to the kernel",
     "None",
   ),
   "reserved-memory": {
-    ...stringFlag("Reserved memory per NUMA node, which must add up to the node's total reservation, for example 0:memory=1Gi;1:memory=500Mi"),
+    ...stringFlag(
+      "Reserved memory per NUMA node, which must add up to the node's total reservation, for example 0:memory=1Gi;1:memory=500Mi",
+    ),
     parse: (text: string, previous: string | undefined) => (previous === undefined ? text : `${previous};${text}`),
   },
   "kube-reserved": mapFlag("Resources reserved for Kubernetes components, for example cpu=100m,memory=100Mi"),
@@ -84,9 +88,17 @@ export const kubeletFlags = {
   "eviction-soft-grace-period": mapFlag("Grace period of each soft eviction threshold, for example memory.available=1m30s"),
   "eviction-max-pod-grace-period": intFlag("Maximum termination grace period, in seconds, of pods evicted by a soft threshold", 0),
   "eviction-pressure-transition-period": durationFlag("How long the node keeps a pressure condition after it has recovered", 300_000),
-  "shutdown-grace-period": durationFlag("Time allowed for pods to terminate at node shutdown (logind or SIGPWR); 0 disables graceful shutdown", 0),
-  "shutdown-grace-period-critical-pods": durationFlag("Part of --shutdown-grace-period reserved for critical pods, which terminate last", 0),
-  "shutdown-grace-period-by-pod-priority": mapFlag("Shutdown grace period in seconds by minimum pod priority, instead of --shutdown-grace-period, for example 0=20,100000=10"),
+  "shutdown-grace-period": durationFlag(
+    "Time allowed for pods to terminate at node shutdown (logind or SIGPWR); 0 disables graceful shutdown",
+    0,
+  ),
+  "shutdown-grace-period-critical-pods": durationFlag(
+    "Part of --shutdown-grace-period reserved for critical pods, which terminate last",
+    0,
+  ),
+  "shutdown-grace-period-by-pod-priority": mapFlag(
+    "Shutdown grace period in seconds by minimum pod priority, instead of --shutdown-grace-period, for example 0=20,100000=10",
+  ),
   "allowed-unsafe-sysctls": listFlag("Unsafe sysctls, or patterns ending in *, that pods may set"),
   "seccomp-default": boolFlag("Use the RuntimeDefault seccomp profile for containers that specify none", false),
   "memory-swap-behavior": stringFlag(

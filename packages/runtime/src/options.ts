@@ -19,7 +19,10 @@ export const runtimeFlags = {
     "Directory of CNI configurations (.conflist, .conf), of which the first is used; without one, pods use the built-in network",
   ),
   "cni-bin-dir": listFlag("Directories of the CNI plugin binaries", ["/opt/cni/bin", "/usr/lib/cni"]),
-  "seccomp-profile-root": stringFlag("Fallback directory for Localhost seccomp profiles that are not in the kubelet's", "/var/lib/kubelet/seccomp"),
+  "seccomp-profile-root": stringFlag(
+    "Fallback directory for Localhost seccomp profiles that are not in the kubelet's",
+    "/var/lib/kubelet/seccomp",
+  ),
   "health-address": stringFlag("Address of the health and metrics server", "127.0.0.1"),
   "health-port": intFlag("Port of the health and metrics server; 0 disables it", 0),
 } as const;

@@ -2,19 +2,13 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { findProgram } from "@lenj/base/programs";
 import { describeNeeding, eventually, type Need, temporaryDirectory } from "@lenj/base/testing";
 import { encodeLauncher, encodePause } from "./elf.js";
 import { SIGCHLD } from "./kernel-constants.js";
 
-const llvm: Need = {
-  what: "llvm-mc and llvm-objcopy",
-  isMet: () => ["llvm-mc", "llvm-objcopy"].every((name) => findProgram(name) !== undefined),
-  debianPackages: ["llvm"],
-};
 const linux: Need = { what: "Linux", isMet: () => process.platform === "linux" };
 
-describeNeeding([llvm], "the assembly source", () => {
+describeNeeding(["llvm"], "the assembly source", () => {
   it("yields exactly the machine code that is shipped", () => {
     const script = fileURLToPath(new URL("../asm/assemble.mjs", import.meta.url));
     const generated = execFileSync(process.execPath, [script, "--stdout"], { encoding: "utf8" });

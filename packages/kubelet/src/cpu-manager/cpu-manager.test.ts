@@ -26,7 +26,7 @@ it("keeps all others off the processors of a Guaranteed pod, for as long as it i
   };
   const create = (): CPUManager =>
     new CPUManager(
-      { processors, reserved: 1, store, reconcileMs: 10_000 },
+      { cpus: processors, reserved: 1, store, reconcileMs: 10_000 },
       { cri, clock, logger: silentLogger, pods: () => running, unmet: () => [], runtimeOf },
     );
   const manager = create();

@@ -77,7 +77,8 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   const { client, clock, random, logger } = dependencies;
   // Drivers' pods mount `plugins` as a host path that must be there.
   const ownDirectories = ["", "/pods", "/plugins"].map((name) => `${config.rootDirectory}${name}`);
-  for (const directory of [...ownDirectories, config.podLogRoot, config.containerLogRoot]) await mkdir(directory, { recursive: true, mode: 0o750 });
+  for (const directory of [...ownDirectories, config.podLogRoot, config.containerLogRoot])
+    await mkdir(directory, { recursive: true, mode: 0o750 });
   const facts = await readNodeFacts(config);
   const hasAppArmor = await enforcesAppArmor();
   const metrics = new KubeletMetrics(dependencies.metrics ?? new Registry());
@@ -148,7 +149,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     cpus:
       config.exclusiveCPUs &&
       new CPUManager(
-        { ...config.exclusiveCPUs, logicalCPUs: readCPUs(), store: openCPUStore(rootDirectory) },
+        { ...config.exclusiveCPUs, cpus: readCPUs(), store: openCPUStore(rootDirectory) },
         {
           cri,
           clock,

@@ -35,7 +35,7 @@ it("asks anew after a refusal, goes on with what it got, and waits for that one'
   const running = renewCertificates(
     {
       kind: "client",
-      wish: clientCertificateOf("n1"),
+      options: clientCertificateOf("n1"),
       client,
       clock,
       random: new SeededRandom(1),

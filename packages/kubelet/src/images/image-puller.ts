@@ -96,7 +96,7 @@ export class ImagePuller implements PodImages {
       }
     }
     if (present !== undefined && policy !== "Always" && (preloaded !== undefined || (await this.#mayUse(image, present.id, input)))) {
-      event("Normal", "Pulled", `Container image ${JSON.stringify(image)} already present on host and can be accessed by the pod`);
+      event("Normal", "Pulled", `Container image ${JSON.stringify(image)} already present on machine and can be accessed by the pod`);
       return toPulled(present);
     }
     if (policy === "Never") {

@@ -5,7 +5,7 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { wholeUnits } from "../cgroups/core/amount.js";
 import { podUID } from "../pods/core/identity.js";
-import { assignMemory, type HostMemory, type MemoryAssignments, type MemoryNode, hostMemory } from "./core/memory-nodes.js";
+import { assignMemory, type HostMemory, hostMemory, type MemoryAssignments, type MemoryNode } from "./core/memory-nodes.js";
 import type { MemoryReservation } from "./core/reserved-memory.js";
 
 export interface MemoryState {
@@ -34,7 +34,7 @@ export class MemoryManager {
     const unknown = reserved.find(({ node }) => !host.some(({ id }) => id === node));
     if (unknown !== undefined)
       throw new Error(
-        `the reserved memory configuration references a NUMA node ${unknown.node} that does not exist on this host: it has ${host.map(({ id }) => id).join()}`,
+        `the reserved memory configuration references a NUMA node ${unknown.node} that does not exist on this machine: it has ${host.map(({ id }) => id).join()}`,
       );
     const ofNode = (id: number): number =>
       reserved
@@ -50,7 +50,7 @@ export class MemoryManager {
     });
     if (isOther && Object.keys(this.#assignments).length > 0)
       throw new Error(
-        `[memorymanager] the expected host state is different from the real one: please drain node and remove policy state file ${store.name}`,
+        `[memorymanager] the expected machine state is different from the real one: please drain node and remove policy state file ${store.name}`,
       );
   }
 

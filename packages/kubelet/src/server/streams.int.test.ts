@@ -32,7 +32,10 @@ describeEachRuntime("streams of pods", (runtime, image) => {
     const authority = await createAuthority({ commonName: "clients", ...times });
     tls = await issueCertificate(authority, { commonName: "tester", usages: ["client"], ...times });
     await writeFile(join(directory, "ca.crt"), authority.cert);
-    node = await NodeSandbox.start({ runtime, flags: [`--client-ca-file=${join(directory, "ca.crt")}`, "--authorization-mode=AlwaysAllow"] });
+    node = await NodeSandbox.start({
+      runtime,
+      flags: [`--client-ca-file=${join(directory, "ca.crt")}`, "--authorization-mode=AlwaysAllow"],
+    });
     const container = (name: string, script: string, more: Partial<corev1.Container> = {}): corev1.Container => ({
       name,
       image,

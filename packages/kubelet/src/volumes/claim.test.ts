@@ -12,7 +12,7 @@ function setUp(spec: corev1.PersistentVolumeSpec, { readOnly = false, isBlock = 
   const objects = {
     get: async (gvr: unknown, _: string, name: string) => (gvr === resources.persistentVolumes ? volume : { data: claim }[name]),
   } as unknown as APIObjects;
-  return claimPlugin({ objects, preparePath: async () => isBlock, machine: machine as never }).setUp({
+  return claimPlugin({ objects, preparePath: async () => isBlock, host: machine as never }).setUp({
     volume: { name: "v", persistentVolumeClaim: { claimName: "data", readOnly } },
     facts: { pod: pod({}), podIPs: [], hostIPs: [], allocatable: {} },
     directory: "/volumes/v",
@@ -33,7 +33,11 @@ it("mounts a local disk with the file system that its volume names", async () =>
 });
 
 it.each<[string, corev1.PersistentVolumeSpec, string]>([
-  ["mount options that a directory cannot have", { hostPath: { path: "/srv" }, mountOptions: ["noatime"] }, "mount options are not supported"],
+  [
+    "mount options that a directory cannot have",
+    { hostPath: { path: "/srv" }, mountOptions: ["noatime"] },
+    "mount options are not supported",
+  ],
   ["a directory for a device", { hostPath: { path: "/srv" }, volumeMode: "Block" }, "/srv is not a block device"],
   ["storage that nothing here mounts", { nfs: { server: "files", path: "/" } }, 'no volume plugin matched for persistent volume "pv"'],
 ])("refuses %s", (_, spec, message) => expect(setUp(spec)).rejects.toThrow(message));

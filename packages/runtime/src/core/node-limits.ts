@@ -15,7 +15,12 @@ export function describeLimits(privileges: NodePrivileges, hasCgroups: boolean):
       "NoWritableCgroup",
       "no cgroup with controllers is writable: containers run without CPU and memory limits",
     ],
-    ["UserIDsAvailable", privileges.manyIDs, "SingleUserID", "one user ID is mapped: containers with a user or group other than 0 cannot start"],
+    [
+      "UserIDsAvailable",
+      privileges.manyIDs,
+      "SingleUserID",
+      "one user ID is mapped: containers with a user or group other than 0 cannot start",
+    ],
     [
       "DeviceFilesAvailable",
       privileges.makesDevices,

@@ -29,7 +29,9 @@ export function connectSPDY(url: string, protocol: string): Promise<SwitchedConn
     });
     asked.once("response", (response) => {
       response.resume();
-      reject(new Error(`the container runtime's streaming server responded with ${response.statusCode} ${response.statusMessage ?? ""}`.trim()));
+      reject(
+        new Error(`the container runtime's streaming server responded with ${response.statusCode} ${response.statusMessage ?? ""}`.trim()),
+      );
     });
     asked.once("error", reject);
     asked.end();

@@ -4,10 +4,9 @@ it("names slices as upstream does, and finds the pod again", () => {
   const path = slicePath("/kubepods/burstable/pod12-ab-34");
   expect(path).toBe("/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod12_ab_34.slice");
   expect(slicePath("/kubepods/podx")).toBe("/kubepods.slice/kubepods-podx.slice");
-  expect(["pod12-ab-34", path.split("/").at(-1) ?? "", "burstable", "kubepods-burstable.slice", "cgroup.procs"].map(podOfDirectory)).toEqual([
-    ...["12-ab-34", "12-ab-34"],
-    ...[undefined, undefined, undefined],
-  ]);
+  expect(
+    ["pod12-ab-34", path.split("/").at(-1) ?? "", "burstable", "kubepods-burstable.slice", "cgroup.procs"].map(podOfDirectory),
+  ).toEqual([...["12-ab-34", "12-ab-34"], ...[undefined, undefined, undefined]]);
 });
 
 it("tells systemd limits in its own units", () => {

@@ -14,7 +14,7 @@ import { handControllersDown } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podUID } from "../../pods/core/identity.js";
 import type { PodCgroups } from "../../pods/pod-ports.js";
-import { type CgroupDriver, type CgroupSettings, podSettings, fitBoth, sharesOf, weightOf } from "../core/cgroup.js";
+import { type CgroupDriver, type CgroupSettings, fitBoth, podSettings, sharesOf, weightOf } from "../core/cgroup.js";
 import { podCgroup, podRequests, qosClass } from "../core/pod-resources.js";
 import { podOfDirectory, slicePath, sliceProperties } from "../core/slices.js";
 import { changeSlice, ensureSlice, stopSlice } from "./systemd.js";

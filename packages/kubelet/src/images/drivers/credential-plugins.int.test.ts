@@ -17,7 +17,10 @@ describe("credential programs", () => {
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
   it("are asked once for all that an answer is good for, and passed over when they fail", async () => {
-    writeFileSync(`${directory}/answer`, JSON.stringify({ kind: "CredentialProviderResponse", apiVersion, cacheKeyType: "Registry", auth }));
+    writeFileSync(
+      `${directory}/answer`,
+      JSON.stringify({ kind: "CredentialProviderResponse", apiVersion, cacheKeyType: "Registry", auth }),
+    );
     program("giver", `{ cat; echo; } >> ${directory}/questions; cat ${directory}/answer`);
     program("broken", "echo no luck >&2; exit 1");
     const providers = ["giver", "broken"].map((name) => ({ name, matchImages: ["registry.test"], defaultCacheDuration: "1m", apiVersion }));

@@ -3,7 +3,13 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
-import { type CredentialProvider, isAskedFor, type ProvidedCredentials, parseProviders, parseResponse } from "../core/credential-provider.js";
+import {
+  type CredentialProvider,
+  isAskedFor,
+  type ProvidedCredentials,
+  parseProviders,
+  parseResponse,
+} from "../core/credential-provider.js";
 import { registryOf } from "../core/image-name.js";
 
 const responseMsMax = 60_000;

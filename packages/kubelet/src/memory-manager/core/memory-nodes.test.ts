@@ -1,5 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { assignMemory, type MemoryAssignments, hostMemory } from "./memory-nodes.js";
+import { assignMemory, hostMemory, type MemoryAssignments } from "./memory-nodes.js";
 
 const gi = 2 ** 30;
 const nodes = [0, 1, 2, 3].map((id) => ({ id, totalBytes: 10 * gi, reservedBytes: id === 0 ? gi : 0 }));

@@ -12,7 +12,7 @@ it("shows how long a certificate lasts, and counts failed renewals", async () =>
   const ports = withCertificateMetrics(
     {
       kind: "client" as const,
-      wish: clientCertificateOf("a"),
+      options: clientCertificateOf("a"),
       clock,
       random: new SeededRandom(1),
       logger: { ...silentLogger, warn: () => stop.abort() },

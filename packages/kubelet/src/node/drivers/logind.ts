@@ -44,5 +44,8 @@ async function warnOfShortDelay(neededSeconds: number, logger: Logger): Promise<
   const { stdout } = await promisify(execFile)("busctl", ["get-property", ...logind, "InhibitDelayMaxUSec"]);
   const allowedSeconds = Number(stdout.replace(/^t /, "")) / 1e6;
   if (allowedSeconds < neededSeconds)
-    logger.warn("logind's shutdown delay is shorter than the shutdown grace period: raise InhibitDelayMaxSec in logind.conf", { allowedSeconds, neededSeconds });
+    logger.warn("logind's shutdown delay is shorter than the shutdown grace period: raise InhibitDelayMaxSec in logind.conf", {
+      allowedSeconds,
+      neededSeconds,
+    });
 }

@@ -6,7 +6,9 @@ const directory = "/sys/devices/system/node";
 
 /** `memoryBytes`: of the host, or of the part of it that this node may use. */
 export function readMemoryNodes(memoryBytes: number): { id: number; totalBytes: number }[] {
-  const ids = (existsSync(directory) ? readdirSync(directory) : []).flatMap((name) => (/^node\d+$/.test(name) ? [Number(name.slice(4))] : []));
+  const ids = (existsSync(directory) ? readdirSync(directory) : []).flatMap((name) =>
+    /^node\d+$/.test(name) ? [Number(name.slice(4))] : [],
+  );
   const nodes = ids
     .sort((left, right) => left - right)
     .map((id) => {

@@ -9,7 +9,7 @@ import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { queryBoolean } from "@lenj/apimachinery";
 import type { Logger } from "@lenj/base";
-import { serveHealthz, type HealthChecks, requestURL } from "@lenj/component-base";
+import { answerHealth, type HealthChecks, requestURL } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { refuseUpgrade, type Upgrade } from "@lenj/streaming";
 import type { Registry } from "prom-client";
@@ -18,8 +18,8 @@ import { latestContainer } from "../../cri/core/runtime-state.js";
 import type { CRIClient } from "../../cri/drivers/cri-client.js";
 import { podNamespace, podUID } from "../../pods/core/identity.js";
 import type { Gate } from "./caller.js";
-import { serveDocument, type DocumentPorts } from "./documents.js";
-import { serveContainerLogs, type LogHandlerPorts } from "./log-handler.js";
+import { type DocumentPorts, serveDocument } from "./documents.js";
+import { type LogHandlerPorts, serveContainerLogs } from "./log-handler.js";
 import { sendText } from "./responses.js";
 import { forwardedPorts, Upgrades } from "./upgrades.js";
 
@@ -118,7 +118,7 @@ export class KubeletServer {
   async #reply(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = requestURL(request);
     if (url.pathname === "/healthz") {
-      await serveHealthz(request, response, this.ports.health, this.ports.metrics);
+      await answerHealth(request, response, this.ports.health, this.ports.metrics);
       return;
     }
     const refusal = await this.ports.gate.refusal(request, url.pathname);
@@ -132,7 +132,7 @@ export class KubeletServer {
     if (first !== undefined && ["exec", "attach", "portForward"].includes(first) && name !== undefined)
       return sendText(response, 400, "unable to upgrade: missing upgrade headers in request\n");
     if (await serveDocument(this.ports, url.pathname, request, response)) return;
-    if (!(await serveHealthz(request, response, this.ports.health, this.ports.metrics))) sendText(response, 404, "404 page not found\n");
+    if (!(await answerHealth(request, response, this.ports.health, this.ports.metrics))) sendText(response, 404, "404 page not found\n");
   }
 
   async #switch(upgrade: Upgrade): Promise<void> {

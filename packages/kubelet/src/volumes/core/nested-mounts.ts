@@ -8,7 +8,9 @@ export function nestedMountPoints(pod: corev1.Pod, volume: string): string[] {
     const wholes = volumeMounts.filter(({ name, subPath, subPathExpr }) => name === volume && !subPath && !subPathExpr).map(directoryOf);
     const directories = volumeMounts.map(directoryOf);
     return wholes.flatMap((whole) =>
-      directories.filter((directory) => directory !== whole && directory.startsWith(whole)).map((directory) => directory.slice(whole.length, -1)),
+      directories
+        .filter((directory) => directory !== whole && directory.startsWith(whole))
+        .map((directory) => directory.slice(whole.length, -1)),
     );
   });
 }

@@ -310,7 +310,8 @@ export class ImageStore {
     if (!existsSync(file)) return;
     for (const entry of JSON.parse(readFileSync(file, "utf8")) as IndexEntry[]) {
       if (existsSync(this.#treeOf(entry.id))) this.#images.set(entry.id, entry);
-      else this.options.logger.warn("Removed an image from the index because its files are missing", { image: entry.repoTags[0] ?? entry.id });
+      else
+        this.options.logger.warn("Removed an image from the index because its files are missing", { image: entry.repoTags[0] ?? entry.id });
     }
   }
 

@@ -169,7 +169,10 @@ export class Sandboxes {
     });
     const [ip = ""] = addresses;
     if (ip === "")
-      throw new RuntimeError("UNKNOWN", `failed to setup network for sandbox ${JSON.stringify(id)}: the CNI plugins returned no IP address`);
+      throw new RuntimeError(
+        "UNKNOWN",
+        `failed to setup network for sandbox ${JSON.stringify(id)}: the CNI plugins returned no IP address`,
+      );
     return { ...record, ip, ipv6: addresses.find((address) => address !== ip && address.includes(":")), cni: { ...cni, result } };
   }
 

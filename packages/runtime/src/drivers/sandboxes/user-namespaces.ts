@@ -7,7 +7,11 @@ import type { Environment } from "../environment.js";
 import { shimName, usersPin } from "../state/layout.js";
 
 /** Undefined: the pod has the node's users. */
-export function userNamespaceOf({ layout }: Pick<Environment, "layout">, sandboxID: string, config: PodSandboxConfig): UserNamespace | undefined {
+export function userNamespaceOf(
+  { layout }: Pick<Environment, "layout">,
+  sandboxID: string,
+  config: PodSandboxConfig,
+): UserNamespace | undefined {
   const options = config.linux?.securityContext?.namespaceOptions?.usernsOptions;
   if (options === undefined || options.mode !== NamespaceMode.POD) return undefined;
   return { pin: usersPin(layout, sandboxID), uids: mappingsOf(options.uids) };
@@ -33,7 +37,7 @@ export interface NamespaceHolder {
 
 /** Creates the pod's user namespace, and the namespaces `types` (CLONE_NEW…) in it. They last while the holder or any process that joined them runs. */
 export async function holdNamespaces(
-  { launcher, privileges }: Pick<Environment, "launcher" | "rights">,
+  { launcher, privileges }: Pick<Environment, "launcher" | "privileges">,
   config: PodSandboxConfig,
   types: number,
 ): Promise<NamespaceHolder> {

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { RecordStore } from "./record-store.js";
 
 let directory: string;
-const open = () => new RecordStore<{ id: string; step: number }>(`${directory}/all`, "record", { encode: (one) => one, decode: (one) => one });
+const open = () =>
+  new RecordStore<{ id: string; step: number }>(`${directory}/all`, "record", { encode: (one) => one, decode: (one) => one });
 beforeEach(() => {
   directory = mkdtempSync(`${tmpdir()}/lenj-records-`);
 });

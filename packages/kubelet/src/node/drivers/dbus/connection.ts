@@ -1,6 +1,6 @@
 // A connection of D-Bus on a unix socket. Source: the D-Bus specification, "Authentication Protocol".
 import { connect, type Socket } from "node:net";
-import { type Reply, type Call, decodeReply, encodeCall } from "./message.js";
+import { type Call, decodeReply, encodeCall, type Reply } from "./message.js";
 
 /** Sends `calls` in order and reports every incoming message. The caller handles the socket's errors and destroys it. */
 export function connectBus(path: string, calls: readonly Call[], onMessage: (message: Reply) => void): Socket {
