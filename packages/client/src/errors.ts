@@ -1,13 +1,13 @@
 import type { metav1 } from "@lenj/proto/k8s";
 
-/** Code of an error that carries no answer of the api-server: unreachable, cut off, timed out on our side. */
-export const NO_ANSWER_CODE = 0;
+/** The code of an error without a response: the server was unreachable, the connection broke, or the client timed out. */
+export const NO_RESPONSE_CODE = 0;
 
 /**
- * What an api-server answered instead of an object, or why no answer came.
+ * An error response of the api-server, or the reason why there was no response. Test it with guards such as `isNotFound`.
  *
- * `code` is the HTTP status of the Status object, 0 when there was no answer; `reason` is upstream's word
- * ("NotFound", "Conflict", ...; "Unavailable" when there was no answer). Callers test with the guards below.
+ * `code` is the HTTP status, or 0 without a response. `reason` is the Status reason ("NotFound", "Conflict", ...), or "Unavailable"
+ * without a response.
  */
 export class ApiError extends Error {
   override readonly name = "ApiError";
@@ -18,7 +18,7 @@ export class ApiError extends Error {
   constructor(status: metav1.Status, options?: ErrorOptions) {
     super(status.message ?? status.reason ?? "unknown error", options);
     this.status = status;
-    this.code = status.code ?? NO_ANSWER_CODE;
+    this.code = status.code ?? NO_RESPONSE_CODE;
     this.reason = status.reason ?? "";
   }
 
@@ -28,9 +28,9 @@ export class ApiError extends Error {
   }
 }
 
-/** No answer came: the connection failed, broke or timed out. The request may or may not have taken effect. */
+/** Creates the error for a request without a response. The request may or may not have taken effect. */
 export function unavailableError(message: string, cause?: unknown): ApiError {
-  return new ApiError({ status: "Failure", code: NO_ANSWER_CODE, reason: "Unavailable", message }, { cause });
+  return new ApiError({ status: "Failure", code: NO_RESPONSE_CODE, reason: "Unavailable", message }, { cause });
 }
 
 const reasonOf: Readonly<Record<number, string>> = {
@@ -51,10 +51,7 @@ const reasonOf: Readonly<Record<number, string>> = {
   504: "Timeout",
 };
 
-/**
- * Makes the error of an HTTP answer. A body that is a Status object decides; anything else (a proxy's page, text)
- * is worded as client-go does.
- */
+/** Converts an HTTP error response. A body that is not a Status object (a proxy's page, text) gets client-go's wording. */
 export function apiErrorFromBody(httpCode: number, body: string): ApiError {
   const status = parseStatus(body);
   if (status !== undefined) return new ApiError({ ...status, code: status.code ?? httpCode });
@@ -95,15 +92,15 @@ export const isExpired = (error: unknown): error is ApiError => hasReason(error,
 export const isForbidden = (error: unknown): error is ApiError => hasReason(error, "Forbidden");
 export const isInvalid = (error: unknown): error is ApiError => hasReason(error, "Invalid");
 export const isTooManyRequests = (error: unknown): error is ApiError => hasReason(error, "TooManyRequests");
-/** No answer came, or the server says it cannot answer now. */
+/** There was no response, or the server is temporarily unavailable (503). */
 export const isUnavailable = (error: unknown): error is ApiError => hasReason(error, "Unavailable", "ServiceUnavailable");
 
-/** The namespace is being deleted, so nothing new can be made in it. */
+/** The namespace is being deleted, so nothing can be created in it. */
 export function isNamespaceTerminating(error: unknown): boolean {
   return error instanceof ApiError && (error.status.details?.causes ?? []).some((cause) => cause.reason === "NamespaceTerminating");
 }
 
-/** What was asked for is behind an extension server, which does not speak gRPC. Nothing was done. */
+/** The resource belongs to an aggregated API server, which gRPC cannot reach. The request had no effect. */
 export function isServedOverREST(error: unknown): boolean {
   return error instanceof ApiError && (error.status.details?.causes ?? []).some((cause) => cause.reason === "ServedOverREST");
 }

@@ -9,7 +9,7 @@
 import { type Clock, type Logger, silentLogger, type Timer } from "@lenj/base";
 import type { ApiClient, WatchEvent } from "./api-client.js";
 import { describeConnectionError } from "./drivers/connection-error.js";
-import { isApiError, isServedOverREST, NO_ANSWER_CODE } from "./errors.js";
+import { isApiError, isServedOverREST, NO_RESPONSE_CODE } from "./errors.js";
 import type { ApiRequest, Interceptor, Verb } from "./interceptor.js";
 import { resources } from "./resources.js";
 
@@ -104,7 +104,7 @@ export class Failover implements Interceptor {
       onRequest({ method, host: server.replace(/^\w+:\/\/|\/.*/g, ""), code, seconds: (clock.monotonicMs() - startMs) / 1_000 });
     sent.then(
       () => count(method === "POST" ? 201 : 200),
-      (error: unknown) => count(isApiError(error) && error.code !== NO_ANSWER_CODE ? error.code : undefined),
+      (error: unknown) => count(isApiError(error) && error.code !== NO_RESPONSE_CODE ? error.code : undefined),
     );
     return sent;
   }
@@ -137,7 +137,7 @@ export class Failover implements Interceptor {
   #onFailure(error: unknown, used: number, signal: AbortSignal | undefined): void {
     if (signal?.aborted || this.#closed.signal.aborted) return;
     const isRefused = isApiError(error) && error.code === 401;
-    if (isApiError(error) && error.code !== NO_ANSWER_CODE && !isRefused) {
+    if (isApiError(error) && error.code !== NO_RESPONSE_CODE && !isRefused) {
       this.#onResponse();
       return;
     }
@@ -180,7 +180,7 @@ export class Failover implements Interceptor {
       await this.#clientAt(position).get(resources.namespaces, { name: "default" }, { signal });
       return true;
     } catch (error) {
-      return isApiError(error) && error.code !== NO_ANSWER_CODE;
+      return isApiError(error) && error.code !== NO_RESPONSE_CODE;
     } finally {
       timer.cancel();
     }

@@ -1,4 +1,4 @@
-// How to reach an api-server and who we are there: the decided form of a kubeconfig.
+// The address of an api-server and the credentials for it: one context of a kubeconfig, resolved.
 
 /** How to run a credential plugin. Source: client.authentication.k8s.io/v1. */
 export interface ExecConfig {
@@ -9,32 +9,35 @@ export interface ExecConfig {
   readonly apiVersion: string;
   readonly interactiveMode: "Never" | "IfAvailable" | "Always";
   readonly installHint?: string;
-  /** What the plugin is told of the cluster, if it wants to know. */
+  /** The cluster information passed to the plugin, if it has `provideClusterInfo`. */
   readonly cluster?: Readonly<Record<string, unknown>>;
 }
 
 export interface ClientConfig {
   /** https://host:port, optionally with a path prefix. */
   readonly server: string;
-  /** host:port of the gRPC API; absent: REST is used. */
+  /** host:port of the gRPC API. Default: only REST is used. */
   readonly grpcServer?: string;
-  /** PEM. Absent: the system's roots. */
+  /** The CA certificates that verify the server, as PEM. Default: the system's roots. */
   readonly caData?: string;
+  /** The client certificate and its key, as PEM. */
   readonly clientCertificateData?: string;
   readonly clientKeyData?: string;
+  /** A bearer token. */
   readonly token?: string;
-  /** Read again at most once a minute, as client-go does, because bound tokens rotate. Wins over `token`. */
+  /** The path of a bearer token. It is reread at most once a minute, because bound tokens rotate. Takes precedence over `token`. */
   readonly tokenFile?: string;
-  /** Basic authentication, where there is no token. */
+  /** Basic authentication, used only if there is no token. */
   readonly username?: string;
   readonly password?: string;
-  /** A program that gives the credentials; it is run again when they expire. */
+  /** A credential plugin. It runs again when its credentials expire. A client with a plugin uses only REST. */
   readonly exec?: ExecConfig;
+  /** Skips verification of the server's certificate. Default: false. */
   readonly insecureSkipTLSVerify?: boolean;
   /** Name to verify the server's certificate against instead of the host. */
   readonly tlsServerName?: string;
-  /** Of the current context; "default" when it names none. */
+  /** The namespace of the context, or "default". The client does not apply it to calls; pass it yourself. */
   readonly namespace: string;
-  /** First part names the component ("kube-scheduler/v1.36.0"); it is the default field manager. */
+  /** Such as "kube-scheduler/v1.36.0". The part before the slash is the default field manager. */
   readonly userAgent?: string;
 }

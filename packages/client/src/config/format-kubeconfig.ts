@@ -1,9 +1,9 @@
-/** What a kubeconfig with one cluster and one client certificate says. PEM texts. */
+/** The contents of a kubeconfig with one cluster and one client certificate. Certificates and the key are PEM. */
 export interface KubeconfigParts {
   readonly cluster: string;
   readonly user: string;
   readonly server: string;
-  /** host:port of lenj.api.v1; clients of ours then use gRPC. */
+  /** host:port of lenj.api.v1; Lenj's clients then use gRPC. */
   readonly grpcServer?: string;
   /** Name to verify the server's certificate against instead of the host. */
   readonly tlsServerName?: string;
@@ -12,7 +12,7 @@ export interface KubeconfigParts {
   readonly key: string;
 }
 
-/** The kubeconfig as YAML (in its JSON subset, which every reader of YAML takes). */
+/** The kubeconfig as YAML (in its JSON subset, which every YAML parser accepts). */
 export function formatKubeconfig(parts: KubeconfigParts): string {
   const base64 = (text: string): string => Buffer.from(text).toString("base64");
   const extensions =

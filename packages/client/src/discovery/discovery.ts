@@ -12,7 +12,7 @@ export interface ServedResource extends GroupVersionResource {
 export interface Discovery {
   /** Every resource once, in the version that the server prefers. */
   readonly resources: readonly ServedResource[];
-  /** "metrics.k8s.io/v1beta1": served by somebody who does not answer, so that what it holds is unknown. */
+  /** Group versions such as "metrics.k8s.io/v1beta1" whose server does not respond, so their resources are unknown. */
   readonly stale: readonly string[];
 }
 

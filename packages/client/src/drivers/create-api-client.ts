@@ -9,8 +9,10 @@ import type { ActingUser } from "./grpc/grpc-api-client.js";
 import type { TokenSource } from "./token-source.js";
 
 /**
- * Connects lazily: nothing is sent before the first call. gRPC where the config names a gRPC server that answers, REST otherwise.
- * `logger` is told when the server cannot be reached, and why. The caller closes it.
+ * Creates a client, which connects on its first call. It uses gRPC if `config.grpcServer` is set, and fails over to REST after gRPC has
+ * been unreachable for 3 s. The caller must close it.
+ *
+ * `logger` (default: silent) reports outages and rejected credentials. `onRequest` is called after each request other than a watch.
  */
 export async function createApiClient(
   config: ClientConfig,
@@ -19,7 +21,7 @@ export async function createApiClient(
   const { clock = new SystemClock(), logger, onRequest } = options;
   const { grpcServer, server } = config;
   const transports: Transport[] = [];
-  // A credential plugin may change certificates, which only the REST client takes up.
+  // A credential plugin may change certificates, which only the REST client supports.
   if (grpcServer !== undefined && config.exec === undefined) {
     const { GrpcApiClient } = await import("./grpc/grpc-api-client.js");
     transports.push({ name: "gRPC", client: new GrpcApiClient({ ...config, grpcServer }, clock) });
@@ -29,15 +31,15 @@ export async function createApiClient(
   return new InterceptedClient(new Failover({ transports, server, clock, onRequest, ...(logger !== undefined && { logger }) }));
 }
 
-/** Discovery documents come over REST, whatever carries the objects. Connects lazily; the caller closes it. */
+/** Creates a client for API discovery, which always uses REST and connects on its first call. The caller must close it. */
 export async function createDiscoveryClient(config: ClientConfig, options: { readonly clock?: Clock } = {}): Promise<DiscoveryClient> {
   const { RestApiClient } = await import("./rest/rest-api-client.js");
   return new RestApiClient(config, options.clock ?? new SystemClock());
 }
 
 /**
- * One connection for many users, each with a client of its own (`clientOf`); `config` has to be allowed to act for them, and to name a gRPC
- * server. The caller closes it.
+ * Shares one gRPC connection among many impersonated users. `config` needs a `grpcServer` and permission to impersonate them. The caller
+ * must close `own`.
  */
 export async function createActingClients(
   config: ClientConfig,
@@ -51,43 +53,43 @@ export async function createActingClients(
 }
 
 /**
- * One connection for many users, each with a token of its own in place of the credentials of `config`. The caller closes it, and the clients
- * need no closing.
+ * Shares one connection among many users, each with its own token instead of the credentials in `config`. Closing the result closes all of
+ * its clients.
  */
 export async function createTokenClients(
   config: ClientConfig,
   options: Partial<Pick<FailoverOptions, "clock" | "onRequest">> = {},
 ): Promise<{ clientOf(tokens: RenewedToken): ApiClient; close(): Promise<void> }> {
   const { clock = new SystemClock(), onRequest } = options;
-  const anybody = anybodyAt(config);
-  const { grpcServer, server } = anybody;
+  const anonymous = withoutCredentials(config);
+  const { grpcServer, server } = anonymous;
   const { RestApiClient } = await import("./rest/rest-api-client.js");
-  const shared: { readonly name: string; readonly client: ApiClient & { showing(token: TokenSource): ApiClient } }[] = [];
+  const shared: { readonly name: string; readonly client: ApiClient & { withToken(token: TokenSource): ApiClient } }[] = [];
   if (grpcServer !== undefined) {
     const { GrpcApiClient } = await import("./grpc/grpc-api-client.js");
-    shared.push({ name: "gRPC", client: new GrpcApiClient({ ...anybody, grpcServer }, clock) });
+    shared.push({ name: "gRPC", client: new GrpcApiClient({ ...anonymous, grpcServer }, clock) });
   }
-  shared.push({ name: "REST", client: new RestApiClient(anybody, clock) });
+  shared.push({ name: "REST", client: new RestApiClient(anonymous, clock) });
   const made: ApiClient[] = [];
   return {
     clientOf: (tokens) => {
       const client = withRenewedToken(tokens, (token) => {
-        const transports = shared.map(({ name, client }) => ({ name, client: client.showing(token) }));
+        const transports = shared.map(({ name, client }) => ({ name, client: client.withToken(token) }));
         return new InterceptedClient(new Failover({ transports, server, clock, onRequest }));
       });
       made.push(client);
       return client;
     },
     close: async () => {
-      // Each may be looking for a better way to the server.
+      // Each may have a probe in flight.
       await Promise.all(made.map((client) => client.close()));
       await Promise.all(shared.map(({ client }) => client.close()));
     },
   };
 }
 
-/** The server, without who we are there. */
-function anybodyAt(config: ClientConfig): ClientConfig {
+/** The config without its credentials. */
+function withoutCredentials(config: ClientConfig): ClientConfig {
   const { server, grpcServer, caData, insecureSkipTLSVerify, tlsServerName, namespace, userAgent } = config;
   return {
     server,

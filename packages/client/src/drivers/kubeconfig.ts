@@ -33,7 +33,7 @@ interface Kubeconfig {
   contexts?: { name?: string; context?: ContextEntry }[] | null;
 }
 
-/** Reads `path`. Relative file names inside are relative to its folder. Throws an Error that names what is missing. */
+/** Reads `path`. Relative paths in it are resolved against its directory. `context` defaults to the current context. Throws an Error that names what is missing. */
 export async function loadKubeconfig(path: string, options: { readonly context?: string } = {}): Promise<ClientConfig> {
   const text = await readFile(path);
   return parseKubeconfig(text, { ...options, folder: dirname(resolve(path)), origin: path });

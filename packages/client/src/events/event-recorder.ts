@@ -1,4 +1,4 @@
-// Records what a component did or saw as Event objects, in the background and never in the way.
+// Records Event objects in the background.
 //
 // E1. `event()` never blocks and never throws; with QUEUE_MAX events waiting, further ones are dropped and counted.
 // E2. Writes about one object happen in order, one at a time. Those that wait and are about others go with them.
@@ -19,7 +19,7 @@ const RETRY_AFTER_MS = 10_000;
 export type EventType = "Normal" | "Warning";
 
 export interface EventRecorder {
-  /** `reason` is one CamelCase word for machines, `message` a sentence for people. */
+  /** Queues an event; never blocks or throws. `reason` is one UpperCamelCase word, and `message` a sentence for people. */
   event(object: corev1.ObjectReference, type: EventType, reason: string, message: string): void;
 }
 
@@ -28,7 +28,7 @@ export interface EventRecorderOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** "deployment-controller", "kubelet": who reports. */
+  /** The source of the events, such as "deployment-controller" or "kubelet". */
   readonly component: string;
   /** Node name, for components of a node. */
   readonly host?: string;
@@ -70,7 +70,7 @@ export class EventSink {
     };
   }
 
-  /** Drops what is not written yet. */
+  /** Drops the events that have not been written yet. */
   close(): Promise<void> {
     this.#queue.fail(new Error("Event sink closed"));
     return this.#tasks.close();

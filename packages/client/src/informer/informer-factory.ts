@@ -1,4 +1,4 @@
-// Makes informers, one a resource and selection, and owns the loops that feed them.
+// Creates one informer per resource and selection, and owns the reflectors that feed them.
 import { type Clock, type Logger, type Random, silentLogger, TaskGroup } from "@lenj/base";
 import type { ApiClient, GroupVersionResource, KubeObject, SelectOptions, TypedResource } from "../api-client.js";
 import { qualifiedResource } from "../resources.js";
@@ -9,16 +9,18 @@ import { Reflector } from "./reflector.js";
 export interface InformerFactoryOptions {
   readonly client: ApiClient;
   readonly clock: Clock;
+  /** The source of jitter for reconnects and watch timeouts. */
   readonly random: Random;
+  /** Receives rejected watches and exceptions of handlers. Default: silent. */
   readonly logger?: Logger;
-  /** For tests: cached objects are deep-frozen. */
+  /** Deep-freezes cached objects so that modifying one throws. Meant for tests. Default: false. */
   readonly freeze?: boolean;
 }
 
 export interface InformerOptions<T extends KubeObject> extends SelectOptions {
   /**
-   * Reduces objects before they are stored. Default: managedFields are dropped, which halves the memory; an update
-   * without them leaves the server's as they are. Only callers with the same function share a cache.
+   * Reduces objects before they are cached; it may modify its argument. Default: `dropManagedFields`, which halves memory use (an update
+   * without them leaves the server's unchanged). Callers share a cache only if they pass the same function.
    */
   readonly transform?: (object: T) => T;
 }
@@ -30,6 +32,7 @@ interface Entry {
   isStarted: boolean;
 }
 
+/** Shares informers within a process. Request the informers, call `start()`, await `waitForSync()`, and finally `close()`. */
 export class InformerFactory {
   readonly #options: InformerFactoryOptions;
   readonly #logger: Logger;
@@ -43,7 +46,7 @@ export class InformerFactory {
     this.#logger = options.logger ?? silentLogger;
   }
 
-  /** Resolves if a loop ends by a bug; answers of the server never end one. */
+  /** Resolves with the error if a reflector crashes. API errors never stop one. */
   get failed(): Promise<Error> {
     return this.#tasks.failed;
   }
@@ -76,7 +79,7 @@ export class InformerFactory {
     return entry.informer as unknown as FactoryInformer<T>;
   }
 
-  /** The shared informer of all whole objects of a resource, if somebody made one: who needs less of them can do with it. */
+  /** The unfiltered, untransformed informer of a resource, if one was created. A caller that needs less can reuse it. */
   existing<T extends KubeObject>(resource: GroupVersionResource): FactoryInformer<T> | undefined {
     return this.#entries.get(this.#idOf(resource, {}))?.informer as unknown as FactoryInformer<T> | undefined;
   }
@@ -94,7 +97,7 @@ export class InformerFactory {
     }
   }
 
-  /** Ends all informers of a resource that is served no more; the next caller gets new ones. */
+  /** Stops all informers of a resource that is no longer served. The next caller gets new ones. */
   forget(resource: GroupVersionResource): void {
     for (const [id, entry] of this.#entries) {
       if (!id.startsWith(`${resource.group}|${resource.version}|${resource.resource}|`)) continue;
@@ -107,18 +110,19 @@ export class InformerFactory {
     return [...this.#entries.values()].every((entry) => entry.informer.hasSynced);
   }
 
-  /** Waits until every informer made so far has a complete state. Rejects when `signal` is aborted. */
+  /** Waits until every informer created so far has synced. Rejects when `signal` is aborted. */
   async waitForSync(signal: AbortSignal): Promise<void> {
     for (const { informer } of this.#entries.values()) await informer.whenSynced(signal);
   }
 
-  /** Resources that have no complete state yet, for health checks and logs. */
+  /** The resources that have not synced yet, for health checks and logs. */
   unsynced(): string[] {
     return [...this.#entries.values()]
       .filter((entry) => !entry.informer.hasSynced)
       .map((entry) => qualifiedResource(entry.informer.resource));
   }
 
+  /** Stops all informers. It does not close the client. */
   close(): Promise<void> {
     return this.#tasks.close();
   }

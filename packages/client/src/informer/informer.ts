@@ -1,10 +1,10 @@
-// Informer: a copy of one resource kept current by watching, and the handlers told of its changes.
+// Informer: a copy of one resource kept current by watching, and its event handlers.
 //
 // Owns:  the object store, the handlers, the position in the resource's history.
 // Not:   retry timing and requests (reflector.ts), acting on changes (work queues do).
 // I1. Handlers run synchronously and in the order they were added, after the store has the change.
-// I2. A handler sees each object first as an add, then updates, then a delete; never an update it was not told the add of.
-// I3. `hasSynced` turns true once, when the store held a complete state and every handler was told of it.
+// I2. A handler sees each object first as an add, then updates, then a delete; never an update without the add.
+// I3. `hasSynced` turns true once, when the store held a complete state and every handler was notified of it.
 // I4. Cached objects are never written to; `freeze` makes the runtime enforce it.
 // Upstream: client-go tools/cache SharedIndexInformer.
 import type { Logger } from "@lenj/base";
@@ -13,22 +13,33 @@ import { objectName, qualifiedResource } from "../resources.js";
 import { deepFreeze } from "./deep-freeze.js";
 import { type IndexFunction, type Lister, ObjectStore } from "./object-store.js";
 
+/**
+ * Event handlers run synchronously after the cache is updated. They must be fast and must not modify the objects. An exception is logged
+ * and does not affect other handlers.
+ */
 export interface InformerHandler<T extends KubeObject> {
   /** `isInInitialList`: the object existed before this handler, or before the informer had synced. */
   onAdd?(object: T, isInInitialList: boolean): void;
+  /** Called when the resource version changed. An object that was recreated under the same name gives a delete and an add instead. */
   onUpdate?(previous: T, object: T): void;
   /** `object` is the last state known, which may be older than the state at deletion when the watch was broken. */
   onDelete?(object: T): void;
 }
 
+/**
+ * A cache of one resource, kept current by a watch. It reconnects with backoff (200 ms doubling to 10 s, plus jitter) and relists when its
+ * resource version has expired. There is no periodic resync.
+ */
 export interface Informer<T extends KubeObject> {
   readonly resource: GroupVersionResource;
   readonly lister: Lister<T>;
+  /** True once the cache has held a complete state. It stays true during later outages. */
   readonly hasSynced: boolean;
-  /** The resource version up to which the cache is current; 0 before the first complete state, and for a server whose versions are no numbers. */
+  /** The resource version that the cache has reached; 0 before it has synced, or if the server's versions are not numbers. */
   readonly revision?: number;
-  /** The handler is told of everything already known before this returns. The result removes it. */
+  /** Calls `onAdd` for every cached object before it returns. The returned function removes the handler. */
   addHandler(handler: InformerHandler<T>): () => void;
+  /** Adds an index for `lister.byIndex`, including the objects already cached. Adding a name again has no effect. */
   addIndex(name: string, valuesOf: IndexFunction<T>): void;
   /** Resolves once `hasSynced`; rejects with the signal's reason when aborted first. */
   whenSynced(signal: AbortSignal): Promise<void>;
@@ -83,7 +94,7 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
 
   addHandler(handler: InformerHandler<T>): () => void {
     this.#handlers.add(handler);
-    for (const object of this.#store.list()) this.#tell(() => handler.onAdd?.(object, true));
+    for (const object of this.#store.list()) this.#notify(() => handler.onAdd?.(object, true));
     return () => this.#handlers.delete(handler);
   }
 
@@ -126,8 +137,8 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
 
   #put(object: T): void {
     const previous = this.#store.put(object);
-    if (previous === undefined) this.#tellAll((handler) => handler.onAdd?.(object, !this.#hasSynced));
-    else if (previous.metadata?.resourceVersion !== object.metadata?.resourceVersion) this.#tellReplaced(previous, object);
+    if (previous === undefined) this.#notifyAll((handler) => handler.onAdd?.(object, !this.#hasSynced));
+    else if (previous.metadata?.resourceVersion !== object.metadata?.resourceVersion) this.#notifyReplaced(previous, object);
   }
 
   applyDelete(received: T): void {
@@ -135,32 +146,32 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
   }
 
   /** An object of the same name but another uid is another object: its predecessor's deletion was missed. */
-  #tellReplaced(previous: T, object: T): void {
+  #notifyReplaced(previous: T, object: T): void {
     if (previous.metadata?.uid === object.metadata?.uid) {
-      this.#tellAll((handler) => handler.onUpdate?.(previous, object));
+      this.#notifyAll((handler) => handler.onUpdate?.(previous, object));
       return;
     }
-    this.#tellAll((handler) => handler.onDelete?.(previous));
-    this.#tellAll((handler) => handler.onAdd?.(object, false));
+    this.#notifyAll((handler) => handler.onDelete?.(previous));
+    this.#notifyAll((handler) => handler.onAdd?.(object, false));
   }
 
   #applyRemove(key: string, last: T | undefined): void {
     const previous = this.#store.remove(key);
-    if (previous !== undefined) this.#tellAll((handler) => handler.onDelete?.(last ?? previous));
+    if (previous !== undefined) this.#notifyAll((handler) => handler.onDelete?.(last ?? previous));
   }
 
-  /** An object as it is kept, which may be a small part of it: who gathers a complete state holds no more than that. */
+  /** Returns the form in which an object is cached. The reflector applies it early, so that a relist holds no full objects. */
   admit(received: T): T {
     const object = this.#settings.transform?.(received) ?? received;
     return this.#settings.freeze === true ? deepFreeze(object) : object;
   }
 
-  #tellAll(call: (handler: InformerHandler<T>) => void): void {
-    for (const handler of this.#handlers) this.#tell(() => call(handler));
+  #notifyAll(call: (handler: InformerHandler<T>) => void): void {
+    for (const handler of this.#handlers) this.#notify(() => call(handler));
   }
 
-  /** One handler's bug must not keep the others, or the cache, from going on. */
-  #tell(call: () => void): void {
+  /** One handler's bug must not keep the others, or the cache, from continuing. */
+  #notify(call: () => void): void {
     try {
       call();
     } catch (error) {

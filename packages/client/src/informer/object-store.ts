@@ -5,10 +5,10 @@
 import type { KubeObject } from "../api-client.js";
 import { objectName } from "../resources.js";
 
-/** The values under which an object is found; none: it is in no bucket. */
+/** Returns the values under which `byIndex` finds an object, possibly none. It must depend only on the object. */
 export type IndexFunction<T> = (object: T) => readonly string[];
 
-/** Read side of a cache. Everything returned is shared: callers must not change it. */
+/** Reads from a cache, which may lag behind the server. The objects are shared: copy one before you modify it. */
 export interface Lister<T extends KubeObject> {
   get(namespace: string | undefined, name: string): T | undefined;
   /** By "namespace/name", or "name" for cluster-scoped objects. */
@@ -63,7 +63,7 @@ export class ObjectStore<T extends KubeObject> implements Lister<T> {
     return [...(index.buckets.get(value)?.values() ?? [])];
   }
 
-  /** The object that was there before. */
+  /** Returns the object that was replaced, if any. */
   put(object: T): T | undefined {
     const key = objectName(object);
     const previous = this.#objects.get(key);
@@ -75,7 +75,7 @@ export class ObjectStore<T extends KubeObject> implements Lister<T> {
     return previous;
   }
 
-  /** The object that was there. */
+  /** Returns the object that was removed, if any. */
   remove(key: string): T | undefined {
     const previous = this.#objects.get(key);
     if (previous === undefined) return undefined;

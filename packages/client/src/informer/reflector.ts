@@ -1,11 +1,11 @@
 // Reflector: feeds an informer from the api-server.
 //
 // R1. The first complete state comes from one watch with initial events (WatchList); a server that refuses that
-//     (400, 405 or 422) is asked by list and watch from then on.
+//     (400, 405 or 422) gets list and watch requests from then on.
 // R2. A broken or ended watch is resumed from the last resource version seen; only "too old" (410) leads to a new
 //     complete state, which replaces the store in one step.
 // R3. Every failure waits with backoff; a watch that delivered anything resets it. A healthy end is resumed at once.
-// The only suspension points are the api-server's answers and the backoff wait.
+// The only suspension points are the api-server's responses and the backoff wait.
 // Upstream: client-go tools/cache/reflector.go.
 import { type Clock, delay, type Logger, type Random } from "@lenj/base";
 import type { ApiClient, KubeObject, SelectOptions, WatchEvent } from "../api-client.js";
@@ -56,7 +56,7 @@ export class Reflector<T extends KubeObject> {
     if (version !== undefined) this.#informer.applyRevision(version);
   }
 
-  /** Until `signal` is aborted; never rejects for an answer of the server. */
+  /** Until `signal` is aborted; never rejects for an API error. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const startedMs = this.#deps.clock.monotonicMs();
@@ -91,7 +91,7 @@ export class Reflector<T extends KubeObject> {
     await delay(this.#deps.clock, this.#backoff.nextMs(), signal).catch(() => undefined);
   }
 
-  /** An answer that refuses the watch is told again now and then; the client itself tells when there is none. */
+  /** A rejected watch is logged once a minute. The client itself logs when there is no response. */
   #report(fields: { readonly resource: string; readonly error: string }, isRefusal: boolean): void {
     const nowMs = this.#deps.clock.monotonicMs();
     if (!isRefusal || (this.#reportedMs !== undefined && nowMs - this.#reportedMs < REPORT_EVERY_MS)) {

@@ -1,6 +1,6 @@
 /**
- * Does `count` like things in growing batches (1, 2, 4, ...): if the first one fails (a quota, a bad template), the
- * rest are not tried. Returns how many succeeded and the first error. Upstream: pkg/controller/replicaset slowStartBatch.
+ * Runs `action` `count` times in growing batches (1, 2, 4, ...) and stops after the first batch with a failure, so a quota or a bad
+ * template costs one request. It never rejects: `error` is the first failure. Upstream: pkg/controller/replicaset slowStartBatch.
  */
 export async function slowStartBatch(
   count: number,
@@ -20,7 +20,7 @@ export async function slowStartBatch(
   return { succeeded, attempted, error: undefined };
 }
 
-/** Does all of them at once, waits for all, then throws the first error if there was one. */
+/** Waits for all promises to settle, then throws the first error if there was one. */
 export async function allOrFirstError(actions: readonly Promise<unknown>[]): Promise<void> {
   const results = await Promise.allSettled(actions);
   const failure = results.find((result) => result.status === "rejected");

@@ -1,4 +1,4 @@
-// Expectations: what a controller has asked for and not yet seen in its cache, so that it does not ask twice.
+// Expectations: what a controller has requested and not yet seen in its cache, so that it does not request it twice.
 //
 // E1. While an expectation is open the controller does not create or delete for that owner.
 // E2. An expectation closes when everything was observed, or after five minutes (an event was lost).
@@ -14,6 +14,7 @@ interface Expectation {
   readonly setAtMs: number;
 }
 
+/** @deprecated `defineController` waits until its caches reflect its own writes, so controllers need no expectations. */
 export class Expectations {
   readonly #byOwner = new Map<string, Expectation>();
 

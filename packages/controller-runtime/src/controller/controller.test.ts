@@ -3,7 +3,8 @@ import { ManualClock } from "@lenj/base/testing";
 import { type Informer, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import { FakeApiClient, settle } from "@lenj/client/testing";
 import { noQueueMetrics } from "../queue/queue-metrics.js";
-import { defineController, itself, watch } from "./controller.js";
+import { defineController } from "./controller.js";
+import { type ControllerDefinition, itself, watch } from "./definition.js";
 import type { Plan } from "./plan.js";
 import { isSameStatus } from "./same-status.js";
 import { WriteHorizon } from "./write-horizon.js";
@@ -12,7 +13,7 @@ const key = { namespace: "shop", name: "web" };
 const service = (extra: object = {}): KubeObject => ({ metadata: { ...key, ...extra } });
 
 /** A controller of Services with the given plan; the clock stands still but for `pass`. */
-async function start(plan: (object: KubeObject) => Plan) {
+async function start(plan: (object: KubeObject) => Plan, more: (configMaps: Informer<KubeObject>) => Partial<ControllerDefinition<{ object: KubeObject }>> = () => ({})) {
   const clock = new ManualClock();
   const client = new FakeApiClient({ clock });
   const informers = new InformerFactory({ client, clock, random: new SeededRandom(1), freeze: true });
@@ -37,13 +38,14 @@ async function start(plan: (object: KubeObject) => Plan) {
       kind: "Service",
       watches: [
         watch(services, itself),
-        watch(configMaps, () => ["shop/web"], { matters: (before, after) => before !== undefined && after === undefined }),
+        watch(configMaps, () => ["shop/web"], { predicate: (before, after) => before !== undefined && after === undefined }),
       ],
       observe: (name) => {
         const object = services.lister.getByKey(name);
         return object === undefined ? undefined : { object };
       },
       plan: ({ object }) => plan(object),
+      ...more(configMaps),
     },
   );
   informers.start();
@@ -72,7 +74,32 @@ const create = (name: string, because = "the test wants it") =>
   }) as const;
 
 describe("defineController()", () => {
-  it("C4 logs a look that decided something once, and none that changed nothing", async () => {
+  const isB = (_: unknown, after: KubeObject | undefined): boolean => after?.metadata?.name === "b";
+  const toWeb = (): string[] => ["shop/web"];
+  it.each([
+    ["onReconciled", "watch()", (informer: Informer<KubeObject>) => watch(informer, toWeb, { predicate: isB })],
+    ["onLooked", "the deprecated matters", (informer: Informer<KubeObject>) => watch(informer, toWeb, { matters: isB })],
+    ["onLooked", "the deprecated namesFor", (informer: Informer<KubeObject>) => ({ informer, namesFor: toWeb, matters: isB })],
+  ])("calls %s for the events that pass a watch with %s", async (hook, _, watchOf) => {
+    const reports: boolean[] = [];
+    const run = await start(
+      () => ({}),
+      (configMaps) => ({
+        watches: [watchOf(configMaps)],
+        observe: () => ({ object: service() }),
+        [hook]: (_: unknown, { isSuccess }: { isSuccess: boolean }) => reports.push(isSuccess),
+      }),
+    );
+    await run.client.create(resources.configMaps, configMap("a"));
+    await run.pass(0);
+    expect(reports).toEqual([]);
+    await run.client.create(resources.configMaps, configMap("b"));
+    await run.pass(0);
+    expect(reports).toEqual([true]);
+    await run.close();
+  });
+
+  it("C4 logs a reconcile that decided something once, and none that changed nothing", async () => {
     const conditions = [{ type: "Stocked", status: "True", reason: "Made" }];
     const run = await start((object) => ({
       actions: "status" in object ? [] : [create("a"), create("b")],
@@ -124,7 +151,7 @@ describe("defineController()", () => {
     await run.close();
   });
 
-  it("looks again when a change matters, and with backoff while there is a problem", async () => {
+  it("reconciles again when the predicate accepts a change, and with backoff while there is a problem", async () => {
     let plans = 0;
     let problem: string | undefined;
     const run = await start(() => {

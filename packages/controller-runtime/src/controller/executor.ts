@@ -1,9 +1,9 @@
-// Does what a plan says: neighbours of one verb and resource together, creates in growing batches.
+// Executes a plan's actions. Adjacent actions with the same verb and resource run concurrently; creates run in growing batches.
 //
-// X1. Every write has a precondition: the resource version it was decided on, or the object's uid.
-// X2. The first refusal ends the plan. What is gone already counts as deleted, and needs no patch.
-// X3. In a namespace that is going away nothing can be made; that is no failure.
-// X4. What exists already is not in the cache yet: the plan is made again, and nobody is told of a failure.
+// X1. Every write has a precondition: the resource version that it was planned from, or the object's UID.
+// X2. The first failure ends the plan. NotFound is a failure only for a create.
+// X3. Nothing can be created in a terminating namespace; that is not a failure.
+// X4. AlreadyExists means that the cache is behind: the key is retried, and no failure event is recorded.
 import { defaultMaxListeners, setMaxListeners } from "node:events";
 import { invariant, type Logger } from "@lenj/base";
 import {
@@ -24,20 +24,19 @@ export interface ExecutionPorts {
   readonly logger: Logger;
   readonly onWritten: (action: Action, written: KubeObject) => void;
   readonly onDeleted: (action: Action) => void;
-  /** Nobody can say whether the object was made, or changed. */
-  readonly onUnanswered: (action: Action) => void;
-  /** One event of an action's report. */
+  /** The write may or may not have taken effect. */
+  readonly onUnconfirmed: (action: Action) => void;
+  /** Records one event of an action's report. */
   readonly onReport: (type: "Normal" | "Warning", reason: string, message: string) => void;
 }
 
 export interface Execution {
   readonly failure: ActionFailure | undefined;
-  /** The namespace is going away. */
-  readonly isPointless: boolean;
+  readonly isNamespaceTerminating: boolean;
 }
 
 export async function executeActions(actions: readonly Action[], ports: ExecutionPorts, signal: AbortSignal): Promise<Execution> {
-  // They wait on it together, which is no leak.
+  // Concurrent requests all listen on this signal, which is not a leak.
   if (actions.length > defaultMaxListeners) setMaxListeners(2 * actions.length, signal);
   for (const group of groupsOf(actions)) {
     let failure: ActionFailure | undefined;
@@ -52,13 +51,13 @@ export async function executeActions(actions: readonly Action[], ports: Executio
     if (group[0]?.verb === "create") await slowStartBatch(group.length, (ordinal) => run(group[ordinal] as Action));
     else await Promise.allSettled(group.map(run));
     if (failure !== undefined)
-      return isNamespaceTerminating(failure.error) ? { failure: undefined, isPointless: true } : { failure, isPointless: false };
+      return isNamespaceTerminating(failure.error) ? { failure: undefined, isNamespaceTerminating: true } : { failure, isNamespaceTerminating: false };
   }
-  return { failure: undefined, isPointless: false };
+  return { failure: undefined, isNamespaceTerminating: false };
 }
 
-/** No answer came, or one that tells of a failure behind the api-server. */
-const isUnanswered = (error: unknown): boolean => isApiError(error) && (error.code === 0 || error.code >= 500);
+/** There was no response, or a server error. */
+const isUnconfirmed = (error: unknown): boolean => isApiError(error) && (error.code === 0 || error.code >= 500);
 
 function groupsOf(actions: readonly Action[]): Action[][] {
   const groups: Action[][] = [];
@@ -82,7 +81,7 @@ async function execute(action: Action, ports: ExecutionPorts, signal: AbortSigna
       ports.onReport("Normal", done.reason, "message" in done ? done.message : `${done.text}${written.metadata?.name ?? ""}`);
   } catch (error) {
     if (isNotFound(error) && action.verb !== "create") return;
-    if (action.verb !== "delete" && isUnanswered(error)) ports.onUnanswered(action);
+    if (action.verb !== "delete" && isUnconfirmed(error)) ports.onUnconfirmed(action);
     if (report?.failed !== undefined && isApiError(error) && !isNamespaceTerminating(error) && !isAlreadyExists(error))
       ports.onReport("Warning", report.failed.reason, `${report.failed.text}${(error as Error).message}`);
     throw error;

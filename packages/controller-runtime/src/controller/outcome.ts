@@ -1,4 +1,4 @@
-// What one look at an object came to, in the few words that its line of the log has. Pure.
+// Summarizes one reconcile for its log line.
 import { qualifiedResource } from "@lenj/client";
 import type { ActionFailure, Plan } from "./plan.js";
 
@@ -11,16 +11,16 @@ interface Condition {
   readonly reason?: string;
 }
 
-export interface Look {
+interface Outcome {
   readonly plan: Plan;
   readonly failure: ActionFailure | undefined;
   readonly statusBefore: unknown;
-  /** Undefined: as it was. */
+  /** Undefined if unchanged. */
   readonly status: unknown;
 }
 
-/** A refusal, events, writes with their reasons, and conditions that changed. Undefined: nothing came of it but, at most, new counts. */
-export function formatOutcome({ plan, failure, statusBefore, status }: Look): string | undefined {
+/** Lists the failure, events, writes with their reasons, and changed conditions. Undefined if there are none. */
+export function formatOutcome({ plan, failure, statusBefore, status }: Outcome): string | undefined {
   const before = conditionsOf(statusBefore);
   const isNew = (next: Condition): boolean =>
     !before.some(({ type, status: holds, reason }) => type === next.type && holds === next.status && reason === next.reason);

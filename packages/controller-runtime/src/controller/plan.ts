@@ -1,27 +1,28 @@
-// What a controller decides, as data: writes with their reasons, a status, events, and when to look again.
+// What a controller decides, as data: writes with their reasons, a status, events, and when to reconcile again.
 import type { EventType, GroupVersionResource, KubeObject } from "@lenj/client";
 
-/** Events about one write. */
+/** Events to record on the reconciled object about one action. */
 export interface ActionReport {
-  /** The name of the object is added to the text; a message is whole. */
+  /** A Normal event on success. The written object's name is appended to `text`; `message` is used as is. */
   readonly done?: { readonly reason: string } & ({ readonly text: string } | { readonly message: string });
-  /** The error is added to the text. */
+  /** A Warning event on failure, except for AlreadyExists. The error message is appended to `text`. */
   readonly failed?: { readonly reason: string; readonly text: string };
 }
 
 interface ActionBase {
   readonly resource: GroupVersionResource;
-  /** Why, for logs and readers; never empty. */
+  /** The reason for the write, shown in the log and by `lenj why`. Must not be empty. */
   readonly because: string;
   readonly report?: ActionReport;
 }
 
+/** One write to the api-server. Updating, patching or deleting an object that no longer exists counts as success. */
 export type Action = ActionBase &
   (
     | { readonly verb: "create"; readonly object: KubeObject }
     /** The object's resource version is the precondition. */
     | { readonly verb: "update"; readonly object: KubeObject; readonly subresource?: string }
-    /** The uid of `object` is a precondition; the body may add its resource version. */
+    /** The UID of `object` is a precondition; the body may add a resource version. */
     | {
         readonly verb: "patch";
         readonly type: "merge" | "strategic";
@@ -29,37 +30,54 @@ export type Action = ActionBase &
         readonly body: object;
         readonly subresource?: string;
       }
+    /** The UID of `object` is a precondition. */
     | { readonly verb: "delete"; readonly object: KubeObject; readonly propagationPolicy?: "Background" | "Foreground" | "Orphan" }
   );
 
 export interface PlannedEvent {
-  /** The object it is about; default: the controller's own. */
+  /** The event's involved object. Default: the reconciled object. */
   readonly about?: { readonly object: KubeObject; readonly apiVersion: string; readonly kind: string };
   readonly type: EventType;
   readonly reason: string;
   readonly message: string;
 }
 
-/** The first action that the api-server refused; those planned after it were not tried. */
+/** The first action that failed. Actions in later groups were not attempted. */
 export interface ActionFailure {
   readonly action: Action;
   readonly error: Error;
 }
 
+/**
+ * The result of planning one reconcile. It is executed in this order: `events`, `actions`, `status` with `annotations`, `outcomeEvents`.
+ *
+ * - If an action fails, the remaining actions are skipped, the status is still written, and the key is retried with exponential backoff.
+ * - If the status update fails, for example with a conflict, the key is retried with backoff.
+ * - If an action fails because its namespace is terminating, the reconcile ends without a status update or a retry.
+ * - If all writes succeed and `problem` is set, the key is retried with backoff.
+ * - Otherwise the backoff is reset, and the key is reconciled again at its next event or after `requeueAfterMs`.
+ *
+ * The empty plan `{}` means that the object is in its desired state.
+ */
 export interface Plan {
-  /** In this order; neighbours of one verb and resource together. */
+  /** Executed in order. Adjacent actions with the same verb and resource run concurrently, creates in batches of 1, 2, 4 and so on. */
   readonly actions?: readonly Action[];
   /**
-   * The status that the object should have once the actions are through; written only when it differs. Undefined: as it is.
-   * `written` holds what they made or changed, as the api-server answered it.
+   * Computes the object's status after the actions have run. It is written only if it differs; return undefined to leave it unchanged.
+   * `written` holds the api-server's responses to the successful creates, updates and patches.
    */
   readonly status?: (failure: ActionFailure | undefined, written: readonly KubeObject[]) => object | undefined;
-  /** Annotations that travel with the status, since as such they are no change of the object (generation); not after a failure. */
+  /** Annotations to send with the status update, which does not increment the generation. Ignored without a status or after a failure. */
   readonly annotations?: Readonly<Record<string, string>>;
+  /** Recorded before the actions run, whatever their result. */
   readonly events?: readonly PlannedEvent[];
-  /** Said only once all actions are through and the status is written. */
+  /** Recorded only after all actions and the status update have succeeded. */
   readonly outcomeEvents?: readonly PlannedEvent[];
+  /**
+   * Reconciles the key again after this many milliseconds of wall-clock time, or after a day if that is sooner. Events may trigger a
+   * reconcile earlier. Ignored if the reconcile fails. Default: no requeue.
+   */
   readonly requeueAfterMs?: number | undefined;
-  /** Why what is wanted cannot be had now: after everything else the name is tried again with backoff. */
+  /** Why the desired state cannot be reached yet. The rest of the plan is executed, then this is logged as the reconcile's error. */
   readonly problem?: string;
 }

@@ -1,4 +1,4 @@
-/** Equal as the api-server stores them: what is absent counts as zero, false or empty, and keys have no order. */
+/** Compares two statuses as the api-server stores them: an absent field equals zero, false or empty, and key order is ignored. */
 export function isSameStatus(a: unknown, b: unknown): boolean {
   return textOf(a) === textOf(b);
 }

@@ -1,14 +1,13 @@
-// What a controller wrote for each name and its caches may not show yet.
+// Tracks, for each key, the controller's writes that its caches may not reflect yet.
 //
-// W1. Nothing is planned for a name before the caches have reached its last writes: a stale cache never doubles work.
-// W2. Caches that stay behind for five minutes are believed again: an event was lost for good.
-// W3. Where nobody answered a creation or a change, the api-server is asked what there is, and the caches have to reach that.
-// Versions are numbers that grow over all resources, so one number a resource is enough; a deletion has none and is
-// looked for by uid.
+// W1. Nothing is planned for a key until the caches reflect its last writes, so a stale cache never causes duplicate work.
+// W2. Caches that stay behind for five minutes are trusted again: an event must have been lost.
+// W3. After a create or update that got no response, the controller lists the resource, and the caches must catch up with that list.
+// Resource versions increase across all resources, so one number per resource is enough. A deletion has none and is tracked by UID.
 import type { Clock } from "@lenj/base";
 import { type GroupVersionResource, type Informer, type KubeObject, objectName, qualifiedResource } from "@lenj/client";
 
-const BELIEVE_AFTER_MS = 300_000;
+const TRUST_AFTER_MS = 300_000;
 
 interface Writes {
   readonly revisions: Map<string, number>;
@@ -16,7 +15,7 @@ interface Writes {
   sinceMs: number;
 }
 
-interface Place {
+interface Collection {
   readonly resource: GroupVersionResource;
   readonly namespace: string | undefined;
 }
@@ -25,14 +24,14 @@ export class WriteHorizon {
   readonly #caches: ReadonlyMap<string, Informer<KubeObject>>;
   readonly #clock: Clock;
   readonly #byName = new Map<string, Writes>();
-  readonly #unanswered = new Map<string, Place[]>();
+  readonly #unconfirmed = new Map<string, Collection[]>();
 
   constructor(caches: readonly Informer<KubeObject>[], clock: Clock) {
     this.#caches = new Map(caches.map((cache) => [qualifiedResource(cache.resource), cache]));
     this.#clock = clock;
   }
 
-  /** `written` as the api-server answered it. */
+  /** `written` is the api-server's response. */
   onWritten(name: string, resource: GroupVersionResource, written: KubeObject): void {
     const id = qualifiedResource(resource);
     const revision = Number(written.metadata?.resourceVersion) || 0;
@@ -46,21 +45,21 @@ export class WriteHorizon {
     if (this.#caches.has(id)) this.#of(name).deletions.set(deleted.metadata?.uid ?? "", { resource: id, key: objectName(deleted) });
   }
 
-  onUnanswered(name: string, resource: GroupVersionResource, asked: KubeObject): void {
+  onUnconfirmed(name: string, resource: GroupVersionResource, sent: KubeObject): void {
     if (!this.#caches.has(qualifiedResource(resource))) return;
-    const namespace = asked.metadata?.namespace;
-    const known = this.unanswered(name);
-    if (known.some((place) => place.resource === resource && place.namespace === namespace)) return;
-    this.#unanswered.set(name, [...known, { resource, namespace }]);
+    const namespace = sent.metadata?.namespace;
+    const known = this.unconfirmed(name);
+    if (known.some((collection) => collection.resource === resource && collection.namespace === namespace)) return;
+    this.#unconfirmed.set(name, [...known, { resource, namespace }]);
   }
 
-  /** Where objects may have been made or changed, and nobody has told of it. */
-  unanswered(name: string): readonly Place[] {
-    return this.#unanswered.get(name) ?? [];
+  /** Where writes without a response may have created or changed objects. */
+  unconfirmed(name: string): readonly Collection[] {
+    return this.#unconfirmed.get(name) ?? [];
   }
 
-  onLookedFor(name: string): void {
-    this.#unanswered.delete(name);
+  onResolved(name: string): void {
+    this.#unconfirmed.delete(name);
   }
 
   /** True when everything written for `name` is in the caches; it is forgotten then. */
@@ -73,7 +72,7 @@ export class WriteHorizon {
         const cached = this.#caches.get(resource)?.lister.getByKey(key)?.metadata;
         return cached?.uid === uid && cached.deletionTimestamp === undefined;
       });
-    if (isBehind && this.#clock.monotonicMs() - writes.sinceMs < BELIEVE_AFTER_MS) return false;
+    if (isBehind && this.#clock.monotonicMs() - writes.sinceMs < TRUST_AFTER_MS) return false;
     this.#byName.delete(name);
     return true;
   }

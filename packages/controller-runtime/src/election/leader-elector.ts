@@ -1,52 +1,58 @@
 // Leader election on a coordination.k8s.io Lease.
 //
-// LE1. Whoever renewed the Lease last leads until leaseDurationSeconds have passed on the observer's own clock since it
-//      saw the last change; clocks of two machines are never compared.
-// LE2. A leader that could not renew for renewDeadlineMs changes nothing any more (LeadersClient sees to it), so that another one may start.
-//      It ends once another one has the Lease. Until then it goes on trying, and leads again as soon as it has renewed: on a machine that
-//      slept or has too much to do, nobody gains by a process that starts anew and waits for its own old Lease to run out.
-// LE3. Every write carries the resource version read, so of two candidates one loses.
-// LE4. A leader that stops in order releases the Lease (holder "", one second), so that the next one need not wait.
-// The wait between tries is the only suspension besides the api-server's answers.
+// LE1. The last candidate to renew the Lease leads until leaseDurationSeconds have passed on the observer's own clock since it saw
+//      the last change. The clocks of two hosts are never compared.
+// LE2. A leader that could not renew for renewDeadlineMs stops writing (LeadersClient enforces it), so that another can take over.
+//      It exits only when another candidate holds the Lease, and otherwise resumes after its next renewal: on a suspended or overloaded
+//      host, a restarted process would only have to wait for its own old Lease to expire.
+// LE3. Every write carries the resource version that was read, so only one of two competing candidates wins.
+// LE4. A leader that shuts down gracefully releases the Lease (holder "", one second), so that the next one need not wait.
 // Upstream: client-go tools/leaderelection.
 import { type Clock, delay, type Logger, type Random, startDeadline } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1 } from "@lenj/proto/k8s";
 
 const JITTER_FACTOR = 1.2;
-/** Where no answer came there is nobody to wait for: an api-server that starts is asked again soon, and then ever less often. */
+/** The first retry delay after an error. It doubles up to the retry period, so a starting api-server is noticed quickly. */
 const firstPauseMs = 100;
 
 export interface LeaderElectionConfig {
+  /** The namespace and name of the Lease that the candidates compete for. It is created if it does not exist. */
   readonly namespace: string;
   readonly name: string;
-  /** Different for every candidate: host name and a random part. */
+  /** Written to the Lease as its holder. Must be unique to each candidate, such as the host name with a random suffix. */
   readonly identity: string;
-  /** Default 15 s. */
+  /**
+   * How long other candidates wait after the last renewal before they take over, in milliseconds, rounded up to whole seconds. This bounds
+   * how quickly a crashed leader is replaced. Lenj's components use 15,000.
+   */
   readonly leaseDurationMs: number;
-  /** Default 10 s; less than the lease duration. */
+  /** How long the leader may keep writing after it starts a renewal, in milliseconds. Must be below `leaseDurationMs`. Usually 10,000. */
   readonly renewDeadlineMs: number;
-  /** Default 2 s. */
+  /** The interval between renewals, in milliseconds. Other candidates poll at 1 to 2.2 times this interval. Usually 2,000. */
   readonly retryPeriodMs: number;
 }
 
 export interface LeaderElectorOptions {
   readonly config: LeaderElectionConfig;
+  /** Reads and writes the Lease. It must not be the `LeadersClient`, which rejects writes until the election is won. */
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** Called with the holder of the Lease whenever it changes, including to this candidate. */
   readonly onNewLeader?: (identity: string) => void;
-  /** This candidate leads, and nobody else will before that time of its monotonic clock. */
+  /** Called after each acquisition and renewal. No other candidate can lead before `untilMs`, in monotonic time. */
   readonly onRenewed?: (untilMs: number) => void;
 }
 
+/** One candidate in a leader election. Most callers use `runAsLeader` instead. */
 export class LeaderElector {
   readonly #options: LeaderElectorOptions;
   #observed: coordinationv1.Lease | undefined;
   #observedAtMs = 0;
   #reportedLeader: string | undefined;
-  /** The last try came to no answer. */
+  /** The last attempt failed with something other than a conflict. */
   #hasFailed = false;
 
   constructor(options: LeaderElectorOptions) {
@@ -72,7 +78,7 @@ export class LeaderElector {
     logger.info("Acquired leader lease", fields);
   }
 
-  /** Keeps the Lease until another one has it (resolves) or `signal` is aborted (releases it, then resolves). */
+  /** Renews the Lease. Resolves when another candidate holds it, or after releasing it when `signal` is aborted. */
   async hold(signal: AbortSignal): Promise<void> {
     const { config, clock, logger } = this.#options;
     while (!signal.aborted) {
@@ -86,7 +92,7 @@ export class LeaderElector {
     await this.#release();
   }
 
-  /** An answer that comes after the deadline is as good as none. */
+  /** A response after the deadline counts as a failure. */
   async #renewWithin(limitMs: number, signal: AbortSignal): Promise<void> {
     const deadline = startDeadline(this.#options.clock, limitMs, signal);
     try {
@@ -119,7 +125,7 @@ export class LeaderElector {
     }
   }
 
-  /** Who leads knows the Lease as it is, unless somebody else wrote to it: one call in place of two. */
+  /** The leader already has the current Lease unless someone else wrote to it, so it can skip the read. */
   async #renewKnown(signal: AbortSignal): Promise<boolean> {
     const known = this.#observed;
     if (known === undefined || !this.isLeader) return false;
@@ -209,7 +215,7 @@ export class LeaderElector {
   }
 }
 
-/** "2026-01-01T00:00:00.000000Z" */
+/** Formats milliseconds since the epoch as a MicroTime: "2026-01-01T00:00:00.000000Z" */
 export function formatMicroTime(wallMs: number): string {
   return new Date(wallMs).toISOString().replace(/(\.\d{3})Z$/, "$1000Z");
 }

@@ -1,9 +1,8 @@
-// A process of which one of several works at a time.
 import { LeaderElector, type LeaderElectorOptions } from "./leader-elector.js";
 
 /**
- * Waits until this candidate leads, calls `start`, and keeps the lead until `signal` is aborted, which gives it back. Rejects when the lead
- * is lost: another process may work from then on, so this one has to end.
+ * Waits until this candidate is elected, calls `start`, and renews the Lease until `signal` is aborted, which releases it.
+ * Rejects if leadership is lost. Another process may be working by then, so the caller must exit.
  */
 export async function runAsLeader(options: LeaderElectorOptions, start: () => void, signal: AbortSignal): Promise<void> {
   const elector = new LeaderElector(options);

@@ -1,10 +1,9 @@
-// Reconcile loop: takes names from a work queue and brings the world closer to what each object asks for.
+// Reconcile loop: workers take keys from a work queue and move each object's current state towards its desired state.
 //
-// L1. No reconcile starts before `isReady()`: deciding on a half-filled cache deletes things.
-// L2. One name is never reconciled by two workers at once (the queue sees to it).
-// L3. Success forgets the backoff; a thrown error retries with backoff; TerminalError does not retry;
-//     `requeueAfterMs` looks again at a known time.
-// L4. close() lets running reconciles end within their signal and starts no new one.
+// L1. No reconcile starts before `isReady()` resolves: a decision based on a partly filled cache could delete objects.
+// L2. One key is never reconciled by two workers at once (the queue guarantees it).
+// L3. Success resets the backoff, an error retries with backoff, and a TerminalError does not retry.
+// L4. close() aborts the signal of running reconciles, waits for them, and starts no new one.
 import { type Clock, type Logger, TaskGroup } from "@lenj/base";
 import { isApiError } from "@lenj/client";
 import { noQueueMetrics, type QueueMetrics } from "../queue/queue-metrics.js";
@@ -12,27 +11,44 @@ import type { RateLimiter } from "../queue/rate-limiter.js";
 import { WorkQueue } from "../queue/work-queue.js";
 import { TerminalError } from "./errors.js";
 
+/** What a successful reconcile asks for next. */
 export interface ReconcileResult {
-  /** Look at the object again after this time, e.g. when a deadline of its spec passes. */
+  /**
+   * Reconciles the key again after this many milliseconds, for example when a deadline in its spec passes. Zero or less requeues
+   * immediately. An event may trigger a reconcile earlier. Default: no requeue.
+   */
   readonly requeueAfterMs?: number;
 }
 
-/** `name` is "namespace/name" or "name". Throw to retry with backoff. */
+/**
+ * Reconciles one object. `name` is its key: "namespace/name", or "name" if it is cluster-scoped. The function is not told what changed,
+ * and the object may no longer exist, so it must read the current state and be idempotent. `signal` is aborted when the loop closes.
+ *
+ * - If it resolves with nothing, the key's backoff is reset, and the key is not reconciled until it is enqueued again.
+ * - If it resolves with `requeueAfterMs`, the backoff is reset, and the key is enqueued after that delay.
+ * - If it rejects with a {@link TerminalError}, the error is logged, and the key is not retried.
+ * - If it rejects with any other error, the key is retried after the rate limiter's delay, with no limit on attempts. An `ApiError` is
+ *   logged at debug level, because conflicts are routine; other errors are logged as warnings with their stack.
+ */
 export type Reconcile = (name: string, signal: AbortSignal) => Promise<ReconcileResult | void>;
 
 export interface ReconcileLoopOptions {
-  /** The controller's name in logs and metrics. */
+  /** The `controller` field of log lines. */
   readonly name: string;
   readonly reconcile: Reconcile;
-  /** Resolves when every cache the reconcile reads is complete. */
+  /** Resolves when every cache that `reconcile` reads has synced. The workers start only then; keys enqueued earlier wait. */
   readonly isReady: (signal: AbortSignal) => Promise<void>;
+  /** The maximum number of concurrent reconciles. One key is never reconciled concurrently. Default: 1. */
   readonly workers?: number;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Receives the work queue's metrics. Default: none are recorded. */
   readonly metrics?: QueueMetrics;
+  /** Sets the delay before a failed key is retried. Default: 5 ms, doubling with each failure of that key up to 1000 s. */
   readonly rateLimiter?: RateLimiter;
 }
 
+/** A work queue and its workers. Add keys to `queue` from event handlers, or use `defineController`, which does that for you. */
 export class ReconcileLoop {
   readonly name: string;
   readonly queue: WorkQueue;
@@ -49,19 +65,21 @@ export class ReconcileLoop {
     this.queue = new WorkQueue({ clock, metrics, ...(rateLimiter !== undefined && { rateLimiter }) });
   }
 
-  /** Resolves if a worker ends by a bug. */
+  /** Resolves with the error if `isReady` rejects or a worker crashes. A failed reconcile does not count. */
   get failed(): Promise<Error> {
     return this.#tasks.failed;
   }
 
+  /** Starts the workers in the background once `isReady` resolves. Call it once. */
   start(): void {
     this.#tasks.run(this.name, async (signal) => {
       await this.#options.isReady(signal);
-      // Each worker a task, so that each waits on a signal of its own.
+      // One task per worker, so that each has its own signal.
       for (let n = 1; n <= (this.#options.workers ?? 1); n++) this.#tasks.run(`${this.name} worker ${n}`, (own) => this.#work(own));
     });
   }
 
+  /** Aborts running reconciles and waits for them. Queued keys are dropped. */
   close(): Promise<void> {
     this.queue.shutDown();
     return this.#tasks.close();
@@ -93,7 +111,7 @@ export class ReconcileLoop {
         this.queue.forget(item);
         return;
       }
-      // An answer of the api-server (conflict, no answer) heals by itself; anything else is worth a stack trace.
+      // API errors (a conflict, an outage) usually resolve themselves; anything else deserves a stack trace.
       if (isApiError(error)) this.#logger.debug("Reconcile failed, will retry", fields);
       else this.#logger.warn("Reconcile failed, will retry", { ...fields, stack: error instanceof Error ? error.stack : undefined });
       this.queue.addRateLimited(item);

@@ -5,10 +5,10 @@ export interface QueueMetrics {
   onAdd(): void;
   onRetry(): void;
   onDepth(depth: number): void;
-  /** An item left the line after waiting this long. */
+  /** A worker took an item that had been queued for this long. */
   onStart(waitedMs: number): void;
   onDone(workedMs: number): void;
-  /** `workingMs` tells how long each item has been in work that is in work right now. */
+  /** Called once. `workingMs` returns how long each item in progress has been processed so far. */
   onStartQueue?(workingMs: () => readonly number[]): void;
 }
 
@@ -16,23 +16,23 @@ export const noQueueMetrics: QueueMetrics = { onAdd: () => {}, onRetry: () => {}
 
 const BUCKETS_SECONDS = [1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 1e-3, 1e-2, 1e-1, 1, 10];
 
-/** Metrics of all queues of one process; `name` is the controller's. */
+/** Registers the `workqueue_*` metrics, once per registry. The result returns the metrics of the queue with a given name. */
 export function createQueueMetrics(registry: Registry): (name: string) => QueueMetrics {
   const labelNames = ["name"];
   const registers = [registry];
   const adds = new Counter({ name: "workqueue_adds_total", help: "Items added to the work queue", labelNames, registers });
-  const retries = new Counter({ name: "workqueue_retries_total", help: "Items put back after a failure", labelNames, registers });
-  const depth = new Gauge({ name: "workqueue_depth", help: "Items in line", labelNames, registers });
+  const retries = new Counter({ name: "workqueue_retries_total", help: "Retries after a failure", labelNames, registers });
+  const depth = new Gauge({ name: "workqueue_depth", help: "Current depth of the work queue", labelNames, registers });
   const waited = new Histogram({
     name: "workqueue_queue_duration_seconds",
-    help: "Time an item stays in line",
+    help: "Time an item waits in the queue before it is processed",
     labelNames,
     buckets: BUCKETS_SECONDS,
     registers,
   });
   const worked = new Histogram({
     name: "workqueue_work_duration_seconds",
-    help: "Time the work on an item takes",
+    help: "Time taken to process an item",
     labelNames,
     buckets: BUCKETS_SECONDS,
     registers,
@@ -48,10 +48,10 @@ export function createQueueMetrics(registry: Registry): (name: string) => QueueM
         for (const [queue, workingMs] of queues) this.set({ name: queue }, combine(workingMs().map((ms) => ms / 1000)));
       },
     });
-  ofQueues("workqueue_unfinished_work_seconds", "Time spent so far on items that are in work, together", (seconds) =>
+  ofQueues("workqueue_unfinished_work_seconds", "Total time spent so far on items still being processed", (seconds) =>
     seconds.reduce((sum, one) => sum + one, 0),
   );
-  ofQueues("workqueue_longest_running_processor_seconds", "Time spent so far on the item that is longest in work", (seconds) =>
+  ofQueues("workqueue_longest_running_processor_seconds", "Time spent so far on the longest-running item", (seconds) =>
     Math.max(0, ...seconds),
   );
   return (name) => {

@@ -1,17 +1,21 @@
-/** Says how long an item waits before its next attempt, and forgets it when it succeeded. */
+/** Decides how long a failed item waits before its next attempt. */
 export interface RateLimiter {
-  /** Milliseconds; counts this attempt. */
+  /** Counts one more failure and returns the delay in milliseconds. */
   nextDelayMs(item: string): number;
+  /** Resets the failure count of the item. */
   forget(item: string): void;
+  /** The number of failures since the last `forget`. */
   attempts(item: string): number;
 }
 
 export interface ExponentialLimits {
+  /** The delay after the first failure, in milliseconds. It doubles with each further failure. */
   readonly baseMs: number;
+  /** The upper limit of the delay, in milliseconds. */
   readonly maxMs: number;
 }
 
-/** client-go's DefaultTypedControllerRateLimiter without its overall bucket: 5 ms doubling to 1000 s an item. */
+/** client-go's DefaultTypedControllerRateLimiter without its overall bucket: 5 ms doubling to 1000 s per item. */
 export const CONTROLLER_LIMITS: ExponentialLimits = { baseMs: 5, maxMs: 1_000_000 };
 
 export class ExponentialRateLimiter implements RateLimiter {

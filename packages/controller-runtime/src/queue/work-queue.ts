@@ -1,28 +1,31 @@
-// Work queue: names of objects that need a look, each at most once in line and at most once in work.
+// Work queue: the keys of objects to reconcile, each queued at most once and processed by at most one worker.
 //
-// Q1. An item added while it is in line is not added again.
-// Q2. An item added while in work goes in line when that work is done, so its last change is never missed.
-// Q3. A delayed item is in line when its time comes, at the earliest of all times asked for.
-// Q4. After shutDown() nothing enters; `next()` hands out what is in line and then ends.
-// Bounded by the number of different names. Upstream: client-go util/workqueue.
+// Q1. Adding an item that is already queued has no effect.
+// Q2. An item added while it is being processed is queued when processing ends, so its last change is never missed.
+// Q3. A delayed item is queued at the earliest of the requested times.
+// Q4. After shutDown() nothing is added; `next()` drains the queue and then returns undefined.
+// The size is bounded by the number of distinct keys. Upstream: client-go util/workqueue.
 import type { Clock, Timer } from "@lenj/base";
 import { noQueueMetrics, type QueueMetrics } from "./queue-metrics.js";
 import { ExponentialRateLimiter, type RateLimiter } from "./rate-limiter.js";
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
+  /** Sets the delays of `addRateLimited`. Default: 5 ms, doubling with each failure of an item up to 1000 s. */
   readonly rateLimiter?: RateLimiter;
+  /** Default: none are recorded. */
   readonly metrics?: QueueMetrics;
 }
 
+/** A deduplicating FIFO queue with delays and backoff. A worker calls `next()`, processes the item, and must then call `done()`. */
 export class WorkQueue {
   readonly #clock: Clock;
   readonly #rateLimiter: RateLimiter;
   readonly #metrics: QueueMetrics;
-  /** In line, oldest first, with the time they entered. */
-  readonly #line = new Map<string, number>();
+  /** Oldest first, with the time each was queued. */
+  readonly #queued = new Map<string, number>();
   readonly #working = new Map<string, number>();
-  readonly #again = new Set<string>();
+  readonly #dirty = new Set<string>();
   readonly #delayed = new Map<string, { readonly dueMs: number; readonly timer: Timer }>();
   readonly #waiting: ((item: string | undefined) => void)[] = [];
   #isShutDown = false;
@@ -34,18 +37,19 @@ export class WorkQueue {
     this.#metrics.onStartQueue?.(() => [...this.#working.values()].map((startedMs) => this.#clock.monotonicMs() - startedMs));
   }
 
-  /** In line, not counting delayed ones and those in work. */
+  /** The number of queued items, excluding delayed ones and those being processed. */
   get length(): number {
-    return this.#line.size;
+    return this.#queued.size;
   }
 
   add(item: string): void {
-    if (this.#isShutDown || this.#line.has(item) || this.#again.has(item)) return;
+    if (this.#isShutDown || this.#queued.has(item) || this.#dirty.has(item)) return;
     this.#metrics.onAdd();
-    if (this.#working.has(item)) this.#again.add(item);
-    else this.#enterLine(item);
+    if (this.#working.has(item)) this.#dirty.add(item);
+    else this.#enqueue(item);
   }
 
+  /** Adds the item after `delayMs`, or immediately if that is zero or less. An earlier pending delay for the item wins. */
   addAfter(item: string, delayMs: number): void {
     if (this.#isShutDown) return;
     if (delayMs <= 0) {
@@ -63,24 +67,25 @@ export class WorkQueue {
     this.#delayed.set(item, { dueMs, timer });
   }
 
-  /** Again after the item's backoff. */
+  /** Counts a failure and adds the item after its backoff. */
   addRateLimited(item: string): void {
     this.#metrics.onRetry();
     this.addAfter(item, this.#rateLimiter.nextDelayMs(item));
   }
 
-  /** The item succeeded or is given up: its backoff starts anew. */
+  /** Resets the item's backoff. It does not remove the item from the queue. */
   forget(item: string): void {
     this.#rateLimiter.forget(item);
   }
 
+  /** The number of failures since the last `forget`. */
   attempts(item: string): number {
     return this.#rateLimiter.attempts(item);
   }
 
-  /** The next item, which is then in work until `done()`; undefined after shutdown. */
+  /** Waits for the next item, which no other worker gets until `done()`. Returns undefined once the queue is shut down and empty. */
   next(): Promise<string | undefined> {
-    const [item] = this.#line.keys();
+    const [item] = this.#queued.keys();
     if (item !== undefined) return Promise.resolve(this.#startWork(item));
     if (this.#isShutDown) return Promise.resolve(undefined);
     return new Promise((resolve) => this.#waiting.push(resolve));
@@ -91,7 +96,7 @@ export class WorkQueue {
     if (startedMs === undefined) return;
     this.#working.delete(item);
     this.#metrics.onDone(this.#clock.monotonicMs() - startedMs);
-    if (this.#again.delete(item)) this.#enterLine(item);
+    if (this.#dirty.delete(item)) this.#enqueue(item);
   }
 
   shutDown(): void {
@@ -101,19 +106,19 @@ export class WorkQueue {
     for (const resolve of this.#waiting.splice(0)) resolve(undefined);
   }
 
-  #enterLine(item: string): void {
-    this.#line.set(item, this.#clock.monotonicMs());
+  #enqueue(item: string): void {
+    this.#queued.set(item, this.#clock.monotonicMs());
     const waiter = this.#waiting.shift();
-    if (waiter === undefined) this.#metrics.onDepth(this.#line.size);
+    if (waiter === undefined) this.#metrics.onDepth(this.#queued.size);
     else waiter(this.#startWork(item));
   }
 
   #startWork(item: string): string {
     const nowMs = this.#clock.monotonicMs();
-    this.#metrics.onStart(nowMs - (this.#line.get(item) ?? nowMs));
-    this.#line.delete(item);
+    this.#metrics.onStart(nowMs - (this.#queued.get(item) ?? nowMs));
+    this.#queued.delete(item);
     this.#working.set(item, nowMs);
-    this.#metrics.onDepth(this.#line.size);
+    this.#metrics.onDepth(this.#queued.size);
     return item;
   }
 }

@@ -34,7 +34,7 @@ export class GrpcApiClient extends ResourceServiceClient {
   }
 
   /** A client on the same channel that shows a token of its own; closing it closes nothing. */
-  showing(token: TokenSource): ApiClient {
+  withToken(token: TokenSource): ApiClient {
     return new ResourceServiceClient(this.#channel.sharedWith({ token }), this.#userAgent);
   }
 }

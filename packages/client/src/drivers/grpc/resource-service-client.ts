@@ -29,7 +29,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "../../api-client.js";
-import { isApiError, NO_ANSWER_CODE } from "../../errors.js";
+import { isApiError, NO_RESPONSE_CODE } from "../../errors.js";
 import { encodeDeleteOptions } from "../delete-options.js";
 import { encodeBody } from "../encode-body.js";
 
@@ -184,7 +184,7 @@ async function readTwice<T>(read: () => Promise<T>, signal: AbortSignal | undefi
 /** The connection ended under the call. One that timed out, or could not be opened, would do so again. */
 function isBrokenOff(error: unknown): boolean {
   const { code, details = "" } =
-    ((isApiError(error) && error.code === NO_ANSWER_CODE ? error.cause : undefined) as Partial<ServiceError>) ?? {};
+    ((isApiError(error) && error.code === NO_RESPONSE_CODE ? error.cause : undefined) as Partial<ServiceError>) ?? {};
   return code === status.UNAVAILABLE && !details.startsWith("No connection established");
 }
 

@@ -74,7 +74,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
   }
 
   /** A client on the same connection that shows a token of its own; closing it closes nothing. */
-  showing(token: TokenSource): ApiClient {
+  withToken(token: TokenSource): ApiClient {
     return new RestApiClient(this.#config, this.#clock, { http: this.#connection.http, token });
   }
 

@@ -54,9 +54,9 @@ export function createDaemonSetController(context: ControllerContext): Controlle
       watch(sets, itself),
       watch(pods, ownersOf),
       // A new one that has its controller is ours, or a user's to play with until something else happens.
-      watch(revisions, ownersOf, { matters: (before, after) => before !== undefined || controllerOf(after ?? {}) === undefined }),
+      watch(revisions, ownersOf, { predicate: (before, after) => before !== undefined || controllerOf(after ?? {}) === undefined }),
       watch(nodes, setsConcernedBy, {
-        matters: (before, after) =>
+        predicate: (before, after) =>
           !semanticEqual(before?.metadata?.labels, after?.metadata?.labels) ||
           !semanticEqual(before?.spec?.taints, after?.spec?.taints) ||
           (before === undefined) !== (after === undefined),

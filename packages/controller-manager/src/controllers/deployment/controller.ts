@@ -39,7 +39,7 @@ export function createDeploymentController(context: ControllerContext): Controll
     watches: [
       watch(deployments, itself),
       watch(replicaSets, ownersOf),
-      watch(pods, recreatedFrom, { matters: (_, after) => after === undefined }),
+      watch(pods, recreatedFrom, { predicate: (_, after) => after === undefined }),
     ],
     observe: async (name, signal) => {
       const object = deployments.lister.getByKey(name);

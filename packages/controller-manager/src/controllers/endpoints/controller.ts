@@ -30,7 +30,7 @@ export function createEndpointsController(context: ControllerContext): Controlle
     workers: context.config.concurrentEndpointSyncs,
     watches: [
       watch(services, itself),
-      watch(pods, servicesOf, { matters: hasEndpointChanged, batchMs: BATCH_MS }),
+      watch(pods, servicesOf, { predicate: hasEndpointChanged, batchMs: BATCH_MS }),
       watch(endpoints, itself),
     ],
     observe: (name) => {

@@ -36,12 +36,12 @@ export function createEndpointSliceController(context: ControllerContext): Contr
     workers: context.config.concurrentServiceEndpointSyncs,
     watches: [
       watch(services, itself),
-      watch(pods, servicesOf, { matters: hasEndpointChanged, batchMs: BATCH_MS }),
+      watch(pods, servicesOf, { predicate: hasEndpointChanged, batchMs: BATCH_MS }),
       // Somebody else's write to one of our slices must be undone.
       watch(slices, (slice) => (isManaged(slice) ? [serviceNameOf(slice)] : [])),
-      watch(nodes, () => services.lister.list().map(objectName), { matters: hasMoved }),
+      watch(nodes, () => services.lister.list().map(objectName), { predicate: hasMoved }),
       watch(nodes, () => services.lister.list().filter(wantsTopologyHints).map(objectName), {
-        matters: hasOtherShare,
+        predicate: hasOtherShare,
         batchMs: SHARE_BATCH_MS,
       }),
     ],

@@ -65,14 +65,14 @@ export function createEphemeralVolumeController(context: ControllerContext): Con
     component: "ephemeral_volume",
     resource: resources.pods,
     watches: [
-      watch(pods, itself, { matters: (before, after) => before === undefined && isConcerned(after) }),
+      watch(pods, itself, { predicate: (before, after) => before === undefined && isConcerned(after) }),
       watch(
         claims,
         (claim) => {
           const owner = controllerOf(claim);
           return owner?.kind === "Pod" ? [objectName({ metadata: { namespace: claim.metadata?.namespace, name: owner.name } })] : [];
         },
-        { matters: (_, after) => after === undefined },
+        { predicate: (_, after) => after === undefined },
       ),
     ],
     observe: (name) => {

@@ -54,7 +54,7 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     workers: config.concurrentHorizontalPodAutoscalerSyncs,
     watches: [
       // Its own status is no reason to look again: that is done by the clock.
-      watch(autoscalers, itself, { matters: (before, after) => !semanticEqual(before?.spec, after?.spec) }),
+      watch(autoscalers, itself, { predicate: (before, after) => !semanticEqual(before?.spec, after?.spec) }),
       watch(pods),
     ],
     observe: async (name, signal) => {

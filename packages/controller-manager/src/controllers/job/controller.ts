@@ -21,7 +21,7 @@ export function createJobController(context: ControllerContext): Controller {
   const jobs = informers.informer<batchv1.Job>(resource);
   const pods = informers.informer<corev1.Pod>(resources.pods);
   const podIndex = addControllerIndex(pods);
-  const onLooked = context.metrics === undefined ? undefined : countJobs(context.metrics, jobs, pods);
+  const onReconciled = context.metrics === undefined ? undefined : countJobs(context.metrics, jobs, pods);
   const selectorOf = ({ spec }: batchv1.Job): Selector => compileLabelSelector(spec?.selector);
 
   const main = defineController(context, {
@@ -43,7 +43,7 @@ export function createJobController(context: ControllerContext): Controller {
       };
     },
     plan: planJob,
-    ...(onLooked !== undefined && { onLooked }),
+    ...(onReconciled !== undefined && { onReconciled }),
   });
 
   /** A pod whose job is gone would keep the finalizer, and so stay, for ever. */
@@ -56,7 +56,7 @@ export function createJobController(context: ControllerContext): Controller {
     watches: [
       watch(pods, (pod) => (isTracked(pod) && jobOf(pod) === undefined ? [objectName(pod)] : [])),
       watch(jobs, ({ metadata }) => podIndex.ofController(metadata?.uid ?? "").map(objectName), {
-        matters: (_, after) => after === undefined,
+        predicate: (_, after) => after === undefined,
       }),
     ],
     observe: async (name, signal) => {

@@ -51,8 +51,8 @@ export function createNodeTTLController(context: ControllerContext): Controller 
     component: "ttl-controller",
     resource: resources.nodes,
     watches: [
-      watch(nodes, itself, { matters: (before, after) => before === undefined && after !== undefined }),
-      watch(nodes, onSize, { matters: (before, after) => before === undefined || after === undefined, batchMs: 1_000 }),
+      watch(nodes, itself, { predicate: (before, after) => before === undefined && after !== undefined }),
+      watch(nodes, onSize, { predicate: (before, after) => before === undefined || after === undefined, batchMs: 1_000 }),
     ],
     observe: (name) => {
       const object = nodes.lister.getByKey(name);

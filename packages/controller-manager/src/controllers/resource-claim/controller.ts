@@ -28,7 +28,7 @@ export function createResourceClaimController(context: ControllerContext): Contr
     component: "resource_claim",
     resource: resources.pods,
     watches: [
-      watch(pods, itself, { matters: (_, after) => asksByTemplate(after) }),
+      watch(pods, itself, { predicate: (_, after) => asksByTemplate(after) }),
       watch(claims, (claim) => {
         const owner = controllerOf(claim);
         return owner?.kind === "Pod" ? [named(claim.metadata?.namespace, owner.name)] : [];
@@ -63,7 +63,7 @@ export function createResourceClaimController(context: ControllerContext): Contr
     watches: [
       watch(claims, itself),
       watch(pods, (pod) => claimNamesOf(pod).map((name) => named(pod.metadata?.namespace, name)), {
-        matters: (_, after) => after === undefined || after.status?.phase === "Succeeded" || after.status?.phase === "Failed",
+        predicate: (_, after) => after === undefined || after.status?.phase === "Succeeded" || after.status?.phase === "Failed",
       }),
     ],
     observe: (name) => {

@@ -38,7 +38,7 @@ export function createTokenController(context: ControllerContext): Controller {
     apiVersion: "v1",
     kind: "Secret",
     workers: config.concurrentServiceAccountTokenSyncs,
-    watches: [watch(secrets, itself), watch(accounts, secretsOf, { matters: (_, after) => after === undefined })],
+    watches: [watch(secrets, itself), watch(accounts, secretsOf, { predicate: (_, after) => after === undefined })],
     observe: async (key, signal) => {
       const object = secrets.lister.getByKey(key);
       if (object === undefined || object.metadata?.deletionTimestamp !== undefined) return undefined;

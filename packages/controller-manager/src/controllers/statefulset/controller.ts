@@ -39,8 +39,8 @@ export function createStatefulSetController(context: ControllerContext): Control
     watches: [
       watch(sets, itself),
       watch(pods, ownersOf),
-      watch(revisions, ownersOf, { matters: (before, after) => before !== undefined || controllerOf(after ?? {}) === undefined }),
-      watch(claims, setsWaitingFor, { matters: (_, after) => after === undefined }),
+      watch(revisions, ownersOf, { predicate: (before, after) => before !== undefined || controllerOf(after ?? {}) === undefined }),
+      watch(claims, setsWaitingFor, { predicate: (_, after) => after === undefined }),
     ],
     observe: async (name, signal) => {
       const object = sets.lister.getByKey(name);

@@ -17,7 +17,7 @@ export function createTokenCleaner(context: ControllerContext): Controller {
     name: "token_cleaner",
     component: "token-cleaner",
     resource: resources.secrets,
-    watches: [watch(secrets, itself, { matters: (_, after) => isToken(after) })],
+    watches: [watch(secrets, itself, { predicate: (_, after) => isToken(after) })],
     observe: (name) => {
       const object = secrets.lister.getByKey(name);
       return object === undefined || !isToken(object) ? undefined : { object, nowMs: context.clock.wallMs() };

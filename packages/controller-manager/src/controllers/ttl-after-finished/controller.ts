@@ -14,7 +14,7 @@ export function createTTLAfterFinishedController(context: ControllerContext): Co
     component: "ttl-after-finished-controller",
     resource: resources.jobs,
     workers: context.config.concurrentTTLAfterFinishedSyncs,
-    watches: [watch(jobs, itself, { matters: (_, after) => after?.spec?.ttlSecondsAfterFinished !== undefined })],
+    watches: [watch(jobs, itself, { predicate: (_, after) => after?.spec?.ttlSecondsAfterFinished !== undefined })],
     observe: (name) => {
       const object = jobs.lister.getByKey(name);
       return object === undefined ? undefined : { object, nowMs: context.clock.wallMs() };

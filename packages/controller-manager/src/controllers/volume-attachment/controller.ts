@@ -52,7 +52,7 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
     component: "attachdetach-controller",
     resource: resources.nodes,
     watches: [
-      watch(nodes, itself, { matters: (before, after) => stateOf(before) !== stateOf(after) }),
+      watch(nodes, itself, { predicate: (before, after) => stateOf(before) !== stateOf(after) }),
       watch(pods, (pod) => (pod.spec?.nodeName && claimNamesOf(pod).length > 0 ? [pod.spec.nodeName] : [])),
       watch(attachments, ({ spec }) => [spec.nodeName]),
       ...[watch(claims), watch(volumes), watch(drivers)],

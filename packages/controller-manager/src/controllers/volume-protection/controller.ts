@@ -51,7 +51,7 @@ export function createClaimProtectionController(context: ControllerContext): Con
     name: "pvcprotection",
     component: "pvc-protection-controller",
     resource: resources.persistentVolumeClaims,
-    watches: [watch(claims, itself), watch(pods, usedBy, { matters: (_, after) => after === undefined || isShutDown(after) })],
+    watches: [watch(claims, itself), watch(pods, usedBy, { predicate: (_, after) => after === undefined || isShutDown(after) })],
     observe: async (name, signal) => {
       const object = claims.lister.getByKey(name);
       if (object === undefined) return undefined;
