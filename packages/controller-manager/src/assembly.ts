@@ -7,16 +7,13 @@ import { type ApiClient, type DiscoveryClient, InformerFactory } from "@lenj/cli
 import type { QueueMetrics } from "@lenj/controller-runtime";
 import type { Registry } from "prom-client";
 import type { ControllerManagerConfig } from "./config.js";
-import type { Controller, ControllerContext } from "./controller-context.js";
+import type { Controller, ControllerContext, Notary, VolumeFolders } from "./controller-context.js";
 import { createControllers } from "./controller-registry.js";
-import type { Notary } from "./controllers/certificates/controllers.js";
-import type { VolumeFolders } from "./controllers/volume-folders/controller.js";
 import { Identities } from "./identity/identities.js";
 import { CatalogSource } from "./observe/catalog-source.js";
 
 export { type ControllerManagerConfig, defaultConfig } from "./config.js";
-export type { Notary } from "./controllers/certificates/controllers.js";
-export type { VolumeFolders } from "./controllers/volume-folders/controller.js";
+export type { Notary, VolumeFolders } from "./controller-context.js";
 
 export interface ControllerManagerPorts {
   readonly client: ApiClient;

@@ -1,11 +1,11 @@
 // What every controller is given, and what it gives back.
+
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { ApiClient, EventRecorder, InformerFactory } from "@lenj/client";
+import type { SigningRequest, SigningTerms } from "@lenj/component-base/pki";
 import type { QueueMetrics } from "@lenj/controller-runtime";
 import type { Registry } from "prom-client";
 import type { ControllerManagerConfig } from "./config.js";
-import type { Notary } from "./controllers/certificates/controllers.js";
-import type { VolumeFolders } from "./controllers/volume-folders/controller.js";
 import type { CatalogSource } from "./observe/catalog-source.js";
 
 export interface ControllerContext {
@@ -47,3 +47,22 @@ export function joinControllers(name: string, parts: readonly Controller[]): Con
 
 /** Registers its informers and returns the controller; informers start after all controllers exist. */
 export type ControllerFactory = (context: ControllerContext) => Controller;
+
+/** The cryptography behind requests. */
+export interface Notary {
+  /** Throws Error when `pem` is no certificate request. */
+  read(pem: string): Promise<SigningRequest>;
+  /** The certificate in PEM. */
+  sign(pem: string, terms: SigningTerms): Promise<string>;
+}
+
+export interface VolumeFolders {
+  /** Makes the folder, if it is not there, for anybody to write into; resolves with its path. */
+  create(name: string): Promise<string>;
+  /** Makes the folder with all that another one holds, if it is not there; resolves with its path. */
+  copy(from: string, name: string): Promise<string>;
+  /** Whether its data is on a file system of its own, which is copied and removed with it. */
+  hasDisk?(name: string): boolean;
+  /** With all that is in it. */
+  remove(name: string): Promise<void>;
+}

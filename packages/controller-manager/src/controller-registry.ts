@@ -17,6 +17,7 @@ import { createGarbageCollector } from "./controllers/garbage-collector/controll
 import { createHorizontalPodAutoscaler } from "./controllers/horizontal-pod-autoscaler/controller.js";
 import { createJobController } from "./controllers/job/controller.js";
 import { createLegacyTokenCleaner } from "./controllers/legacy-token-cleaner/controller.js";
+import { createVolumeFolderProvisioner } from "./controllers/local-provisioner/controller.js";
 import { createNamespaceController } from "./controllers/namespace/controller.js";
 import { createNodeIPAMController } from "./controllers/node-ipam/controller.js";
 import { createNodeLifecycleController } from "./controllers/node-lifecycle/controller.js";
@@ -39,7 +40,6 @@ import { createTaintEvictionController } from "./controllers/taint-eviction/cont
 import { createTokenCleaner } from "./controllers/token-cleaner/controller.js";
 import { createTTLAfterFinishedController } from "./controllers/ttl-after-finished/controller.js";
 import { createVolumeAttachmentController } from "./controllers/volume-attachment/controller.js";
-import { createVolumeFolderProvisioner } from "./controllers/volume-folders/controller.js";
 import {
   createAttributesClassProtectionController,
   createClaimProtectionController,

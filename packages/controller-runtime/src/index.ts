@@ -1,7 +1,17 @@
 export { allOrFirstError, slowStartBatch } from "./actions/batches.js";
 export { Expectations } from "./actions/expectations.js";
 export { defineController } from "./controller/controller.js";
-export { type ControllerDefinition, type ControllerPorts, itself, type MapFunction, type Predicate, type ReconcileReport, type Watch, type WatchSettings, watch } from "./controller/definition.js";
+export {
+  type ControllerDefinition,
+  type ControllerPorts,
+  itself,
+  type MapFunction,
+  type Predicate,
+  type ReconcileReport,
+  type Watch,
+  type WatchSettings,
+  watch,
+} from "./controller/definition.js";
 export type { Action, ActionFailure, ActionReport, Plan, PlannedEvent } from "./controller/plan.js";
 export { isSameStatus } from "./controller/same-status.js";
 export { formatMicroTime, type LeaderElectionConfig, LeaderElector, type LeaderElectorOptions } from "./election/leader-elector.js";

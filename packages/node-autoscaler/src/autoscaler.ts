@@ -7,8 +7,8 @@
 import { type Clock, Doorbell, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink, type Informer, InformerFactory, objectName, referenceTo, resources } from "@lenj/client";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
-import { ClusterCache } from "@lenj/scheduler/assembly";
 import { createNodeInfo, type NodeSnapshot, priorityOf } from "@lenj/scheduler-framework";
+import { ClusterCache } from "@lenj/scheduler-framework/cache";
 import { type Growth, planGrowth } from "./core/grow.js";
 import { groupLabel, type NodeGroup, pretendLabel, templateNode } from "./core/node-group.js";
 import { findUnneeded } from "./core/shrink.js";
@@ -189,7 +189,7 @@ export class Autoscaler {
   /** A1. */
   #expected(): NodeSnapshot {
     // What was counted of the nodes as they are does not hold for others.
-    const { families: _, landscape: __, changes: ___, ...snapshot } = this.#cache.snapshot();
+    const { families: _, nodeStats: __, landscape: ___, changes: ____, ...snapshot } = this.#cache.snapshot();
     const coming = [...this.#running].filter(([name]) => {
       const node = this.#nodes.lister.get(undefined, name);
       return node === undefined || (!isReady(node) && !isLeaving(node));

@@ -4,13 +4,14 @@
 // Not:   the client (its maker closes it), who leads (see main.ts).
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink, InformerFactory } from "@lenj/client";
-import type { Profile } from "@lenj/scheduler-framework/core/profiles";
+import type { Profile } from "@lenj/scheduler-framework/config";
 import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import type { Registry } from "prom-client";
 import type { Extender } from "./scheduling/extender.js";
 import { SchedulingLoop } from "./scheduling/scheduling-loop.js";
 
-export { ClusterCache } from "./scheduling/cluster-cache.js";
+/** @deprecated Import it from `@lenj/scheduler-framework/cache`. */
+export { ClusterCache } from "@lenj/scheduler-framework/cache";
 
 export interface SchedulerPorts {
   readonly client: ApiClient;

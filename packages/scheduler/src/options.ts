@@ -1,8 +1,7 @@
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { boolFlag, durationFlag, type FlagValues, intFlag, parseDuration, stringFlag } from "@lenj/component-base";
-import { fieldsOf } from "@lenj/scheduler-framework/core/configuration-fields";
-import type { ExtenderSettings } from "@lenj/scheduler-framework/core/extender-settings";
-import { parseConfiguration } from "@lenj/scheduler-framework/core/profiles";
+import type { ExtenderSettings } from "@lenj/scheduler-framework/config";
+import { fieldsOf, parseConfiguration } from "@lenj/scheduler-framework/config";
 import { configurablePlugins, defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import type { SchedulerSettings } from "./assembly.js";
 

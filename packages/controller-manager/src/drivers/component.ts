@@ -15,7 +15,7 @@ import { createQueueMetrics, type LeaderElectorOptions, LeadersClient, runAsLead
 import { type ControllerManagerPorts, createControllerManager } from "../assembly.js";
 import { AccountToken } from "../identity/account-token.js";
 import { type ControllerManagerOptions, configOf, flags, validateOptions } from "../options.js";
-import { openVolumeFolders } from "./volume-folders.js";
+import { openVolumeFolders } from "./volume-directories.js";
 
 async function start(options: ControllerManagerOptions, component: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = component;

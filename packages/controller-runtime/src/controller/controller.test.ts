@@ -13,7 +13,10 @@ const key = { namespace: "shop", name: "web" };
 const service = (extra: object = {}): KubeObject => ({ metadata: { ...key, ...extra } });
 
 /** A controller of Services with the given plan; the clock stands still but for `pass`. */
-async function start(plan: (object: KubeObject) => Plan, more: (configMaps: Informer<KubeObject>) => Partial<ControllerDefinition<{ object: KubeObject }>> = () => ({})) {
+async function start(
+  plan: (object: KubeObject) => Plan,
+  more: (configMaps: Informer<KubeObject>) => Partial<ControllerDefinition<{ object: KubeObject }>> = () => ({}),
+) {
   const clock = new ManualClock();
   const client = new FakeApiClient({ clock });
   const informers = new InformerFactory({ client, clock, random: new SeededRandom(1), freeze: true });

@@ -66,7 +66,11 @@ export function defineController<Observed extends { readonly object: KubeObject 
       isSuccess = true;
       return result;
     } finally {
-      (definition.onReconciled ?? definition.onLooked)?.(observed, { plan, isSuccess, seconds: (ports.clock.monotonicMs() - startedMs) / 1_000 });
+      (definition.onReconciled ?? definition.onLooked)?.(observed, {
+        plan,
+        isSuccess,
+        seconds: (ports.clock.monotonicMs() - startedMs) / 1_000,
+      });
     }
   }
 

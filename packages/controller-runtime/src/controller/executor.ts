@@ -51,7 +51,9 @@ export async function executeActions(actions: readonly Action[], ports: Executio
     if (group[0]?.verb === "create") await slowStartBatch(group.length, (ordinal) => run(group[ordinal] as Action));
     else await Promise.allSettled(group.map(run));
     if (failure !== undefined)
-      return isNamespaceTerminating(failure.error) ? { failure: undefined, isNamespaceTerminating: true } : { failure, isNamespaceTerminating: false };
+      return isNamespaceTerminating(failure.error)
+        ? { failure: undefined, isNamespaceTerminating: true }
+        : { failure, isNamespaceTerminating: false };
   }
   return { failure: undefined, isNamespaceTerminating: false };
 }

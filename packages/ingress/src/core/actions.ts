@@ -1,39 +1,11 @@
 // What is done with a request that a rule matched: changes to it, and where it goes. Pure.
 // Source: Gateway API, HTTPRouteFilter.
+
 import type { Access } from "./access.js";
+import type { Backend, HeaderChanges, HeaderFilter, Headers } from "./backend.js";
 import type { Affinity, Canary } from "./balancing.js";
 import type { Cors } from "./cors.js";
-import { isPathPrefix, type PathMatch } from "./route-table.js";
-
-export interface ServicePortRef {
-  readonly namespace: string;
-  readonly service: string;
-  /** Its number or name. */
-  readonly port: number | string;
-}
-
-/** HTTP/1.1 without and with TLS, and HTTP/2 without and with TLS. */
-export type BackendProtocol = "http" | "https" | "h2c" | "h2";
-
-export interface Backend {
-  readonly weight: number;
-  /** Undefined: it names something that is not there, or that it may not name. */
-  readonly target: ServicePortRef | undefined;
-  /** Default: "http". */
-  readonly protocol?: BackendProtocol | undefined;
-  readonly changes?: HeaderChanges;
-}
-
-export interface HeaderFilter {
-  readonly set?: readonly { readonly name: string; readonly value: string }[];
-  readonly add?: readonly { readonly name: string; readonly value: string }[];
-  readonly remove?: readonly string[];
-}
-
-export interface HeaderChanges {
-  readonly request: readonly HeaderFilter[];
-  readonly response: readonly HeaderFilter[];
-}
+import { isPathPrefix, type PathMatch } from "./matching.js";
 
 export interface PathChange {
   readonly type: "ReplaceFullPath" | "ReplacePrefixMatch";
@@ -77,8 +49,6 @@ export interface Action extends HeaderChanges {
   readonly canary?: Canary | undefined;
   readonly affinity?: Affinity | undefined;
 }
-
-export type Headers = Record<string, string | string[]>;
 
 /** Names in lower case. */
 export function changeHeaders(headers: Headers, filters: readonly HeaderFilter[]): Headers {

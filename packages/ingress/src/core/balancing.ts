@@ -1,8 +1,8 @@
 // Canary releases and session affinity. Pure. Source: ingress-nginx, annotations canary-* and session-cookie-*.
 import { compilePattern } from "@lenj/apimachinery";
-import type { Backend } from "./actions.js";
+import type { Backend } from "./backend.js";
 import type { Address } from "./endpoints.js";
-import type { RequestHead } from "./route-table.js";
+import type { RequestHead } from "./matching.js";
 
 export interface CanaryRule {
   readonly header?: string | undefined;

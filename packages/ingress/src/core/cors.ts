@@ -1,6 +1,6 @@
 // Cross-origin resource sharing, answered by the proxy. Pure. Source: the Fetch standard; Gateway API, HTTPCORSFilter.
-import type { Headers } from "./actions.js";
-import { isHostMatch } from "./route-table.js";
+import type { Headers } from "./backend.js";
+import { isHostMatch } from "./matching.js";
 
 export interface Cors {
   /** "*", or scheme, host and optional port. The host may start with a wildcard. */

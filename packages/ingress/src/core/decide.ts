@@ -3,20 +3,13 @@
 // D1. A restricted route also covers every spelling of its host and path that a backend may read as the same.
 import { compilePattern } from "@lenj/apimachinery";
 import { type BasicAuth, isAddressAllowed, normalizePath } from "./access.js";
-import {
-  type Action,
-  type Backend,
-  changePath,
-  chooseBackend,
-  type HeaderFilter,
-  type Headers,
-  redirectTarget,
-  type ServicePortRef,
-} from "./actions.js";
+import { type Action, changePath, chooseBackend, redirectTarget } from "./actions.js";
+import type { Backend, HeaderFilter, Headers, ServicePortRef } from "./backend.js";
 import { cookieOf, isCanaryRequested } from "./balancing.js";
 import { corsHeaders, isPreflight } from "./cors.js";
+import type { RequestHead } from "./matching.js";
 import { hostnameOf } from "./message.js";
-import type { RequestHead, Route } from "./route-table.js";
+import type { Route } from "./route-table.js";
 import { findByHostname, type Site } from "./site.js";
 
 export interface Incoming {

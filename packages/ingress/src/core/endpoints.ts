@@ -1,6 +1,6 @@
 // The addresses behind a Service port, and the protocol that they speak. Pure.
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
-import type { BackendProtocol, ServicePortRef } from "./actions.js";
+import type { BackendProtocol, ServicePortRef } from "./backend.js";
 
 export interface Address {
   readonly host: string;

@@ -1,6 +1,6 @@
 // Headers on their way through: what concerns one connection stays there, and the pod is told who asked. Pure.
 // Source: RFC 9110 section 7.6.1.
-import type { Headers } from "./actions.js";
+import type { Headers } from "./backend.js";
 
 /** Limits on the headers of one request or response. An HTTP/1.1 request with more bytes gets 431. */
 export const headerBytesMax = 65_536;

@@ -2,16 +2,10 @@
 //
 // RT1. Of several rules that match, the most specific one counts: by host name, path, method, headers, query; then the oldest.
 // Source: Gateway API, HTTPRouteRule and HTTPRouteSpec.hostnames; Ingress, path priority.
+
 import { compilePattern } from "@lenj/apimachinery";
 import type { Action } from "./actions.js";
-
-export type PathMatch =
-  /** A regular expression covers the whole path, and ranks below every prefix. */
-  | { readonly type: "Exact" | "Prefix" | "RegularExpression"; readonly value: string }
-  /** A regular expression for the start of the path. It ranks like a prefix of `length` characters. */
-  | { readonly type: "Pattern"; readonly pattern: string; readonly length: number };
-
-export const quotePattern = (text: string): string => text.replace(/[\\^$.|?*+()[\]{}]/g, "\\$&");
+import { isHostMatch, isPathPrefix, type PathMatch, type RequestHead } from "./matching.js";
 
 export interface ValueMatch {
   readonly name: string;
@@ -40,19 +34,6 @@ export interface Route {
   readonly action: Action;
 }
 
-export interface RequestHead {
-  readonly port: number;
-  /** In lower case, without a port. */
-  readonly hostname: string;
-  /** If set, only routes of the listener with this host name match. */
-  readonly listener?: string | undefined;
-  readonly method: string;
-  readonly path: string;
-  readonly query: URLSearchParams;
-  /** By name in lower case. */
-  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-}
-
 export class RouteTable {
   readonly #routes: readonly Route[];
 
@@ -63,19 +44,6 @@ export class RouteTable {
   find(request: RequestHead): Route | undefined {
     return this.#routes.find((route) => matches(route, request));
   }
-}
-
-export function isHostMatch(hostname: string, pattern: string, isDeep: boolean): boolean {
-  if (pattern === "" || pattern === hostname) return true;
-  if (!pattern.startsWith("*.") || !hostname.endsWith(pattern.slice(1))) return false;
-  const label = hostname.slice(0, 1 - pattern.length);
-  return label !== "" && (isDeep || !label.includes("."));
-}
-
-/** Whole elements of the path count: "/shop" is a prefix of "/shop/cart", not of "/shopping". */
-export function isPathPrefix(prefix: string, path: string): boolean {
-  const base = prefix.endsWith("/") ? prefix.slice(0, -1) : prefix;
-  return path === base || path.startsWith(`${base}/`);
 }
 
 function matches(route: Route, { port, hostname, listener, method, path, query, headers }: RequestHead): boolean {

@@ -1,5 +1,7 @@
 // What is served at one address: ports, certificates and routes. Pure.
-import { isHostMatch, type RouteTable } from "./route-table.js";
+
+import { isHostMatch } from "./matching.js";
+import type { RouteTable } from "./route-table.js";
 
 export const httpPort = 80;
 export const httpsPort = 443;

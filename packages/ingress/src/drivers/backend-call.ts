@@ -2,7 +2,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import type { Duplex, Readable } from "node:stream";
 import { connect as connectTLS } from "node:tls";
-import type { BackendProtocol, Headers } from "../core/actions.js";
+import type { BackendProtocol, Headers } from "../core/backend.js";
 import type { Address } from "../core/endpoints.js";
 
 /** A pod that does not accept a connection by then is taken to be gone. */

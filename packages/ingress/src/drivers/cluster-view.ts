@@ -1,7 +1,7 @@
 // What the proxy knows of the cluster, kept current by watches. The Gateway API is watched once its definitions are served.
 import { type GroupVersionResource, type Informer, type InformerFactory, type KubeObject, resources } from "@lenj/client";
 import type { apiextensionsv1, corev1, discoveryv1, networkingv1 } from "@lenj/proto/k8s";
-import type { ServicePortRef } from "../core/actions.js";
+import type { ServicePortRef } from "../core/backend.js";
 import { type Address, type ExternalName, endpointsOf, type ServiceView } from "../core/endpoints.js";
 import {
   type Gateway,

@@ -7,7 +7,7 @@ import { lookup, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
 import { parseIPRange, type Random } from "@lenj/base";
 import { isInRanges } from "../core/access.js";
-import type { ServicePortRef } from "../core/actions.js";
+import type { ServicePortRef } from "../core/backend.js";
 import { endpointToken } from "../core/balancing.js";
 import type { Address, ExternalName } from "../core/endpoints.js";
 import { type BackendResponse, BrokenCall, type Call } from "./backend-call.js";

@@ -2,10 +2,10 @@
 import type { policyv1 } from "@lenj/proto/k8s";
 import { scoreNodes } from "./cycle.js";
 import { prepareFilters, rejectionBesideNominated } from "./filtering.js";
-import type { Plugin, Rejection } from "./framework.js";
+import type { Plugin, PreemptionPlan, Rejection } from "./framework.js";
 import { type NodeInfo, type NodeSnapshot, type PlacedPod, placePod } from "./node-snapshot.js";
-import { choosePreemption, findPreemptions, type PreemptionPlan, preemptionObstacle } from "./preemption.js";
-import { lackOf, remedyFor } from "./remedies.js";
+import { choosePreemption, findPreemptions, preemptionObstacle } from "./preemption.js";
+import { shortfallOf, suggestionFor } from "./suggestions.js";
 
 export interface NodeVerdict {
   readonly node: string;
@@ -17,7 +17,7 @@ export interface NodeVerdict {
 }
 
 export interface Placement {
-  readonly verdicts: readonly NodeVerdict[];
+  readonly results: readonly NodeVerdict[];
   /** Nodes on which less important pods could make room. */
   readonly candidates: readonly PreemptionPlan[];
   /** Whose room the pod would get; nobody's where it may not take any. */
@@ -50,33 +50,33 @@ export function explainPlacement(
   const scores = plugins
     .filter(({ score }) => score !== undefined)
     .map((plugin) => ({ name: plugin.name, sums: scoreNodes(placed, feasible, snapshot, [plugin]) }));
-  const verdicts = snapshot.nodes.map((node) => {
+  const results = snapshot.nodes.map((node) => {
     const position = feasible.indexOf(node);
     const own = new Map(position < 0 ? [] : scores.map(({ name, sums }) => [name, sums[position] ?? 0]));
     const total = [...own.values()].reduce((sum, score) => sum + score, 0);
     return { node: node.name, rejections: rejected.get(node.name) ?? [], scores: own, total };
   });
-  if (feasible.length > 0) return { verdicts, candidates: [], preemption: undefined, remedies: [] };
+  if (feasible.length > 0) return { results, candidates: [], preemption: undefined, remedies: [] };
   const first = new Map([...rejected].flatMap(([name, [rejection]]) => (rejection === undefined ? [] : [[name, rejection] as const])));
   const candidates = findPreemptions(placed, snapshot, first, plugins, budgets, { startOffset: 0 });
   return {
-    verdicts,
+    results,
     candidates,
     preemption: preemptionObstacle(pod, false) === undefined ? choosePreemption(candidates) : undefined,
-    remedies: findRemedies(placed, snapshot.nodes, rejected),
+    remedies: findSuggestions(placed, snapshot.nodes, rejected),
   };
 }
 
 /** The shortest list that answers everything one node has against the pod; of nodes that have the same against it, that which lacks least. */
-function findRemedies(pod: PlacedPod, nodes: readonly NodeInfo[], rejected: ReadonlyMap<string, readonly Rejection[]>): string[] {
+function findSuggestions(pod: PlacedPod, nodes: readonly NodeInfo[], rejected: ReadonlyMap<string, readonly Rejection[]>): string[] {
   const complete = nodes.flatMap((node) => {
     const rejections = rejected.get(node.name) ?? [];
-    const remedies = rejections.map((rejection) => remedyFor(rejection, pod, node));
+    const remedies = rejections.map((rejection) => suggestionFor(rejection, pod, node));
     if (remedies.includes(undefined)) return [];
     return {
       remedies: [...new Set(remedies as string[])],
       plugins: rejections.map(({ plugin }) => plugin).join(),
-      lack: lackOf(pod, node),
+      lack: shortfallOf(pod, node),
     };
   });
   const [shortest] = complete.sort((a, b) => a.remedies.length - b.remedies.length);

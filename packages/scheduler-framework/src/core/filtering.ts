@@ -1,7 +1,8 @@
 // Which nodes take a pod. Pure.
+
+import { cached, type FilterCache } from "./filter-cache.js";
 import { type Plugin, PodRefusal, type Rejection } from "./framework.js";
 import { type NodeInfo, type NodeSnapshot, type PlacedPod, withPod } from "./node-snapshot.js";
-import { recall, type VerdictMemory } from "./verdict-memory.js";
 
 /** A filter with what it knows about the pod. */
 interface Filter {
@@ -88,7 +89,7 @@ export function filterNodes(
   snapshot: NodeSnapshot,
   plugins: readonly Plugin[],
   startOffset: number,
-  { percentage, memory }: { readonly percentage?: number | undefined; readonly memory?: VerdictMemory } = {},
+  { percentage, cache }: { readonly percentage?: number | undefined; readonly cache?: FilterCache } = {},
 ): Filtered {
   const known = prepareFilters(pod, snapshot, plugins);
   const { nodes } = snapshot;
@@ -101,14 +102,14 @@ export function filterNodes(
     return { feasible: [own], rejections: new Map(), evaluated: 1 };
   if (known.names !== undefined) return filterNamed(known, known.names);
   const enough = nodesToFind(nodes.length, percentage);
-  const seen = memory?.about(known)?.rejections;
+  const seen = cache?.about(known)?.rejections;
   const feasible: NodeInfo[] = [];
   const rejections = new Map<string, Rejection>();
   let evaluated = 0;
   for (; evaluated < nodes.length && feasible.length < enough; evaluated++) {
     const node = nodes[(startOffset + evaluated) % nodes.length] as NodeInfo;
     const isKept = snapshot.nominated?.has(node.name) === true;
-    const rejection = isKept ? rejectionBesideNominated(known, node) : recall(seen, node, () => rejectionBy(known, node));
+    const rejection = isKept ? rejectionBesideNominated(known, node) : cached(seen, node, () => rejectionBy(known, node));
     if (rejection === undefined) feasible.push(node);
     else rejections.set(node.name, rejection);
   }

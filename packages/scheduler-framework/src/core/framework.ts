@@ -3,7 +3,7 @@ import type { GroupVersionResource, ObjectKey } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { DeviceUse, NodeInfo, NodeSnapshot, PlacedPod, VolumeView } from "./node-snapshot.js";
 
-/** Why a node (or every node) does not take a pod. Resolvable: evicting pods from the node could help. */
+/** Why a node, or every node, is not feasible for a pod. `isResolvable`: preemption on the node could help. */
 export interface Rejection {
   readonly plugin: string;
   readonly isResolvable: boolean;
@@ -13,7 +13,7 @@ export interface Rejection {
   readonly isPodWide?: boolean;
 }
 
-/** From preFilter: no node will do, as long as nothing changes. */
+/** Returned by preFilter when no node can be feasible until the cluster changes. */
 export class PodRefusal {
   constructor(readonly reason: string) {}
 }
@@ -41,7 +41,7 @@ export interface NewClaim {
   write(made: resourcev1.ResourceClaim): ClaimWrite;
 }
 
-/** What has to be true before the pod may be bound to its node. */
+/** The work to do before the pod can be bound: upstream's Reserve and PreBind. */
 export interface Preparation {
   readonly newClaim?: NewClaim;
   /** Devices that are taken from now on, by the uid of the claim that gets them. */
@@ -51,9 +51,9 @@ export interface Preparation {
   readonly volumes: readonly string[];
   /** Merge patches. */
   readonly writes: readonly { readonly resource: GroupVersionResource; readonly key: ObjectKey; readonly body: object }[];
-  /** Throws when it will never be. */
+  /** Whether the pod can be bound now. Throws if it never can. */
   isReady(view: VolumeView): boolean;
-  /** How long the pod waits for that; absent: ten minutes. */
+  /** How long to wait for `isReady`, in milliseconds. Default: ten minutes. */
   readonly waitMaxMs?: number;
 }
 
@@ -74,38 +74,38 @@ export type ClusterEvent =
 export interface EventSubject {
   readonly node?: corev1.Node;
   readonly pod?: corev1.Pod;
-  /** Of a node where room became free: false where it is not enough for the pod, beside what is kept for others. */
+  /** Set when capacity was freed on a node. Returns false if the pod still cannot fit there, counting nominated pods. */
   hasRoomFor?(pod: corev1.Pod): boolean;
 }
 
-/** Scores of the nodes, in their order, brought to 0..100: as they are, by share of the largest, or the reverse of that. */
+/** How raw scores are mapped to 0..100: unchanged, relative to the highest, or the reverse of that. */
 export type Normalization = "none" | "max" | "reversed" | ((scores: readonly number[]) => number[]);
 
 export interface Plugin<State = unknown> {
   readonly name: string;
   readonly weight: number;
-  /** What it says of a node depends on the pod and that node alone. */
+  /** True if its result for a node depends only on the pod and that node, which allows caching. */
   readonly isLocal?: boolean;
-  /** Events worth another try after this plugin rejected a pod. */
+  /** The events that requeue a pod which this plugin rejected: upstream's EventsToRegister. */
   readonly wakesOn: readonly ClusterEvent[];
-  /** Whether one of these events may help this pod, which the plugin rejected. Absent: it always may. */
+  /** The queueing hint: whether this event may make the pod schedulable. Default: always. */
   isHelpedBy?(pod: corev1.Pod, event: ClusterEvent, subject: EventSubject): boolean;
-  /** Keeps a pod out of the queue: it is not even tried. */
+  /** Returns a reason to keep the pod out of the active queue. */
   preEnqueue?(pod: corev1.Pod): string | undefined;
-  /** Names of the only nodes that come into question, where the pod names them; undefined: all do. */
+  /** Restricts filtering to these nodes. Undefined: all nodes. */
   nodeNames?(pod: PlacedPod): ReadonlySet<string> | undefined;
-  /** Once a cycle, before the nodes: what filtering needs to know. "skip" leaves the plugin's filter out. */
+  /** Runs once per cycle and computes the state for `filter`. "skip" disables the filter for this pod. */
   preFilter?(pod: PlacedPod, snapshot: NodeSnapshot): State | "skip" | PodRefusal;
-  /** That knowledge as if `other` came to the node (1) or left it (-1). Absent: it does not depend on placed pods. */
+  /** The state as if `other` were added to the node (1) or removed (-1): upstream's AddPod and RemovePod. */
   suppose?(state: State, pod: PlacedPod, other: PlacedPod, node: NodeInfo, sign: 1 | -1, snapshot: NodeSnapshot): State;
   filter?(pod: PlacedPod, node: NodeInfo, state: State): Omit<Rejection, "plugin"> | undefined;
   /** Once a cycle, after filtering. "skip" leaves the plugin's score out. */
   preScore?(pod: PlacedPod, nodes: readonly NodeInfo[], snapshot: NodeSnapshot): State | "skip" | SameScore;
   score?(pod: PlacedPod, node: NodeInfo, state: State): number;
   readonly normalize?: Normalization;
-  /** Once the node is chosen; undefined: the pod may be bound at once. */
+  /** Runs once the node is chosen. Undefined: the pod can be bound immediately. */
   prepare?(pod: PlacedPod, node: NodeInfo, snapshot: NodeSnapshot): Preparation | undefined;
-  /** After no node took the pod: a claim whose devices it cannot use, given back; undefined: there is none. */
+  /** Runs if no node is feasible (PostFilter), and may deallocate a ResourceClaim whose devices the pod cannot use. */
   release?(pod: PlacedPod, snapshot: NodeSnapshot): ClaimWrite | undefined;
 }
 
@@ -120,4 +120,11 @@ export function normalizeScores(scores: readonly number[], normalization: Normal
     const share = Math.floor((score * scoreMax) / largest);
     return normalization === "reversed" ? scoreMax - share : share;
   });
+}
+
+export interface PreemptionPlan {
+  readonly node: string;
+  readonly victims: readonly corev1.Pod[];
+  /** Victims that a disruption budget would have kept. */
+  readonly violations?: number;
 }

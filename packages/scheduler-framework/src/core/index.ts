@@ -1,8 +1,11 @@
-export { type Decision, schedulePod, scoreNodes } from "./cycle.js";
+export { chooseNode, type Decision, schedulePod, scoreNodes } from "./cycle.js";
 export { explainPlacement, type NodeVerdict, type Placement } from "./explain.js";
-export { prepareFilters, rejectionBesideNominated } from "./filtering.js";
+export { FilterCache } from "./filter-cache.js";
+export { type Filtered, filterNodes, prepareFilters, rejectionBesideNominated } from "./filtering.js";
 export { formatFitMessage, formatPreemptionMessage } from "./fit-message.js";
-export type { ClusterEvent, EventSubject, Plugin, Rejection } from "./framework.js";
+export type { ClaimWrite, ClusterEvent, EventSubject, NewClaim, Plugin, PreemptionPlan, Preparation, Rejection } from "./framework.js";
 export { createNodeInfo, type DeviceUse, type NodeInfo, type NodeSnapshot, type PlacedPod, placePod } from "./node-snapshot.js";
-export { type PreemptionPlan, planPreemption, preemptionObstacle, priorityOf } from "./preemption.js";
+export { podLimits, podRequests, type ResourceAmounts } from "./pod-resources.js";
+export { choosePreemption, findPreemptions, planPreemption, preemptionObstacle, priorityOf } from "./preemption.js";
+export { Ranking } from "./ranking.js";
 export { type QueuedPod, SchedulingQueue, type SchedulingQueueOptions } from "./scheduling-queue.js";

@@ -3,16 +3,16 @@
 // N1. A NodeInfo's sums are those of exactly the pods in its list.
 // N2. A snapshot never changes; taking a pod away for a what-if gives another NodeInfo.
 import type { corev1, resourcev1, storagev1 } from "@lenj/proto/k8s";
-import { Landscape } from "./landscape.js";
+import { NodeStats } from "./node-stats.js";
 import { familyOf, PodFamilies } from "./pod-families.js";
 import { addResources, noResources, type PodRequests, parseResources, podRequests, type ResourceAmounts } from "./pod-resources.js";
 
 export interface PlacedPod {
-  /** Its newest version that says the same as far as the rest is concerned. */
+  /** Replaced by newer versions as long as they do not differ in anything that scheduling depends on. */
   pod: corev1.Pod;
   readonly requests: PodRequests;
   readonly hostPorts: readonly HostPort[];
-  /** Pods with the same text are alike to their neighbours; see pod-families.ts. Absent: computed when needed. */
+  /** Pods of one family are equivalent for affinity and spreading; see pod-families.ts. Absent: computed when needed. */
   readonly family?: string;
 }
 
@@ -38,14 +38,16 @@ export interface NodeInfo {
 
 export interface NodeSnapshot {
   readonly nodes: readonly NodeInfo[];
-  /** Both are counted from the nodes where whoever made the snapshot does not keep them; see `familiesIn`, `landscapeOf`. */
+  /** Both are computed from the nodes if absent; see `familiesIn`, `nodeStatsOf`. */
   readonly families?: PodFamilies;
-  readonly landscape?: Landscape;
+  readonly nodeStats?: NodeStats;
+  /** @deprecated Use `nodeStats`. */
+  readonly landscape?: NodeStats;
   /** Which nodes changed, for whoever remembers something of them. */
   readonly changes?: NodeChanges;
   /** Labels of namespaces, for affinity by namespace selector. */
   namespaceLabels(namespace: string): Readonly<Record<string, string>> | undefined;
-  /** Pods without a node for which room was made, by the node that they wait for. */
+  /** Pending pods that preemption nominated for a node, by that node. */
   readonly nominated?: ReadonlyMap<string, readonly PlacedPod[]>;
   /** Those of a namespace; pods of a Service are spread. */
   services?(namespace: string): readonly corev1.Service[];
@@ -94,7 +96,7 @@ export interface VolumeView {
   /** What CSI drivers say of a node. */
   csiNode?(name: string): storagev1.CSINode | undefined;
   csiDriver?(name: string): storagev1.CSIDriver | undefined;
-  /** What drivers say of the room they have left. */
+  /** The storage capacity that CSI drivers report. */
   capacities?(): readonly storagev1.CSIStorageCapacity[];
 }
 
@@ -109,7 +111,7 @@ export function placePod(pod: corev1.Pod): PlacedPod {
 }
 
 const familiesByNodes = new WeakMap<readonly NodeInfo[], PodFamilies>();
-const landscapeByNodes = new WeakMap<readonly NodeInfo[], Landscape>();
+const statsByNodes = new WeakMap<readonly NodeInfo[], NodeStats>();
 
 export function familiesIn({ nodes, families }: NodeSnapshot): PodFamilies {
   const known = families ?? familiesByNodes.get(nodes);
@@ -121,11 +123,11 @@ export function familiesIn({ nodes, families }: NodeSnapshot): PodFamilies {
   return made;
 }
 
-export function landscapeOf({ nodes, landscape }: NodeSnapshot): Landscape {
-  const known = landscape ?? landscapeByNodes.get(nodes);
+export function nodeStatsOf({ nodes, nodeStats }: NodeSnapshot): NodeStats {
+  const known = nodeStats ?? statsByNodes.get(nodes);
   if (known !== undefined) return known;
-  const made = new Landscape(nodes.map(({ node }) => node));
-  landscapeByNodes.set(nodes, made);
+  const made = new NodeStats(nodes.map(({ node }) => node));
+  statsByNodes.set(nodes, made);
   return made;
 }
 
@@ -150,7 +152,8 @@ export function createNodeInfo(node: corev1.Node, pods: readonly PlacedPod[]): N
 /** The same node with other pods on it. */
 export function withPods(node: Omit<NodeInfo, "pods" | "requested" | "scored">, pods: readonly PlacedPod[]): NodeInfo {
   let requested = noResources;
-  let [milliCPU, memoryBytes] = [0, 0];
+  let milliCPU = 0;
+  let memoryBytes = 0;
   for (const placed of pods) {
     requested = addResources(requested, placed.requests.actual);
     milliCPU += placed.requests.scored.milliCPU;

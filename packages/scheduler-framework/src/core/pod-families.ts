@@ -1,11 +1,15 @@
-// Placed pods, gathered into families whose members no rule about neighbours can tell apart: same namespace, same labels, same wishes.
-// A rule is held against each family once, however many pods it has; the pods of a workload are one family as a rule.
+// Groups placed pods into families (equivalence classes): pods with the same namespace, labels and affinity terms.
+// An affinity or spread rule is evaluated once per family, however many pods it has. A workload's pods are usually one family.
 //
 // PF1. The counts of a family are those of exactly the pods that were added and not removed.
 import type { corev1 } from "@lenj/proto/k8s";
-import type { PlacedPod } from "./node-snapshot.js";
 
 type Labels = Readonly<Record<string, string>>;
+
+interface Member {
+  readonly pod: corev1.Pod;
+  readonly family?: string;
+}
 
 export class PodFamily {
   /** Members by node. */
@@ -51,37 +55,37 @@ function bump(counts: Map<string, number>, key: string, count: number): void {
 
 export class PodFamilies {
   readonly #families = new Map<string, PodFamily>();
-  readonly #opinionated = new Set<PodFamily>();
+  readonly #withAffinity = new Set<PodFamily>();
 
   /** `labelsOf` a node; after they have changed, `forgetDomains` is due. */
   constructor(readonly labelsOf: (node: string) => Labels | undefined) {}
 
-  add({ pod, family = familyOf(pod) }: PlacedPod, node: string): void {
+  add({ pod, family = familyOf(pod) }: Member, node: string): void {
     let known = this.#families.get(family);
     if (known === undefined) {
       known = new PodFamily(pod, this.labelsOf);
       this.#families.set(family, known);
-      if (hasOpinions(pod)) this.#opinionated.add(known);
+      if (hasPodAffinity(pod)) this.#withAffinity.add(known);
     }
     known.add(node, 1);
   }
 
-  remove({ pod, family = familyOf(pod) }: PlacedPod, node: string): void {
+  remove({ pod, family = familyOf(pod) }: Member, node: string): void {
     const known = this.#families.get(family);
     if (known === undefined) return;
     known.add(node, -1);
     if (known.nodes.size > 0) return;
     this.#families.delete(family);
-    this.#opinionated.delete(known);
+    this.#withAffinity.delete(known);
   }
 
   all(): Iterable<PodFamily> {
     return this.#families.values();
   }
 
-  /** Those that want to be near or far from others: few, as a rule. */
-  get opinionated(): ReadonlySet<PodFamily> {
-    return this.#opinionated;
+  /** The families that have pod affinity or anti-affinity; usually few. */
+  get withAffinity(): ReadonlySet<PodFamily> {
+    return this.#withAffinity;
   }
 
   forgetDomains(): void {
@@ -89,14 +93,14 @@ export class PodFamilies {
   }
 }
 
-const hasOpinions = ({ spec }: corev1.Pod): boolean =>
+const hasPodAffinity = ({ spec }: corev1.Pod): boolean =>
   spec?.affinity?.podAffinity !== undefined || spec?.affinity?.podAntiAffinity !== undefined;
 
 export function familyOf(pod: corev1.Pod): string {
   const { namespace, labels, deletionTimestamp } = pod.metadata ?? {};
   const { podAffinity, podAntiAffinity } = pod.spec?.affinity ?? {};
-  const wishes = podAffinity === undefined && podAntiAffinity === undefined ? "" : JSON.stringify([podAffinity, podAntiAffinity]);
-  return `${namespace}${deletionTimestamp === undefined ? "/" : "-"}${JSON.stringify(labels)}${wishes}`;
+  const terms = podAffinity === undefined && podAntiAffinity === undefined ? "" : JSON.stringify([podAffinity, podAntiAffinity]);
+  return `${namespace}${deletionTimestamp === undefined ? "/" : "-"}${JSON.stringify(labels)}${terms}`;
 }
 
 /** How many pods there are by value of a node label, with changes that are only supposed. */
@@ -126,12 +130,12 @@ export class Tally {
   leastOf(values: number): number {
     let least = Number.POSITIVE_INFINITY;
     let known = 0;
-    const look = (value: string): void => {
+    const visit = (value: string): void => {
       known += 1;
       least = Math.min(least, this.get(value));
     };
-    for (const value of this.counts.keys()) look(value);
-    for (const value of this.#changes?.keys() ?? []) if (!this.counts.has(value)) look(value);
+    for (const value of this.counts.keys()) visit(value);
+    for (const value of this.#changes?.keys() ?? []) if (!this.counts.has(value)) visit(value);
     return known < values ? 0 : least;
   }
 

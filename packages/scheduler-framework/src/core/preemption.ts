@@ -5,19 +5,13 @@
 // V3. Among the nodes the choice is upstream's: the fewest broken budgets, the lowest highest victim priority, the smallest
 //     sum of priorities, the fewest victims, the youngest of the important ones.
 // Upstream: pkg/scheduler/framework/preemption, defaultpreemption.
+
 import { compileLabelSelector } from "@lenj/apimachinery";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
+import { cached, type FilterCache } from "./filter-cache.js";
 import { type Filters, prepareFilters, rejectionBesideNominated, supposePod } from "./filtering.js";
-import type { Plugin, Rejection } from "./framework.js";
+import type { Plugin, PreemptionPlan, Rejection } from "./framework.js";
 import { type NodeInfo, type NodeSnapshot, type PlacedPod, withPod, withPods } from "./node-snapshot.js";
-import { recall, type VerdictMemory } from "./verdict-memory.js";
-
-export interface PreemptionPlan {
-  readonly node: string;
-  readonly victims: readonly corev1.Pod[];
-  /** Victims that a disruption budget would have kept. */
-  readonly violations?: number;
-}
 
 export const priorityOf = (pod: corev1.Pod): number => pod.spec?.priority ?? 0;
 
@@ -62,20 +56,20 @@ export function findPreemptions(
   rejections: ReadonlyMap<string, Rejection>,
   plugins: readonly Plugin[],
   budgets: readonly policyv1.PodDisruptionBudget[],
-  search: { readonly startOffset: number; readonly memory?: VerdictMemory; readonly candidates?: CandidateCount | undefined },
+  search: { readonly startOffset: number; readonly cache?: FilterCache; readonly candidates?: CandidateCount | undefined },
 ): PreemptionPlan[] {
   const known = prepareFilters(pod, snapshot, plugins);
   const { nodes } = snapshot;
-  const { startOffset, memory, candidates = defaultCandidates } = search;
+  const { startOffset, cache, candidates = defaultCandidates } = search;
   const enough = Math.max(candidates.minAbsolute, Math.floor((nodes.length * candidates.minPercentage) / 100));
   // What budgets allow changes without the nodes.
-  const seen = budgets.length === 0 ? memory?.about(known)?.plans : undefined;
+  const seen = budgets.length === 0 ? cache?.about(known)?.plans : undefined;
   const plans: PreemptionPlan[] = [];
   for (let looked = 0; looked < nodes.length && plans.length < enough; looked++) {
     const node = nodes[(startOffset + looked) % nodes.length] as NodeInfo;
     if (rejections.get(node.name)?.isResolvable !== true) continue;
     const isKept = snapshot.nominated?.has(node.name) === true;
-    const plan = recall(isKept ? undefined : seen, node, () => chooseVictims(known, node, budgets));
+    const plan = cached(isKept ? undefined : seen, node, () => chooseVictims(known, node, budgets));
     if (plan !== undefined) plans.push(plan);
   }
   return plans;

@@ -1,14 +1,13 @@
-// Where the next of many equal pods goes: the nodes are ranked once for all of them, and after each placement only the node that
-// changed is looked at again.
+// Places runs of identical pods: the nodes are ranked once, and after each placement only the node that changed is scored again.
 //
-// RK1. It serves only decisions in which each node's score depends on that node alone; the caller decides anew for all others.
-// RK2. It knows the same best nodes that scoring every node would find.
-// Complexity: the second equal pod costs a look at all nodes, each further one a look at those that changed.
+// RK1. It applies only if each node's score depends on that node alone. Otherwise the caller runs a full scheduling cycle.
+// RK2. It finds the same best nodes as scoring every node would.
+// Complexity: the second identical pod evaluates all nodes, and each further one only those that changed.
 import type { Random } from "@lenj/base";
-import { demandOf } from "./demand.js";
 import { type Filters, prepareFilters, rejectionBy } from "./filtering.js";
 import { type Plugin, SameScore } from "./framework.js";
 import type { NodeInfo, NodeSnapshot, PlacedPod } from "./node-snapshot.js";
+import { signatureOf } from "./pod-signature.js";
 
 interface Scorer {
   readonly plugin: Plugin;
@@ -25,32 +24,32 @@ export class Ranking {
   /** Of the pod before. */
   #lastKey = "";
   #rankedKey = "";
-  #landscape: unknown;
+  #nodeStats: unknown;
   /** How far the changes of the nodes were followed. */
   #seen = 0;
   readonly #scores = new Map<string, number>();
   readonly #byScore = new Map<number, Set<string>>();
 
-  /** The best node; undefined: this is no case for it, or no node takes the pod. */
+  /** The best node. Undefined if the ranking does not apply or no node is feasible. */
   choose(pod: PlacedPod, snapshot: NodeSnapshot, plugins: readonly Plugin[], random: Random): NodeInfo | undefined {
     const { changes } = snapshot;
-    const key = demandOf(pod);
+    const key = signatureOf(pod);
     const isRepeated = key === this.#lastKey;
     this.#lastKey = key;
-    // One pod alone is served sooner by a sample of the nodes.
+    // For a single pod, sampling the nodes is faster.
     if (!isRepeated || changes === undefined || (snapshot.nominated?.size ?? 0) > 0) return undefined;
     const known = prepare(key, pod, snapshot, plugins);
     if (known === undefined) return undefined;
-    const missed = key === this.#rankedKey && snapshot.landscape === this.#landscape ? changes.since(this.#seen) : undefined;
+    const missed = key === this.#rankedKey && snapshot.nodeStats === this.#nodeStats ? changes.since(this.#seen) : undefined;
     if (missed === undefined) this.#rankAll(known, snapshot);
     else for (const name of new Set(missed)) this.#rank(known, name, changes.node(name));
     this.#seen = changes.count;
     return this.#pick(random, (name) => changes.node(name));
   }
 
-  #rankAll(known: Known, { nodes, landscape }: NodeSnapshot): void {
+  #rankAll(known: Known, { nodes, nodeStats }: NodeSnapshot): void {
     this.#rankedKey = known.key;
-    this.#landscape = landscape;
+    this.#nodeStats = nodeStats;
     this.#scores.clear();
     this.#byScore.clear();
     for (const node of nodes) this.#rank(known, node.name, node);
@@ -81,18 +80,18 @@ export class Ranking {
     const equals = this.#byScore.get(best);
     if (equals === undefined) return undefined;
     // Any of the first few will do: going through all for one of them would cost more than it is worth.
-    let skip = random.below(Math.min(equals.size, equalsLookedAt));
+    let skip = random.below(Math.min(equals.size, tiesConsideredMax));
     for (const name of equals) if (skip-- === 0) return nodeOf(name);
     return undefined;
   }
 }
 
-const equalsLookedAt = 16;
+const tiesConsideredMax = 16;
 
 const scoreOf = (plugin: Plugin, pod: PlacedPod, node: NodeInfo, state: unknown): number =>
   plugin.weight * (state instanceof SameScore ? state.score : (plugin.score?.(pod, node, state) ?? 0));
 
-/** RK1: undefined where other nodes or pods have a say. */
+/** RK1: undefined if a result depends on other nodes or pods. */
 function prepare(key: string, pod: PlacedPod, snapshot: NodeSnapshot, plugins: readonly Plugin[]): Known | undefined {
   const filters = prepareFilters(pod, snapshot, plugins);
   if (filters.refusal !== undefined || filters.names !== undefined) return undefined;

@@ -1,7 +1,7 @@
 // What the configuration file says to plugins, in the form of kube-scheduler's.
 import type { corev1 } from "@lenj/proto/k8s";
+import { parseConfiguration } from "../config/profiles.js";
 import type { Plugin } from "../core/framework.js";
-import { parseConfiguration } from "../core/profiles.js";
 import { node, pod, reasonsOf, scoresOf, snapshotOf } from "../testing/cluster.js";
 import { configurablePlugins, defaultPlugins } from "./index.js";
 

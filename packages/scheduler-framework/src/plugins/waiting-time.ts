@@ -1,6 +1,6 @@
 // How long a pod waits for what has to be made for it, from the configuration file.
 import { parseDuration } from "@lenj/component-base";
-import { fieldsOf } from "../core/configuration-fields.js";
+import { fieldsOf } from "../config/configuration-fields.js";
 import type { Plugin } from "../core/framework.js";
 import { dynamicResources } from "./dynamic-resources/dynamic-resources.js";
 import { volumeBinding } from "./volumes/volume-binding.js";

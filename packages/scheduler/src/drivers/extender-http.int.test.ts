@@ -3,8 +3,8 @@ import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { parseDuration } from "@lenj/component-base";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
-import { parseExtenders } from "@lenj/scheduler-framework/core/extender-settings";
-import { node, pod } from "@lenj/scheduler-framework/testing/cluster";
+import { parseExtenders } from "@lenj/scheduler-framework/config";
+import { node, pod } from "@lenj/scheduler-framework/testing";
 import { Extender } from "../scheduling/extender.js";
 import { createExtenderTransport } from "./extender-http.js";
 

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { Agent as PlainAgent, request as requestPlain } from "node:http";
 import { Agent, request as requestSecure } from "node:https";
-import type { ExtenderSettings, PEM } from "@lenj/scheduler-framework/core/extender-settings";
+import type { ExtenderSettings, PEM } from "@lenj/scheduler-framework/config";
 import type { ExtenderTransport } from "../scheduling/extender.js";
 
 const answerBytesMax = 256 * 1024 * 1024;

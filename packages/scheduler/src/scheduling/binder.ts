@@ -6,15 +6,15 @@
 import { type Clock, delay, type Logger } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, objectName, resources } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import type { NewClaim, Preparation } from "@lenj/scheduler-framework/core/framework";
+import type { NewClaim, Preparation } from "@lenj/scheduler-framework";
+import type { ClusterCache } from "@lenj/scheduler-framework/cache";
+import { resourceClaims } from "@lenj/scheduler-framework/cache";
 import { writeClaim } from "./claim-writer.js";
-import type { ClusterCache } from "./cluster-cache.js";
-import { resourceClaims } from "./device-cache.js";
 
 const BINDINGS_MAX = 64;
 /** How long a pod waits for its volumes and devices where nobody says otherwise, and how often it looks for them. */
 const PREPARE_MAX_MS = 600_000;
-const PREPARE_LOOK_MS = 100;
+const PREBIND_POLL_MS = 100;
 
 export interface BinderPorts {
   readonly client: ApiClient;
@@ -97,7 +97,7 @@ export class Binder {
     const deadlineMs = clock.monotonicMs() + waitMaxMs;
     while (!isReady(cache.volumes)) {
       if (clock.monotonicMs() > deadlineMs) throw new Error("binding volumes: timed out waiting for the condition");
-      await delay(clock, PREPARE_LOOK_MS, stop);
+      await delay(clock, PREBIND_POLL_MS, stop);
     }
   }
 }

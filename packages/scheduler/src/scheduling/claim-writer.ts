@@ -3,8 +3,8 @@ import { formatTime } from "@lenj/apimachinery";
 import type { Clock } from "@lenj/base";
 import { type ApiClient, isConflict } from "@lenj/client";
 import type { resourcev1 } from "@lenj/proto/k8s";
-import type { ClaimWrite } from "@lenj/scheduler-framework/core/framework";
-import { resourceClaims } from "./device-cache.js";
+import type { ClaimWrite } from "@lenj/scheduler-framework";
+import { resourceClaims } from "@lenj/scheduler-framework/cache";
 
 const TRIES_MAX = 5;
 

@@ -3,10 +3,8 @@
 // EX1. Its answers may only narrow what the filters left; a node or a victim that they did not offer is an error.
 // Source: pkg/scheduler/extender.go, k8s.io/kube-scheduler extender/v1. Its messages have no field tags in Go, so case does not matter.
 import type { corev1 } from "@lenj/proto/k8s";
-import type { ExtenderSettings } from "@lenj/scheduler-framework/core/extender-settings";
-import type { Rejection } from "@lenj/scheduler-framework/core/framework";
-import type { NodeInfo, NodeSnapshot } from "@lenj/scheduler-framework/core/node-snapshot";
-import type { PreemptionPlan } from "@lenj/scheduler-framework/core/preemption";
+import type { NodeInfo, NodeSnapshot, PreemptionPlan, Rejection } from "@lenj/scheduler-framework";
+import type { ExtenderSettings } from "@lenj/scheduler-framework/config";
 
 /** Extenders score from 0 to 10, plugins from 0 to 100. */
 const SCORE_SCALE = 10;

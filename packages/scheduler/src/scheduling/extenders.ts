@@ -3,9 +3,7 @@
 // One that fails is left out where it is ignorable; otherwise the pod is tried again later. Scores are never worth a failure.
 import type { Logger } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Filtered } from "@lenj/scheduler-framework/core/filtering";
-import type { NodeInfo, NodeSnapshot } from "@lenj/scheduler-framework/core/node-snapshot";
-import type { PreemptionPlan } from "@lenj/scheduler-framework/core/preemption";
+import type { Filtered, NodeInfo, NodeSnapshot, PreemptionPlan } from "@lenj/scheduler-framework";
 import type { Extender } from "./extender.js";
 
 export class Extenders {

@@ -4,9 +4,8 @@
 import { type Clock, type Logger, TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isConflict, isNotFound, objectName, referenceTo, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Rejection } from "@lenj/scheduler-framework/core/framework";
-import type { PreemptionPlan } from "@lenj/scheduler-framework/core/preemption";
-import type { ClusterCache } from "./cluster-cache.js";
+import type { PreemptionPlan, Rejection } from "@lenj/scheduler-framework";
+import type { ClusterCache } from "@lenj/scheduler-framework/cache";
 
 export interface PreemptorPorts {
   readonly client: ApiClient;

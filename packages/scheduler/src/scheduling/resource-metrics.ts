@@ -1,6 +1,6 @@
 // What every pod asks for and may take, for Prometheus. Source: pkg/scheduler/metrics/resources.
 import type { corev1 } from "@lenj/proto/k8s";
-import { podLimits, podRequests, type ResourceAmounts } from "@lenj/scheduler-framework/core/pod-resources";
+import { podLimits, podRequests, type ResourceAmounts } from "@lenj/scheduler-framework";
 import { Gauge, Registry } from "prom-client";
 
 /** `pods` is asked at each look; those that have ended take nothing. */

@@ -6,20 +6,30 @@
 import { type Clock, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, type InformerFactory, objectName, referenceTo } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { chooseNode } from "@lenj/scheduler-framework/core/cycle";
-import { filterNodes } from "@lenj/scheduler-framework/core/filtering";
-import { formatFitMessage, formatPreemptionMessage } from "@lenj/scheduler-framework/core/fit-message";
-import type { ClusterEvent, EventSubject, Plugin, Preparation, Rejection } from "@lenj/scheduler-framework/core/framework";
-import { type NodeInfo, type NodeSnapshot, type PlacedPod, placePod } from "@lenj/scheduler-framework/core/node-snapshot";
-import { choosePreemption, findPreemptions, preemptionObstacle } from "@lenj/scheduler-framework/core/preemption";
-import type { Profile } from "@lenj/scheduler-framework/core/profiles";
-import { Ranking } from "@lenj/scheduler-framework/core/ranking";
-import { type QueuedPod, SchedulingQueue, type SchedulingQueueOptions } from "@lenj/scheduler-framework/core/scheduling-queue";
-import { VerdictMemory } from "@lenj/scheduler-framework/core/verdict-memory";
+import type { ClusterEvent, EventSubject, Plugin, Preparation, Rejection } from "@lenj/scheduler-framework";
+import {
+  chooseNode,
+  choosePreemption,
+  FilterCache,
+  filterNodes,
+  findPreemptions,
+  formatFitMessage,
+  formatPreemptionMessage,
+  type NodeInfo,
+  type NodeSnapshot,
+  type PlacedPod,
+  placePod,
+  preemptionObstacle,
+  type QueuedPod,
+  Ranking,
+  SchedulingQueue,
+  type SchedulingQueueOptions,
+} from "@lenj/scheduler-framework";
+import { ClusterCache } from "@lenj/scheduler-framework/cache";
+import type { Profile } from "@lenj/scheduler-framework/config";
 import type { Registry } from "prom-client";
 import { Binder } from "./binder.js";
 import { writeClaim } from "./claim-writer.js";
-import { ClusterCache } from "./cluster-cache.js";
 import type { Extender } from "./extender.js";
 import { Extenders } from "./extenders.js";
 import { SchedulerMetrics } from "./metrics.js";
@@ -56,7 +66,7 @@ export class SchedulingLoop {
   readonly #reporter: StatusReporter;
   readonly #extenders: Extenders;
   readonly #ranking = new Ranking();
-  readonly #memory = new VerdictMemory();
+  readonly #filterCache = new FilterCache();
   readonly #bindings = new TaskGroup();
   readonly #metrics: SchedulerMetrics;
   #wake: (() => void) | undefined;
@@ -141,7 +151,7 @@ export class SchedulingLoop {
     }
     let filtered = filterNodes(placed, snapshot, plugins, this.#startOffset, {
       percentage: percentageOfNodesToScore,
-      memory: this.#memory,
+      cache: this.#filterCache,
     });
     let extra: ReadonlyMap<string, number> | undefined;
     if (filtered.feasible.length > 0 && this.#extenders.about(pod).length > 0) {
@@ -218,7 +228,7 @@ export class SchedulingLoop {
     const obstacle = isPreempting
       ? preemptionObstacle(pod, this.#preemptor.isUnderWay(pod, rejections))
       : "not eligible: the profile has no preemption.";
-    const search = { startOffset: this.#startOffset, memory: this.#memory, candidates };
+    const search = { startOffset: this.#startOffset, cache: this.#filterCache, candidates };
     const plans =
       obstacle === undefined ? findPreemptions(placePod(pod), snapshot, rejections, plugins, this.#cache.budgets(), search) : [];
     const plan = choosePreemption(plans.length === 0 ? plans : await this.#extenders.preempt(pod, plans, snapshot));

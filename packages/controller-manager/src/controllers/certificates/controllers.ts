@@ -1,22 +1,15 @@
 // The three controllers of CertificateSigningRequests: one approves, one signs, one clears away.
+
 import { X509Certificate } from "node:crypto";
 import { type KubeObject, resources } from "@lenj/client";
 import type { SigningRequest, SigningTerms } from "@lenj/component-base/pki";
 import { defineController, itself, TerminalError, watch } from "@lenj/controller-runtime";
 import type { authorizationv1, certificatesv1 } from "@lenj/proto/k8s";
-import type { Controller, ControllerContext } from "../../controller-context.js";
+import type { Controller, ControllerContext, Notary } from "../../controller-context.js";
 import { readSigningAuthority } from "../../drivers/signing-authority.js";
 import { approvalsFor, awaitsSignature, isPending, planApproval, planCleaning, planSignature, signingTerms } from "./plan.js";
 
 type CSR = certificatesv1.CertificateSigningRequest;
-
-/** The cryptography behind requests. */
-export interface Notary {
-  /** Throws Error when `pem` is no certificate request. */
-  read(pem: string): Promise<SigningRequest>;
-  /** The certificate in PEM. */
-  sign(pem: string, terms: SigningTerms): Promise<string>;
-}
 
 const common = {
   component: "certificate-controller",

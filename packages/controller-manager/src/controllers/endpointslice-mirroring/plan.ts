@@ -9,7 +9,8 @@ import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { canonicalJSON, isSameJSON } from "../../core/canonical-json.js";
 import { controllerOf, controllerReference } from "../../core/owner.js";
-import { type AddressType, MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from "../endpointslice/plan.js";
+import type { AddressType } from "../endpointslice/endpoint.js";
+import { MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from "../endpointslice/plan.js";
 
 export const MIRROR = "endpointslicemirroring-controller.k8s.io";
 const ENDPOINTS = { apiVersion: "v1", kind: "Endpoints" } as const;

@@ -2,7 +2,6 @@
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import { isPodFinished, isPodReady } from "../../core/pod-state.js";
-import type { AddressType } from "./plan.js";
 
 const ZONE_LABEL = "topology.kubernetes.io/zone";
 
@@ -106,3 +105,5 @@ export function hasEndpointChanged(before: corev1.Pod | undefined, after: corev1
   });
   return !isSameJSON(relevant(before), relevant(after));
 }
+
+export type AddressType = "IPv4" | "IPv6";

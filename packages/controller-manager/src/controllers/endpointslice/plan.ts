@@ -5,11 +5,12 @@
 //      only then a new one is made. A slice that ends up empty is deleted unless it is the only one of its type.
 // ES3. All endpoints of one slice share one list of ports; pods whose named ports resolve differently get slices of their own.
 // Source: pkg/controller/endpointslice, staging/endpointslice/reconciler.go.
+
 import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { canonicalJSON, isSameJSON } from "../../core/canonical-json.js";
-import { endpointFor, portsFor } from "./endpoint.js";
+import { type AddressType, endpointFor, portsFor } from "./endpoint.js";
 import { planHints, wantsTopologyHints } from "./topology-hints.js";
 
 export const MANAGED_BY = "endpointslice-controller.k8s.io";
@@ -17,8 +18,6 @@ export const MANAGED_BY_LABEL = "endpointslice.kubernetes.io/managed-by";
 export const SERVICE_NAME_LABEL = "kubernetes.io/service-name";
 const HEADLESS_LABEL = "service.kubernetes.io/headless";
 const TRIGGER_TIME = "endpoints.kubernetes.io/last-change-trigger-time";
-
-export type AddressType = "IPv4" | "IPv6";
 
 export interface ObservedService {
   readonly service: corev1.Service;

@@ -7,8 +7,8 @@ import type { Controller, ControllerContext } from "../../controller-context.js"
 import type { CatalogEntry } from "../../core/resource-catalog.js";
 import { AutoscalerMemory } from "./memory.js";
 import { readMetric } from "./metrics-reader.js";
+import { findRivals } from "./overlaps.js";
 import { planAutoscaler, type ScaleTarget } from "./plan.js";
-import { findRivals } from "./rivals.js";
 
 const CATALOG_AGE_MAX_MS = 30_000;
 

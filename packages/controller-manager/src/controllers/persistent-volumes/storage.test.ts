@@ -2,7 +2,7 @@ import { resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createEphemeralVolumeController } from "../ephemeral-volumes/controller.js";
-import { createVolumeFolderProvisioner } from "../volume-folders/controller.js";
+import { createVolumeFolderProvisioner } from "../local-provisioner/controller.js";
 import { createClaimProtectionController, createVolumeProtectionController } from "../volume-protection/controller.js";
 import { createPersistentVolumeBinder } from "./controller.js";
 

@@ -27,7 +27,9 @@ export function createServiceCIDRController(context: ControllerContext): Control
     workers: 5,
     watches: [
       watch(ranges, itself),
-      watch(ranges, ({ spec }) => leaving(spec?.cidrs ?? []), { predicate: (before, after) => before === undefined || after === undefined }),
+      watch(ranges, ({ spec }) => leaving(spec?.cidrs ?? []), {
+        predicate: (before, after) => before === undefined || after === undefined,
+      }),
       watch(addresses, (address) => leaving([objectName(address)]), {
         predicate: (before, after) => (before === undefined || after === undefined) && (isOurs(before) || isOurs(after)),
       }),

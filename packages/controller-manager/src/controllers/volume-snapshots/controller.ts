@@ -9,7 +9,7 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { apiextensionsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { makeLoop } from "../../make-loop.js";
-import { FOLDER_PROVISIONER } from "../volume-folders/plan.js";
+import { FOLDER_PROVISIONER } from "../local-provisioner/plan.js";
 import { isToEnd, planContent } from "./content-plan.js";
 import {
   contentNameOf,

@@ -8,8 +8,8 @@ import type { Action, Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
 import { formatTime } from "../../core/time.js";
+import { FOLDER_PROVISIONER } from "../local-provisioner/plan.js";
 import { provisionedBy } from "../persistent-volumes/volume-plan.js";
-import { FOLDER_PROVISIONER } from "../volume-folders/plan.js";
 import {
   boundProtection,
   contentNameOf,

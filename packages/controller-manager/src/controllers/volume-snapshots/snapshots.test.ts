@@ -4,8 +4,8 @@ import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import { type KubeObject, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
+import { createVolumeFolderProvisioner } from "../local-provisioner/controller.js";
 import { createPersistentVolumeBinder } from "../persistent-volumes/controller.js";
-import { createVolumeFolderProvisioner } from "../volume-folders/controller.js";
 import { createVolumeSnapshotController } from "./controller.js";
 import { snapshotResources, type VolumeSnapshot, type VolumeSnapshotContent } from "./kinds.js";
 

@@ -1,7 +1,8 @@
 // From an HTTPRoute or GRPCRoute to routes on the listeners that accept it, and to its status. Pure.
 import { compileLabelSelector } from "@lenj/apimachinery";
+import { isHostMatch } from "../matching.js";
 import { ageOf, keyOf, type Problem } from "../objects.js";
-import { isHostMatch, type Route } from "../route-table.js";
+import type { Route } from "../route-table.js";
 import { type ConditionScope, conditionsOf, findingOf } from "./conditions.js";
 import type { PlannedListener } from "./listeners.js";
 import { planRule, type RuleOwner, type RuleView } from "./rules.js";

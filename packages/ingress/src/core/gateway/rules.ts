@@ -1,11 +1,13 @@
 // One rule of an HTTPRoute or GRPCRoute: what it matches, what it does, and what is wrong with it. Pure.
 import { parseDurationNs, patternError } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Action, Backend, HeaderChanges } from "../actions.js";
+import type { Action } from "../actions.js";
+import type { Backend, HeaderChanges } from "../backend.js";
 import type { Cors } from "../cors.js";
 import { protocolOf, servicePortOf } from "../endpoints.js";
+import { type PathMatch, quotePattern } from "../matching.js";
 import type { Problem } from "../objects.js";
-import { type PathMatch, quotePattern, type Route, type ValueMatch } from "../route-table.js";
+import type { Route, ValueMatch } from "../route-table.js";
 import { isGranted } from "./references.js";
 import type { BackendRef, MethodMatch, NamedMatch, ReferenceGrant, RouteFilter, RouteKind, RouteMatch, RouteRule } from "./types.js";
 

@@ -1,7 +1,8 @@
 // The part of the Gateway API that is served: as its objects are in JSON, defaults filled in by their definitions.
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import type { metav1 } from "@lenj/proto/k8s";
-import type { HeaderFilter, Redirect } from "../actions.js";
+import type { Redirect } from "../actions.js";
+import type { HeaderFilter } from "../backend.js";
 
 export const group = "gateway.networking.k8s.io";
 /** The controller that our GatewayClasses name. */

@@ -1,7 +1,8 @@
 // The annotations of an Ingress, with the meaning that ingress-nginx documents for them. Pure.
 import { patternError } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
-import type { Action, BackendProtocol, Redirect, Timeouts } from "../actions.js";
+import type { Action, Redirect, Timeouts } from "../actions.js";
+import type { BackendProtocol } from "../backend.js";
 import type { Affinity, CanaryRule } from "../balancing.js";
 import type { Cors } from "../cors.js";
 import type { Problem } from "../objects.js";

@@ -1,7 +1,7 @@
 // How the path of an Ingress rule is matched. Pure. Source: Ingress API, path types; ingress-nginx, Ingress path matching.
 import { patternError } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
-import { type PathMatch, quotePattern } from "../route-table.js";
+import { type PathMatch, quotePattern } from "../matching.js";
 import type { Flavor } from "./classes.js";
 
 export interface PathReading {

@@ -1,10 +1,12 @@
 // From Ingresses to routes, certificates, statuses and warnings. Pure.
 import { resources } from "@lenj/client";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
-import type { Action, Backend } from "../actions.js";
+import type { Action } from "../actions.js";
+import type { Backend } from "../backend.js";
 import { protocolOf, servicePortOf } from "../endpoints.js";
+import { isHostMatch, type PathMatch } from "../matching.js";
 import { ageOf, oldestFirst, type Problem, type StatusWrite, type Warning } from "../objects.js";
-import { isHostMatch, type PathMatch, type Route } from "../route-table.js";
+import type { Route } from "../route-table.js";
 import { type CertificateUse, httpsPort, type SecretRef } from "../site.js";
 import type { SecretReader } from "./access-annotations.js";
 import { type IngressSettings, readSettings } from "./annotations.js";

@@ -2,7 +2,6 @@
 // Source: policy.networking.k8s.io/v1alpha2 (github.com/kubernetes-sigs/network-policy-api).
 import { compileLabelSelector, type LabelSelector } from "@lenj/apimachinery";
 import type { corev1, metav1, networkingv1 } from "@lenj/proto/k8s";
-import type { Direction } from "./policy-plan.js";
 
 interface NamespacedPods {
   readonly namespaceSelector?: LabelSelector;
@@ -117,3 +116,5 @@ function portsOf({ tcp, udp, sctp, destinationNamedPort }: Protocol): networking
     return [(range === undefined ? { protocol } : { protocol, port: range.start, endPort: range.end }) as networkingv1.NetworkPolicyPort];
   });
 }
+
+export type Direction = "ingress" | "egress";

@@ -6,15 +6,15 @@
 // A pod may run before its status names its address. So addresses of the node's range that belong to no known pod are held back, in each
 // direction that any policy speaks of.
 // Source: kubernetes NetworkPolicy API (networking/v1); KEP-2079 (port ranges).
+
 import { compileLabelSelector } from "@lenj/apimachinery";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily, nameOfAddress, wordsOf } from "../ip-family.js";
 import type { TableContent } from "../nft-table.js";
-import { type ClusterNetworkPolicy, policiesOf, type Tier, type TierRule, tierRules } from "./cluster-policy.js";
+import { type ClusterNetworkPolicy, type Direction, policiesOf, type Tier, type TierRule, tierRules } from "./cluster-policy.js";
 import { addressOf, hasOwnAddress, portNamed } from "./policy-pods.js";
 import type { SystemPeer } from "./system-peers.js";
 
-export type Direction = "ingress" | "egress";
 export const directions: readonly Direction[] = ["ingress", "egress"];
 
 export interface PolicyInput {

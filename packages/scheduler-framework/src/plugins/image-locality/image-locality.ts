@@ -1,5 +1,5 @@
 import { type Plugin, scoreMax } from "../../core/framework.js";
-import { landscapeOf } from "../../core/node-snapshot.js";
+import { nodeStatsOf } from "../../core/node-snapshot.js";
 
 const mebibyte = 1024 * 1024;
 /** Below the first an image is not worth a preference; above the second (a container) more does not count. */
@@ -20,10 +20,10 @@ export const imageLocality: Plugin<readonly WantedImage[]> = {
   wakesOn: [],
   preScore: ({ pod }, _nodes, snapshot) => {
     const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
-    const landscape = landscapeOf(snapshot);
+    const nodeStats = nodeStatsOf(snapshot);
     const wanted = containers.map(({ image = "" }) => {
       const name = withTag(image);
-      return { name, share: landscape.shareWithImage(name) };
+      return { name, share: nodeStats.shareWithImage(name) };
     });
     return wanted.some(({ share }) => share > 0) ? wanted : "skip";
   },

@@ -1,11 +1,11 @@
 // Pods that want to be near, or far from, other pods.
 // Upstream: plugins/interpodaffinity. Terms of pods already placed count too: their required anti-affinity, and all their
 // preferences.
-import { fieldsOf } from "../../core/configuration-fields.js";
+import { fieldsOf } from "../../config/configuration-fields.js";
 import { type Plugin, scoreMax } from "../../core/framework.js";
 import { familiesIn, type NodeInfo, type NodeSnapshot, type PlacedPod } from "../../core/node-snapshot.js";
 import { sumCounts, Tally } from "../../core/pod-families.js";
-import { type Term, wishesOf, wishesOfFamily } from "./terms.js";
+import { type Term, termsOf, termsOfFamily } from "./terms.js";
 
 interface FilterState {
   readonly near: readonly Term[];
@@ -27,7 +27,7 @@ export const interPodAffinity: Plugin<FilterState | ScoreState> = {
   weight: 2,
   wakesOn: ["NodeAdd", "NodeLabel", "PodDelete", "PodLabel", "PodUpdate"],
   preFilter: (pod, snapshot) => {
-    const { near, far } = wishesOf(pod.pod);
+    const { near, far } = termsOf(pod.pod);
     const repelled = repelledTallies(pod, snapshot);
     if (near.length === 0 && far.length === 0 && repelled.length === 0) return "skip";
     const isOwnCompany = near.every((term) => term.matches(pod.pod, snapshot));
@@ -42,7 +42,7 @@ export const interPodAffinity: Plugin<FilterState | ScoreState> = {
       return value === undefined ? tally : tally.with(value, sign);
     };
     const isCompany = near.length > 0 && near.every((term) => term.matches(other.pod, snapshot));
-    const against = wishesOf(other.pod).far.filter((term) => term.matches(pod, snapshot));
+    const against = termsOf(other.pod).far.filter((term) => term.matches(pod, snapshot));
     return {
       near,
       far,
@@ -86,7 +86,7 @@ export function parseInterPodAffinity(args: unknown, path: string): Plugin {
   const configured: Plugin<FilterState | ScoreState> = {
     ...interPodAffinity,
     preScore: (pod, _nodes, snapshot) =>
-      isDeaf === true && wishesOf(pod.pod).preferred.length === 0 ? "skip" : weighNeighbours(pod, snapshot, weight),
+      isDeaf === true && termsOf(pod.pod).preferred.length === 0 ? "skip" : weighNeighbours(pod, snapshot, weight),
   };
   return configured as Plugin;
 }
@@ -125,8 +125,8 @@ function placesOf(terms: readonly Term[], snapshot: NodeSnapshot, isMeant: (othe
 
 function repelledTallies({ pod }: PlacedPod, snapshot: NodeSnapshot): Tally[] {
   const tallies: Tally[] = [];
-  for (const family of familiesIn(snapshot).opinionated)
-    for (const term of wishesOfFamily(family).far)
+  for (const family of familiesIn(snapshot).withAffinity)
+    for (const term of termsOfFamily(family).far)
       if (term.matches(pod, snapshot)) tallies.push(new Tally(term.topologyKey, family.domains(term.topologyKey)));
   return tallies;
 }
@@ -142,13 +142,13 @@ function weighNeighbours({ pod }: PlacedPod, snapshot: NodeSnapshot, hardWeight:
     }
     for (const [value, count] of counts) own.set(value, (own.get(value) ?? 0) + weight * count);
   };
-  const { preferred } = wishesOf(pod);
+  const { preferred } = termsOf(pod);
   const families = familiesIn(snapshot);
   // A pod without preferences of its own is only the object of others'.
   for (const family of preferred.length === 0 ? [] : families.all())
     for (const term of preferred) if (term.matches(family.example, snapshot)) add(term, family.domains(term.topologyKey));
-  for (const family of families.opinionated) {
-    const { near, preferred: theirs } = wishesOfFamily(family);
+  for (const family of families.withAffinity) {
+    const { near, preferred: theirs } = termsOfFamily(family);
     for (const term of hardWeight === 0 ? [] : near)
       if (term.matches(pod, snapshot)) add({ topologyKey: term.topologyKey, weight: hardWeight }, family.domains(term.topologyKey));
     for (const term of theirs) if (term.matches(pod, snapshot)) add(term, family.domains(term.topologyKey));

@@ -13,25 +13,25 @@ export interface Term {
   matches(pod: corev1.Pod, namespaces: NamespaceLabels): boolean;
 }
 
-export interface Wishes {
+export interface AffinityTerms {
   readonly near: readonly Term[];
   readonly far: readonly Term[];
   /** Preferences of both kinds; those against a neighbour weigh less than nothing. */
   readonly preferred: readonly Term[];
 }
 
-const wishesByFamily = new WeakMap<PodFamily, Wishes>();
+const termsByFamily = new WeakMap<PodFamily, AffinityTerms>();
 
-export function wishesOfFamily(family: PodFamily): Wishes {
-  let wishes = wishesByFamily.get(family);
-  if (wishes === undefined) {
-    wishes = wishesOf(family.example);
-    wishesByFamily.set(family, wishes);
+export function termsOfFamily(family: PodFamily): AffinityTerms {
+  let terms = termsByFamily.get(family);
+  if (terms === undefined) {
+    terms = termsOf(family.example);
+    termsByFamily.set(family, terms);
   }
-  return wishes;
+  return terms;
 }
 
-export function wishesOf(pod: corev1.Pod): Wishes {
+export function termsOf(pod: corev1.Pod): AffinityTerms {
   const { podAffinity, podAntiAffinity } = pod.spec?.affinity ?? {};
   const weighed = (rules: Rules, sign: 1 | -1): Term[] =>
     (rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).flatMap(({ podAffinityTerm, weight = 0 }) =>

@@ -1,6 +1,6 @@
 import { matchesNodeSelectorTerm, matchesRequiredAffinity } from "@lenj/api/node-selection";
 import type { corev1 } from "@lenj/proto/k8s";
-import { fieldsOf } from "../../core/configuration-fields.js";
+import { fieldsOf } from "../../config/configuration-fields.js";
 import type { Plugin } from "../../core/framework.js";
 
 /** nodeSelector and node affinity, required and preferred. */

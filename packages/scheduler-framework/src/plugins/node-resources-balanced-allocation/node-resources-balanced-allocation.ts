@@ -1,6 +1,6 @@
 // Prefers nodes whose resources the pod brings closer to being used to the same degree.
 // Source: pkg/scheduler/framework/plugins/noderesources balanced_allocation.go.
-import { fieldsOf } from "../../core/configuration-fields.js";
+import { fieldsOf } from "../../config/configuration-fields.js";
 import { type Plugin, scoreMax } from "../../core/framework.js";
 import type { NodeInfo, PlacedPod } from "../../core/node-snapshot.js";
 import { amountOf } from "../../core/pod-resources.js";

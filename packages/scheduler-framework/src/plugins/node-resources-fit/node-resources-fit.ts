@@ -1,4 +1,4 @@
-import { fieldsOf } from "../../core/configuration-fields.js";
+import { fieldsOf } from "../../config/configuration-fields.js";
 import type { Plugin } from "../../core/framework.js";
 import { parseResources, podRequests } from "../../core/pod-resources.js";
 import { backedResources } from "../dynamic-resources/extended-resources.js";

@@ -1,6 +1,6 @@
 // How full nodes are liked: the emptier the better, the fuller the better, or by a curve of one's own.
 // Source: pkg/scheduler/framework/plugins/noderesources.
-import { fieldsOf } from "../../core/configuration-fields.js";
+import { fieldsOf } from "../../config/configuration-fields.js";
 import { scoreMax } from "../../core/framework.js";
 import type { NodeInfo, PlacedPod } from "../../core/node-snapshot.js";
 

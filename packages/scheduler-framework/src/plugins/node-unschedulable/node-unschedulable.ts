@@ -1,7 +1,7 @@
 import { tolerates } from "@lenj/api/node-selection";
 import type { Plugin } from "../../core/framework.js";
-import { cordoned } from "../../core/landscape.js";
-import { landscapeOf } from "../../core/node-snapshot.js";
+import { nodeStatsOf } from "../../core/node-snapshot.js";
+import { cordoned } from "../../core/node-stats.js";
 
 const taint = { key: "node.kubernetes.io/unschedulable", effect: "NoSchedule" } as const;
 
@@ -12,7 +12,7 @@ export const nodeUnschedulable: Plugin = {
   isLocal: true,
   wakesOn: ["NodeAdd", "NodeTaint"],
   isHelpedBy: (_pod, _event, { node }) => node?.spec?.unschedulable !== true,
-  preFilter: (_pod, snapshot) => (landscapeOf(snapshot).hasTaint(cordoned) ? undefined : "skip"),
+  preFilter: (_pod, snapshot) => (nodeStatsOf(snapshot).hasTaint(cordoned) ? undefined : "skip"),
   filter: ({ pod }, { node }) => {
     if (node.spec?.unschedulable !== true || (pod.spec?.tolerations ?? []).some((toleration) => tolerates(toleration, taint)))
       return undefined;

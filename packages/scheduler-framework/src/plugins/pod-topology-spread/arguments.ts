@@ -1,6 +1,6 @@
 // PodTopologySpreadArgs of the configuration file. Source: pkg/scheduler/apis/config/validation.
 import type { corev1 } from "@lenj/proto/k8s";
-import { fieldsOf } from "../../core/configuration-fields.js";
+import { fieldsOf } from "../../config/configuration-fields.js";
 import type { Plugin } from "../../core/framework.js";
 import { systemDefaults } from "./constraints.js";
 import { createPodTopologySpread } from "./pod-topology-spread.js";

@@ -2,7 +2,7 @@
 import { findUntolerated, matchesRequiredAffinity } from "@lenj/api/node-selection";
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { familiesIn, landscapeOf, type NodeInfo, type NodeSnapshot, type PlacedPod } from "../../core/node-snapshot.js";
+import { familiesIn, type NodeInfo, type NodeSnapshot, nodeStatsOf, type PlacedPod } from "../../core/node-snapshot.js";
 import { type PodFamily, sumCounts } from "../../core/pod-families.js";
 
 export interface Constraint {
@@ -47,9 +47,9 @@ export function compileConstraints(pod: corev1.Pod, constraints: readonly corev1
 export function countDomains(pod: corev1.Pod, constraint: Constraint, keys: readonly string[], snapshot: NodeSnapshot): DomainCounts {
   const { topologyKey } = constraint;
   const families = [...familiesIn(snapshot).all()].filter(({ example }) => isSelected(pod, constraint, example));
-  const landscape = landscapeOf(snapshot);
-  if (!constraint.honoursTaints && !(constraint.honoursAffinity && isChoosy(pod)) && landscape.haveAll(keys))
-    return { counts: sumCounts(families.map((family) => family.domains(topologyKey))), domains: landscape.domains(topologyKey).size };
+  const nodeStats = nodeStatsOf(snapshot);
+  if (!constraint.honoursTaints && !(constraint.honoursAffinity && isChoosy(pod)) && nodeStats.haveAll(keys))
+    return { counts: sumCounts(families.map((family) => family.domains(topologyKey))), domains: nodeStats.domains(topologyKey).size };
   const domainOf = new Map<string, string>();
   for (const node of snapshot.nodes) {
     const value = node.labels[topologyKey];

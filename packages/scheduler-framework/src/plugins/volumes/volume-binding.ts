@@ -22,11 +22,11 @@ export const volumeBinding: Plugin<State> = {
     return claimed.problem === undefined ? { ...claimed, view } : new PodRefusal(claimed.problem);
   },
   filter: (_, node, state) => {
-    const hasRoom = state.waiting.every((waiting) => hasEnoughRoom(waiting, node, state.view));
+    const hasCapacity = state.waiting.every((waiting) => hasStorageCapacity(waiting, node, state.view));
     const reasons = [
       ...(state.bound.every((volume) => isReachableFrom(volume, node)) ? [] : ["node(s) didn't match PersistentVolume's node affinity"]),
       ...(chooseVolumes(node, state) === undefined ? ["node(s) didn't find available persistent volumes to bind"] : []),
-      ...(hasRoom ? [] : ["node(s) did not have enough free storage"]),
+      ...(hasCapacity ? [] : ["node(s) did not have enough free storage"]),
     ];
     return reasons.length === 0 ? undefined : { isResolvable: false, reasons };
   },
@@ -61,7 +61,7 @@ function canProvision({ provisioner, allowedTopologies = [] }: storagev1.Storage
 }
 
 /** Where the driver tells of its room. A claim that finds a volume which is there needs none. */
-function hasEnoughRoom({ claim, storageClass }: WaitingClaim, node: NodeInfo, view: VolumeView): boolean {
+function hasStorageCapacity({ claim, storageClass }: WaitingClaim, node: NodeInfo, view: VolumeView): boolean {
   if (view.csiDriver?.(storageClass.provisioner ?? "")?.spec?.storageCapacity !== true) return true;
   if (findVolume(claim, view.volumes(), (candidate) => isReachableFrom(candidate, node)) !== undefined) return true;
   const size = Quantity.parse(claim.spec?.resources?.requests?.["storage"] ?? "0");

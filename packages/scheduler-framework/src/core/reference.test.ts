@@ -1,7 +1,7 @@
 // Random clusters on which the scheduler and the plain rules have to agree: which nodes refuse a pod and why, what each plugin
 // scores, and so where the pod goes. LENJ_CLUSTERS asks for more of them, LENJ_SEED for others.
 import { defaultPlugins } from "../plugins/index.js";
-import { comparePlacements } from "../testing/twin/compare.js";
+import { comparePlacements } from "../testing/reference/compare.js";
 
 const count = Number(process.env["LENJ_CLUSTERS"] ?? 100);
 const first = Number(process.env["LENJ_SEED"] ?? 1);

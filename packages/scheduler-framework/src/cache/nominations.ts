@@ -1,5 +1,5 @@
 // Room that is kept on nodes for pods that have no node yet.
-import type { PlacedPod } from "@lenj/scheduler-framework/core/node-snapshot";
+import type { PlacedPod } from "../core/node-snapshot.js";
 
 interface Nomination {
   readonly node: string;

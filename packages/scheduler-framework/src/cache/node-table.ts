@@ -4,9 +4,9 @@
 // NT2. What was handed out by `nodes` does not change any more.
 // Complexity: a pod placed or taken away costs what one node's list of pods costs; a snapshot after it, a copy of the list of nodes.
 import type { corev1 } from "@lenj/proto/k8s";
-import { Landscape } from "./landscape.js";
-import { createNodeInfo, type NodeChanges, type NodeInfo, type PlacedPod, placePod, withoutPod, withPod } from "./node-snapshot.js";
-import { familyOf, PodFamilies } from "./pod-families.js";
+import { createNodeInfo, type NodeChanges, type NodeInfo, type PlacedPod, placePod, withoutPod, withPod } from "../core/node-snapshot.js";
+import { NodeStats } from "../core/node-stats.js";
+import { familyOf, PodFamilies } from "../core/pod-families.js";
 
 interface Place {
   readonly node: string;
@@ -29,7 +29,7 @@ export class NodeTable implements NodeChanges {
   #log: string[] = [];
   #forgotten = 0;
   #isComplete = true;
-  #landscape: Landscape | undefined = new Landscape([]);
+  #nodeStats: NodeStats | undefined = new NodeStats([]);
 
   /** All nodes, by name. */
   get nodes(): readonly NodeInfo[] {
@@ -54,9 +54,9 @@ export class NodeTable implements NodeChanges {
     return count < this.#forgotten ? undefined : this.#log.slice(count - this.#forgotten);
   }
 
-  get landscape(): Landscape {
-    this.#landscape ??= new Landscape(this.nodes.map(({ node }) => node));
-    return this.#landscape;
+  get nodeStats(): NodeStats {
+    this.#nodeStats ??= new NodeStats(this.nodes.map(({ node }) => node));
+    return this.#nodeStats;
   }
 
   node(name: string): NodeInfo | undefined {
@@ -70,7 +70,7 @@ export class NodeTable implements NodeChanges {
     this.#strays.delete(name);
     this.#set(info);
     if (known === undefined) this.#isComplete = false;
-    this.#landscape = undefined;
+    this.#nodeStats = undefined;
     this.families.forgetDomains();
   }
 
@@ -80,7 +80,7 @@ export class NodeTable implements NodeChanges {
     this.#infos.delete(name);
     if (known.pods.length > 0) this.#strays.set(name, new Set(known.pods));
     this.#isComplete = false;
-    this.#landscape = undefined;
+    this.#nodeStats = undefined;
     this.families.forgetDomains();
   }
 
@@ -92,7 +92,7 @@ export class NodeTable implements NodeChanges {
   place(key: string, node: string, pod: corev1.Pod, ready?: PlacedPod): void {
     const known = this.#places.get(key);
     if (known !== undefined && known.node === node && asksForTheSame(known.placed.pod, pod)) {
-      if (looksTheSame(known.placed.pod, pod)) known.placed.pod = pod;
+      if (isEquivalent(known.placed.pod, pod)) known.placed.pod = pod;
       else this.#relabel(key, known, pod);
       return;
     }
@@ -155,7 +155,7 @@ function asksForTheSame({ metadata: a, status: before }: corev1.Pod, { metadata:
 }
 
 /** To its neighbours, and to pods that may have it evicted. */
-function looksTheSame({ metadata: a, status: before }: corev1.Pod, { metadata: b, status: now }: corev1.Pod): boolean {
+function isEquivalent({ metadata: a, status: before }: corev1.Pod, { metadata: b, status: now }: corev1.Pod): boolean {
   return (
     before?.startTime === now?.startTime &&
     a?.deletionTimestamp === b?.deletionTimestamp &&

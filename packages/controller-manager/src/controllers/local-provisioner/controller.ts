@@ -9,17 +9,6 @@ import { type Controller, type ControllerContext, joinControllers } from "../../
 import { findSource } from "./data-source.js";
 import { FOLDER_PROVISIONER, findRefusal, isToProvision, isToRemove, planFolderClaim, planFolderRemoval, volumeNameOf } from "./plan.js";
 
-export interface VolumeFolders {
-  /** Makes the folder, if it is not there, for anybody to write into; resolves with its path. */
-  create(name: string): Promise<string>;
-  /** Makes the folder with all that another one holds, if it is not there; resolves with its path. */
-  copy(from: string, name: string): Promise<string>;
-  /** Whether its data is on a file system of its own, which is copied and removed with it. */
-  hasDisk?(name: string): boolean;
-  /** With all that is in it. */
-  remove(name: string): Promise<void>;
-}
-
 export function createVolumeFolderProvisioner(context: ControllerContext): Controller {
   const { informers, volumeFolders } = context;
   const claims = informers.informer<corev1.PersistentVolumeClaim>(resources.persistentVolumeClaims);

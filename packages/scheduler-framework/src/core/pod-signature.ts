@@ -1,8 +1,8 @@
 import type { PlacedPod } from "./node-snapshot.js";
 import { familyOf } from "./pod-families.js";
 
-/** Pods with the same text ask the same of a node. */
-export function demandOf({ pod, family = familyOf(pod) }: PlacedPod): string {
+/** Pods with the same signature have the same requirements of a node. */
+export function signatureOf({ pod, family = familyOf(pod) }: PlacedPod): string {
   const { spec } = pod;
   const parts = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].map(({ image, resources, ports, restartPolicy }) => [
     ...[image, resources?.requests, restartPolicy],

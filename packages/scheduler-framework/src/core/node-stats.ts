@@ -1,17 +1,17 @@
-// What nodes are like, apart from their pods: which values their labels have, which images they hold. Counted when first asked for.
+// Statistics over all nodes that do not depend on their pods: label values, taints and images. Computed lazily.
 import type { corev1 } from "@lenj/proto/k8s";
 
-/** As if it were the effect of a taint; see `hasTaint`. */
+/** A pseudo taint effect for `hasTaint` that stands for `spec.unschedulable`. */
 export const cordoned = "Cordoned";
 
-export class Landscape {
+export class NodeStats {
   readonly #domains = new Map<string, ReadonlyMap<string, number>>();
   readonly #images = new Map<string, number>();
   #effects: ReadonlySet<string | undefined> | undefined;
 
   constructor(readonly nodes: readonly corev1.Node[]) {}
 
-  /** Nodes by value of a label. */
+  /** The number of nodes for each value of a label. */
   domains(key: string): ReadonlyMap<string, number> {
     let domains = this.#domains.get(key);
     if (domains === undefined) {
@@ -26,7 +26,7 @@ export class Landscape {
     return domains;
   }
 
-  /** Nodes that have a label for all of the keys, where all have one or none. */
+  /** Whether every node has all of these labels. */
   haveAll(keys: readonly string[]): boolean {
     return keys.every((key) => {
       let count = 0;

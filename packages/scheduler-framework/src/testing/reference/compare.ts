@@ -1,11 +1,11 @@
 // Holds the scheduler's decisions against those of the plain rules.
 import { SeededRandom } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
+import { NodeTable } from "../../cache/node-table.js";
 import { schedulePod } from "../../core/cycle.js";
 import { explainPlacement } from "../../core/explain.js";
 import type { Plugin } from "../../core/framework.js";
 import { createNodeInfo, type NodeSnapshot, placePod } from "../../core/node-snapshot.js";
-import { NodeTable } from "../../core/node-table.js";
 import { Ranking } from "../../core/ranking.js";
 import { refusals, type Situation, situationOf } from "./plain-rules.js";
 import { plainScores } from "./plain-scores.js";
@@ -62,13 +62,13 @@ function plainVerdict(pod: corev1.Pod, now: Situation, plugins: readonly Plugin[
 }
 
 function ownVerdict(pod: corev1.Pod, snapshot: NodeSnapshot, plugins: readonly Plugin[]): Verdict {
-  const { verdicts } = explainPlacement(pod, snapshot, plugins);
-  const podWide = verdicts[0]?.rejections.find(({ isPodWide }) => isPodWide);
+  const { results } = explainPlacement(pod, snapshot, plugins);
+  const podWide = results[0]?.rejections.find(({ isPodWide }) => isPodWide);
   if (podWide !== undefined) return { problem: podWide.reasons[0], refused: {}, scores: {} };
-  const refused = verdicts
+  const refused = results
     .filter(({ rejections }) => rejections.length > 0)
     .map(({ node, rejections }) => [node, Object.fromEntries(rejections.map(({ plugin, reasons }) => [plugin, reasons]))] as const);
-  const feasible = verdicts.filter(({ rejections }) => rejections.length === 0);
+  const feasible = results.filter(({ rejections }) => rejections.length === 0);
   const scores = Object.keys(plainScores).map((plugin) => [
     plugin,
     Object.fromEntries(feasible.map((verdict) => [verdict.node, verdict.scores.get(plugin) ?? 0])),
@@ -98,8 +98,8 @@ export function comparePlacements(seed: number, plugins: readonly Plugin[]): Com
   for (const pod of cluster.pods) put(pod);
   const placed: corev1.Pod[] = [];
   return cluster.waiting.map((pod) => {
-    const { nodes, families, landscape } = table;
-    const snapshot = { ...snapshotOfRaw(cluster, []), nodes, families, landscape, changes: table };
+    const { nodes, families, nodeStats } = table;
+    const snapshot = { ...snapshotOfRaw(cluster, []), nodes, families, nodeStats, changes: table };
     const plain = plainVerdict(pod, situationOf(cluster, placed), plugins);
     const own = ownVerdict(pod, snapshot, plugins);
     const about = placePod(pod);

@@ -3,7 +3,7 @@
 // VC1. A taken volume is free again when its pod could not be bound, or when the watch shows whose it is.
 import { type Informer, type InformerFactory, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
-import type { VolumeView } from "@lenj/scheduler-framework/core/node-snapshot";
+import type { VolumeView } from "../core/node-snapshot.js";
 
 export class VolumeCache implements VolumeView {
   readonly #claims: Informer<corev1.PersistentVolumeClaim>;

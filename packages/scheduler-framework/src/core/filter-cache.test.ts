@@ -1,10 +1,10 @@
+import { NodeTable } from "../cache/node-table.js";
 import { defaultPlugins } from "../plugins/index.js";
 import { node, pod } from "../testing/cluster.js";
+import { FilterCache } from "./filter-cache.js";
 import { filterNodes } from "./filtering.js";
 import { placePod } from "./node-snapshot.js";
-import { NodeTable } from "./node-table.js";
 import { choosePreemption, findPreemptions } from "./preemption.js";
-import { VerdictMemory } from "./verdict-memory.js";
 
 it("gives equal pods the answers that a new look would give, also after nodes have changed", () => {
   const table = new NodeTable();
@@ -14,11 +14,11 @@ it("gives equal pods the answers that a new look would give, also after nodes ha
   place("old-a", "a", "900m");
   place("old-b", "b", "800m", 5);
   place("old-c", "c", "700m", 3);
-  const memory = new VerdictMemory();
-  const answers = (priority: number, remembered?: VerdictMemory): unknown => {
+  const memory = new FilterCache();
+  const answers = (priority: number, remembered?: FilterCache): unknown => {
     const snapshot = { nodes: table.nodes, namespaceLabels: () => undefined };
     const wanted = placePod(pod({ name: "new", priority, requests: { cpu: "500m" } }));
-    const used = remembered === undefined ? {} : { memory: remembered };
+    const used = remembered === undefined ? {} : { cache: remembered };
     const { feasible, rejections } = filterNodes(wanted, snapshot, defaultPlugins, 0, used);
     const plans = findPreemptions(wanted, snapshot, rejections, defaultPlugins, [], { startOffset: 0, ...used });
     return { feasible: feasible.map(({ name }) => name), rejections: [...rejections], plans, best: choosePreemption(plans)?.node };

@@ -5,7 +5,7 @@ import { chmod, mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { diskFileOf } from "@lenj/api/volume-matching";
-import type { VolumeFolders } from "../controllers/volume-folders/controller.js";
+import type { VolumeFolders } from "../controller-context.js";
 
 const run = promisify(execFile);
 

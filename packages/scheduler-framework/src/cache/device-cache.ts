@@ -5,9 +5,9 @@
 // DC2. Before all claims are known, none is: a device could seem free that is not.
 import type { Informer, InformerFactory } from "@lenj/client";
 import type { resourcev1 } from "@lenj/proto/k8s";
-import type { DeviceUse, DeviceView } from "@lenj/scheduler-framework/core/node-snapshot";
-import { classOfResource, extendedClaimAnnotation } from "@lenj/scheduler-framework/plugins/dynamic-resources/extended-resources";
-import { usesOf } from "@lenj/scheduler-framework/plugins/dynamic-resources/inventory";
+import type { DeviceUse, DeviceView } from "../core/node-snapshot.js";
+import { classOfResource, extendedClaimAnnotation } from "../plugins/dynamic-resources/extended-resources.js";
+import { usesOf } from "../plugins/dynamic-resources/inventory.js";
 
 const group = { group: "resource.k8s.io", version: "v1" };
 

@@ -2,10 +2,11 @@
 //
 // SP1. What the file asks for and this scheduler cannot do is refused by its path: nothing is ignored in silence.
 // Source: k8s.io/kube-scheduler config/v1, pkg/scheduler/framework/runtime.
+
+import type { Plugin } from "../core/framework.js";
+import type { CandidateCount } from "../core/preemption.js";
 import { fieldsOf } from "./configuration-fields.js";
 import { type ExtenderSettings, parseExtenders } from "./extender-settings.js";
-import type { Plugin } from "./framework.js";
-import type { CandidateCount } from "./preemption.js";
 
 export interface Profile {
   readonly schedulerName: string;

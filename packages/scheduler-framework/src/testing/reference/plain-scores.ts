@@ -17,9 +17,9 @@ export const plainScores: Readonly<Record<string, Scorer>> = {
     return counts.map((count) => (most === 0 ? 100 : 100 - Math.trunc((count * 100) / most)));
   },
   NodeAffinity: (pod, nodes) => {
-    const wishes = pod.spec?.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
+    const terms = pod.spec?.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
     const sums = nodes.map((node) =>
-      sum(wishes.filter(({ preference }) => preference && admitsNode(preference, node)).map((one) => one.weight ?? 0)),
+      sum(terms.filter(({ preference }) => preference && admitsNode(preference, node)).map((one) => one.weight ?? 0)),
     );
     const most = Math.max(...sums);
     return sums.map((one) => (most === 0 ? 0 : Math.trunc((one * 100) / most)));

@@ -4,11 +4,11 @@
 // C2. Room made for a pod is kept for it from the moment it was nominated, also before the api-server says so.
 import { type Informer, type InformerFactory, objectName, resources } from "@lenj/client";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
-import type { ClusterEvent, EventSubject } from "@lenj/scheduler-framework/core/framework";
-import { type NodeSnapshot, type PlacedPod, placePod } from "@lenj/scheduler-framework/core/node-snapshot";
-import { NodeTable } from "@lenj/scheduler-framework/core/node-table";
-import { hasRoom } from "@lenj/scheduler-framework/core/room";
+import type { ClusterEvent, EventSubject } from "../core/framework.js";
+import { type NodeSnapshot, type PlacedPod, placePod } from "../core/node-snapshot.js";
+import { hasCapacity } from "./capacity.js";
 import { DeviceCache } from "./device-cache.js";
+import { NodeTable } from "./node-table.js";
 import { Nominations } from "./nominations.js";
 import { VolumeCache } from "./volume-cache.js";
 
@@ -100,7 +100,7 @@ export class ClusterCache {
   assume(placed: PlacedPod, node: string): void {
     const key = objectName(placed.pod);
     this.#table.place(key, node, placed.pod, placed);
-    this.#giveUpRoom(key, placed.pod, node);
+    this.#dropNomination(key, placed.pod, node);
   }
 
   forget(pod: corev1.Pod): void {
@@ -114,7 +114,8 @@ export class ClusterCache {
     return {
       nodes: this.#table.nodes,
       families: this.#table.families,
-      landscape: this.#table.landscape,
+      nodeStats: this.#table.nodeStats,
+      landscape: this.#table.nodeStats,
       changes: this.#table,
       nominated: this.#nominated.byNode(),
       namespaceLabels: (namespace) => this.#namespaces.lister.get(undefined, namespace)?.metadata?.labels,
@@ -138,10 +139,10 @@ export class ClusterCache {
       this.#onPodDeleted(pod);
       return;
     }
-    const wished = pod.status?.nominatedNodeName;
-    if (nodeName || pod.metadata?.deletionTimestamp !== undefined) this.#giveUpRoom(key, pod, nodeName);
-    else if (wished) this.nominate(pod, wished);
-    else if (before?.status?.nominatedNodeName) this.#giveUpRoom(key, pod);
+    const nominated = pod.status?.nominatedNodeName;
+    if (nodeName || pod.metadata?.deletionTimestamp !== undefined) this.#dropNomination(key, pod, nodeName);
+    else if (nominated) this.nominate(pod, nominated);
+    else if (before?.status?.nominatedNodeName) this.#dropNomination(key, pod);
     if (nodeName) {
       this.handlers.onPodGone(key);
       this.#table.place(key, nodeName, pod);
@@ -162,20 +163,20 @@ export class ClusterCache {
     const key = objectName(pod);
     const node = this.#table.placedNode(key);
     this.handlers.onPodGone(key);
-    this.#giveUpRoom(key, pod);
-    if (this.#table.remove(key)) this.#onRoom(pod, node);
+    this.#dropNomination(key, pod);
+    if (this.#table.remove(key)) this.#onCapacityFreed(pod, node);
   }
 
   /** Others may have it, unless the pod is on that node now. */
-  #giveUpRoom(key: string, pod: corev1.Pod, place?: string): void {
+  #dropNomination(key: string, pod: corev1.Pod, place?: string): void {
     const node = this.#nominated.remove(key);
-    if (node !== undefined && node !== place) this.#onRoom(pod, node);
+    if (node !== undefined && node !== place) this.#onCapacityFreed(pod, node);
   }
 
-  #onRoom(pod: corev1.Pod, name = ""): void {
+  #onCapacityFreed(pod: corev1.Pod, name = ""): void {
     const hasRoomFor = (other: corev1.Pod): boolean => {
       const node = this.#table.node(name);
-      return node !== undefined && hasRoom(node, this.#nominated.on(name), other);
+      return node !== undefined && hasCapacity(node, this.#nominated.on(name), other);
     };
     this.handlers.onEvent("PodDelete", { pod, hasRoomFor });
   }

@@ -1,52 +1,52 @@
-// What somebody could change so that a node takes a pod after all, by the plugin that refused. Pure.
+// Suggests what a user could change to make a pod fit on a node, for each plugin that can reject it.
 import { findUntolerated } from "@lenj/api/node-selection";
 import type { Rejection } from "./framework.js";
 import type { NodeInfo, PlacedPod } from "./node-snapshot.js";
 import { amountOf } from "./pod-resources.js";
 
-type Remedy = (pod: PlacedPod, node: NodeInfo, rejection: Rejection) => string | undefined;
+type Suggestion = (pod: PlacedPod, node: NodeInfo, rejection: Rejection) => string | undefined;
 
-const remedies: Readonly<Record<string, Remedy>> = {
-  NodeUnschedulable: (_, { name }) => `let ${name} take pods again: kubectl uncordon ${name}`,
+const suggestions: Readonly<Record<string, Suggestion>> = {
+  NodeUnschedulable: (_, { name }) => `make ${name} schedulable: kubectl uncordon ${name}`,
   TaintToleration: ({ pod }, { name, taints }) => {
     const taint = findUntolerated(taints, pod.spec?.tolerations ?? [], ["NoSchedule", "NoExecute"]);
     if (taint === undefined) return undefined;
     const text = `${taint.key}${taint.value ? `=${taint.value}` : ""}:${taint.effect}`;
-    return `tolerate the taint ${text} in the pod, or take it off: kubectl taint node ${name} ${taint.key}:${taint.effect}-`;
+    return `tolerate the taint ${text} in the pod, or remove it: kubectl taint node ${name} ${taint.key}:${taint.effect}-`;
   },
   NodeAffinity: ({ pod }, { name, labels }) => {
     const missing = Object.entries(pod.spec?.nodeSelector ?? {}).filter(([key, value]) => labels[key] !== value);
     const pairs = missing.map(([key, value]) => `${key}=${value}`).join(" ");
     return missing.length === 0
-      ? `widen the pod's node affinity so that it admits ${name}`
-      : `label ${name}: kubectl label node ${name} ${pairs}, or drop that from the pod's nodeSelector`;
+      ? `relax the pod's node affinity so that it matches ${name}`
+      : `label ${name}: kubectl label node ${name} ${pairs}, or remove that from the pod's nodeSelector`;
   },
-  NodeName: (_, { name }) => `name ${name} in the pod's spec.nodeName, or no node`,
+  NodeName: (_, { name }) => `set the pod's spec.nodeName to ${name}, or remove it`,
   NodePorts: ({ hostPorts }, { name }) =>
-    `use other host ports than ${hostPorts.map(({ port }) => port).join(", ")}: another pod has them on ${name}`,
+    `use host ports other than ${hostPorts.map(({ port }) => port).join(", ")}: another pod uses them on ${name}`,
   NodeResourcesFit: (pod, node) => {
     const { name, allocatablePods, pods } = node;
     const asks = shortagesOf(pod, node).map(
       ({ resource, left, wanted }) => `${formatAmount(resource, left)} of ${resource} (it asks for ${formatAmount(resource, wanted)})`,
     );
     const parts = [
-      ...(pods.length >= allocatablePods ? [`end a pod on ${name}: it has all ${allocatablePods} that it may`] : []),
+      ...(pods.length >= allocatablePods ? [`delete a pod on ${name}: it has reached its limit of ${allocatablePods} pods`] : []),
       ...(asks.length === 0 ? [] : [`ask for at most ${asks.join(" and ")}, which ${name} has left`]),
     ];
     return parts.length === 0 ? undefined : parts.join("; and ");
   },
-  InterPodAffinity: () => "loosen the pod's affinity to other pods, or theirs to it",
+  InterPodAffinity: () => "relax the pod's affinity and anti-affinity rules, or those of other pods that select it",
   PodTopologySpread: () => "raise maxSkew of the pod's topologySpreadConstraints, or make them ScheduleAnyway",
   VolumeBinding: (_pod, _node, { reasons }) => `settle its volumes: ${reasons.join(", ")}`,
 };
 
 /** Undefined: nothing is known that would help. */
-export function remedyFor(rejection: Rejection, pod: PlacedPod, node: NodeInfo): string | undefined {
-  return remedies[rejection.plugin]?.(pod, node, rejection);
+export function suggestionFor(rejection: Rejection, pod: PlacedPod, node: NodeInfo): string | undefined {
+  return suggestions[rejection.plugin]?.(pod, node, rejection);
 }
 
-/** The shares of its requests that the pod would have to do without on the node, added up. */
-export function lackOf(pod: PlacedPod, node: NodeInfo): number {
+/** The sum of the fractions of the pod's requests that the node cannot provide. */
+export function shortfallOf(pod: PlacedPod, node: NodeInfo): number {
   return shortagesOf(pod, node).reduce((sum, { left, wanted }) => sum + 1 - left / wanted, 0);
 }
 

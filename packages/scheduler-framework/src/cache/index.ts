@@ -1,0 +1,2 @@
+export { ClusterCache } from "./cluster-cache.js";
+export { resourceClaims } from "./device-cache.js";

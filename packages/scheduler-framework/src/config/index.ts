@@ -1,0 +1,3 @@
+export { fieldsOf } from "./configuration-fields.js";
+export { type ExtenderSettings, type PEM, parseExtenders } from "./extender-settings.js";
+export { type Profile, parseConfiguration } from "./profiles.js";
