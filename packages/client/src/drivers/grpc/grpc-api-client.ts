@@ -3,7 +3,7 @@
 // Owns:  both, and the calls in flight.
 import { Client, type ClientReadableStream, Metadata, type MethodDefinition } from "@grpc/grpc-js";
 import type { Clock } from "@lenj/base";
-import { UnaryClient } from "@lenj/grpc";
+import { createUnaryClient, type UnaryCaller } from "@lenj/grpc";
 import type { ApiClient } from "../../api-client.js";
 import type { ClientConfig } from "../../config/client-config.js";
 import { authorizationBy, createAuthorization, type TokenSource } from "../token-source.js";
@@ -50,13 +50,13 @@ type Sharer = { readonly user: ActingUser } | { readonly token: TokenSource };
 
 interface Shared {
   readonly client: Client;
-  readonly calls: UnaryClient;
+  readonly calls: UnaryCaller;
   readonly sharer: Sharer;
 }
 
 class ChannelTransport implements ResourceTransport {
   readonly #client: Client;
-  readonly #calls: UnaryClient;
+  readonly #calls: UnaryCaller;
   readonly #userAgent: string;
   readonly #authorization: () => string | undefined;
   readonly #sharer: Sharer | undefined;
@@ -66,7 +66,7 @@ class ChannelTransport implements ResourceTransport {
     this.#sharer = shared?.sharer;
     this.sharedWith = (sharer) => new ChannelTransport(config, clock, { client: this.#client, calls: this.#calls, sharer });
     this.#client = shared?.client ?? new Client(config.grpcServer, channelCredentials(config), channelOptions(config));
-    this.#calls = shared?.calls ?? new UnaryClient({ target: config.grpcServer, tls: tlsOf(config), connectTimeoutMs, keepAlive, clock });
+    this.#calls = shared?.calls ?? createUnaryClient({ target: config.grpcServer, tls: tlsOf(config), connectTimeoutMs, keepAlive, clock });
     this.#userAgent = config.userAgent ?? "lenj";
     this.#authorization =
       this.#sharer !== undefined && "token" in this.#sharer ? authorizationBy(this.#sharer.token) : createAuthorization(config, clock);
