@@ -4,7 +4,7 @@
 // C2. Actions run first, then the status is written, so it can report their result. A failure is then retried with backoff.
 // C3. A change is mapped to keys from both its old and its new state, so an owner also reconciles when it loses an object.
 // C4. A reconcile that decides something logs one line with the kind and name of its object. `lenj why` quotes that line.
-import { type Clock, type Logger, untilWall } from "@lenj/base";
+import { untilWall } from "@lenj/base";
 import { isNotFound, type KubeObject, referenceTo } from "@lenj/client";
 import { ReconcileLoop, type ReconcileResult } from "../loop/reconcile-loop.js";
 import type { ControllerDefinition, ControllerPorts } from "./definition.js";

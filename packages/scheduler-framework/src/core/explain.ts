@@ -17,7 +17,7 @@ export interface NodeVerdict {
 }
 
 export interface Placement {
-  readonly results: readonly NodeVerdict[];
+  readonly verdicts: readonly NodeVerdict[];
   /** Nodes on which less important pods could make room. */
   readonly candidates: readonly PreemptionPlan[];
   /** Whose room the pod would get; nobody's where it may not take any. */
@@ -50,17 +50,17 @@ export function explainPlacement(
   const scores = plugins
     .filter(({ score }) => score !== undefined)
     .map((plugin) => ({ name: plugin.name, sums: scoreNodes(placed, feasible, snapshot, [plugin]) }));
-  const results = snapshot.nodes.map((node) => {
+  const verdicts = snapshot.nodes.map((node) => {
     const position = feasible.indexOf(node);
     const own = new Map(position < 0 ? [] : scores.map(({ name, sums }) => [name, sums[position] ?? 0]));
     const total = [...own.values()].reduce((sum, score) => sum + score, 0);
     return { node: node.name, rejections: rejected.get(node.name) ?? [], scores: own, total };
   });
-  if (feasible.length > 0) return { results, candidates: [], preemption: undefined, remedies: [] };
+  if (feasible.length > 0) return { verdicts, candidates: [], preemption: undefined, remedies: [] };
   const first = new Map([...rejected].flatMap(([name, [rejection]]) => (rejection === undefined ? [] : [[name, rejection] as const])));
   const candidates = findPreemptions(placed, snapshot, first, plugins, budgets, { startOffset: 0 });
   return {
-    results,
+    verdicts,
     candidates,
     preemption: preemptionObstacle(pod, false) === undefined ? choosePreemption(candidates) : undefined,
     remedies: findSuggestions(placed, snapshot.nodes, rejected),

@@ -2,7 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { type KubeObject, resources } from "@lenj/client";
-import type { SigningRequest, SigningTerms } from "@lenj/component-base/pki";
+import type { SigningRequest } from "@lenj/component-base/pki";
 import { defineController, itself, TerminalError, watch } from "@lenj/controller-runtime";
 import type { authorizationv1, certificatesv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext, Notary } from "../../controller-context.js";

@@ -62,13 +62,13 @@ function plainVerdict(pod: corev1.Pod, now: Situation, plugins: readonly Plugin[
 }
 
 function ownVerdict(pod: corev1.Pod, snapshot: NodeSnapshot, plugins: readonly Plugin[]): Verdict {
-  const { results } = explainPlacement(pod, snapshot, plugins);
-  const podWide = results[0]?.rejections.find(({ isPodWide }) => isPodWide);
+  const { verdicts } = explainPlacement(pod, snapshot, plugins);
+  const podWide = verdicts[0]?.rejections.find(({ isPodWide }) => isPodWide);
   if (podWide !== undefined) return { problem: podWide.reasons[0], refused: {}, scores: {} };
-  const refused = results
+  const refused = verdicts
     .filter(({ rejections }) => rejections.length > 0)
     .map(({ node, rejections }) => [node, Object.fromEntries(rejections.map(({ plugin, reasons }) => [plugin, reasons]))] as const);
-  const feasible = results.filter(({ rejections }) => rejections.length === 0);
+  const feasible = verdicts.filter(({ rejections }) => rejections.length === 0);
   const scores = Object.keys(plainScores).map((plugin) => [
     plugin,
     Object.fromEntries(feasible.map((verdict) => [verdict.node, verdict.scores.get(plugin) ?? 0])),
