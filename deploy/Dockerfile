@@ -1,7 +1,7 @@
 # One image for every process of Lenj.
 #
 # From a checkout with internet: `docker-compose build`. Where no registry can be reached, BASE names an image made from the
-# machine itself and the context is an already built tree: see test.sh.
+# host itself and the context is an already built tree: see test.sh.
 ARG BASE=node:20-bookworm-slim
 FROM ${BASE}
 
@@ -10,7 +10,7 @@ RUN command -v ip nft unshare mount > /dev/null \
 
 WORKDIR /opt/lenj
 COPY . .
-# A checkout has no dependencies and is not built; what it is built for takes its place. A staged tree is that already.
+# A checkout is built and then replaced by its staged tree. A staged tree needs no build.
 RUN test -d node_modules \
   || (npm run build && deploy/stage.sh /tmp/staged && find . -mindepth 1 -delete && cp -a /tmp/staged/. . && rm -rf /tmp/* /root/.npm)
 

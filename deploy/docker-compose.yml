@@ -1,14 +1,14 @@
-# A Lenj cluster as containers: three store replicas, one of everything else, two nodes. See README.md.
+# A Lenj cluster as containers: three store members, one of everything else, two nodes. See README.md.
 #
-# The addresses are those of the lab of namespaces, so its certificates fit. Nothing here is privileged: nodes get three
-# capabilities beside the engine's default ones, because they make containers of their own.
+# The addresses are those of the namespaces backend, so the same certificates work. Nothing here is privileged: nodes get three
+# capabilities besides Docker's defaults, because they create containers.
 
 x-lenj: &lenj
   image: ${LENJ_IMAGE:-lenj:local}
   init: true
   restart: unless-stopped
 
-# `up --wait` waits for these. A check is a small program of its own each time, so it is not made often.
+# `up --wait` waits for these. Each check starts a process, so the interval is long.
 x-healthy: &healthy
   interval: 10s
   timeout: 20s
@@ -38,7 +38,7 @@ x-node: &node
     net.ipv4.ip_forward: 1
 
 services:
-  # Makes the cluster's certificates and kubeconfigs once, then ends. The administrator's kubeconfig goes to ./state/kubeconfig.
+  # Creates the cluster's certificates and kubeconfigs once, then exits. The administrator's kubeconfig goes to ./state/kubeconfig.
   credentials:
     image: ${LENJ_IMAGE:-lenj:local}
     build: { context: .., dockerfile: deploy/Dockerfile }
@@ -141,13 +141,13 @@ services:
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:8181/healthz"] }
     depends_on:
       credentials: { condition: service_completed_successfully }
-      # They bring the role without which it may read nothing.
+      # The addons create the role that DNS needs.
       addons: { condition: service_completed_successfully }
     command: [packages/dns/dist/main.js, --kubeconfig=/credentials/kubeconfigs/dns, --cluster-domain=cluster.local]
     networks: { fabric: { ipv4_address: 10.200.0.53 } }
     volumes: [credentials:/credentials:ro]
 
-  # Writes what an installer adds to a cluster (the Service and the role of cluster DNS), then ends.
+  # Creates the Service and the role of cluster DNS, then exits.
   addons:
     <<: *lenj
     restart: on-failure
@@ -157,7 +157,7 @@ services:
     networks: { fabric: { ipv4_address: 10.200.0.54 } }
     volumes: [credentials:/credentials:ro]
 
-  # Serves Lenj's own images (lenj.local/web, lenj.local/pause), made in here; nodes ask it first for every image.
+  # Builds and serves the built-in images (lenj.local/web, lenj.local/pause). Nodes use it as a registry mirror.
   registry:
     <<: *lenj
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:5000/v2/"] }
@@ -175,7 +175,7 @@ services:
     hostname: node-2
     networks: { fabric: { ipv4_address: 10.200.1.2 } }
     volumes: [credentials:/credentials:ro, node-2:/var/lib/lenj, claims:/claims]
-  # As many more as you like: `up -d --scale node=3`. Each is called by its container's ID.
+  # More nodes: `up -d --scale node=3`. Each is named after its container's ID.
   node:
     <<: *node
     scale: 0
@@ -185,7 +185,7 @@ services:
 networks:
   fabric:
     ipam:
-      # Addresses that the engine chooses stay clear of those that are given here.
+      # Keeps Docker's dynamic addresses apart from the static ones.
       config: [{ subnet: 10.200.0.0/16, ip_range: 10.200.2.0/24 }]
 
 volumes:

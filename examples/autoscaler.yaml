@@ -1,5 +1,5 @@
-# A web service, customers who ask it without a pause, and an autoscaler that gives it as many pods as that takes.
-# `kubectl scale deployment customers --replicas=0` sends them home, and the pods follow.
+# A web service, a load generator, and a HorizontalPodAutoscaler that scales the service by its CPU usage.
+# `kubectl scale deployment customers --replicas=0` stops the load, and the service scales down.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -19,7 +19,7 @@ spec:
           image: lenj.local/web:1
           resources:
             requests:
-              cpu: 20m # what usage is a share of
+              cpu: 20m # utilization is relative to this request
             limits:
               cpu: 100m
 ---
@@ -83,4 +83,4 @@ spec:
           averageUtilization: 50
   behavior:
     scaleDown:
-      stabilizationWindowSeconds: 15 # how long there has to be less work; five minutes where nothing is said
+      stabilizationWindowSeconds: 15 # how long the load must stay low before scaling down (default 300)

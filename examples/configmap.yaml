@@ -1,4 +1,4 @@
-# Settings, kept apart from the image. pod-with-config.yaml uses them as environment and as files.
+# Configuration that is separate from the image. pod-with-config.yaml uses it as environment variables and as files.
 apiVersion: v1
 kind: ConfigMap
 metadata:

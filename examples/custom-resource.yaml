@@ -1,4 +1,4 @@
-# A kind of your own, as operators bring them: two versions, status, scale, columns, a rule, and a field to select by.
+# A CRD with two versions, status and scale subresources, printer columns, a CEL rule and a selectable field.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -33,7 +33,7 @@ spec:
           properties:
             spec:
               type: object
-              description: What is wanted.
+              description: The desired state.
               required: [schedule]
               x-kubernetes-validations:
                 - { rule: "self.replicas <= self.maxReplicas", message: "replicas must not exceed maxReplicas" }

@@ -1,12 +1,12 @@
-# A database of three replicas, each with a name and a disk of its own: it goes on as long as two of them run.
-# The image is Lenj's store, which speaks the API of etcd.
+# A database of three replicas, each with a stable name and its own volume. It stays available while two of them run.
+# The image is Lenj's store, which implements etcd's API.
 apiVersion: v1
 kind: Service
 metadata:
   name: etcd
 spec:
-  clusterIP: None # the name "etcd" is all replicas, "etcd-0.etcd" is one
-  publishNotReadyAddresses: true # they have to find each other before any of them is ready
+  clusterIP: None # "etcd" resolves to all replicas, "etcd-0.etcd" to one
+  publishNotReadyAddresses: true # the replicas must find each other before any is ready
   selector:
     app: etcd
   ports:
@@ -22,7 +22,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: etcd
-  podManagementPolicy: Parallel # one replica alone would wait for ever
+  podManagementPolicy: Parallel # one replica alone has no quorum and would never be ready
   selector:
     matchLabels:
       app: etcd
@@ -32,7 +32,7 @@ spec:
         app: etcd
     spec:
       terminationGracePeriodSeconds: 5
-      topologySpreadConstraints: # on different nodes, while there are enough
+      topologySpreadConstraints: # spread the replicas across nodes
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -72,7 +72,7 @@ spec:
           requests:
             storage: 1Gi
 ---
-# Whoever empties nodes takes one replica at a time.
+# A node drain may evict only one replica at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

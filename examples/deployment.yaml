@@ -1,5 +1,4 @@
-# Three replicas of the web server. The Deployment makes a ReplicaSet, the ReplicaSet makes the pods, and each of them
-# replaces what is missing.
+# Three replicas of the web server. The Deployment manages a ReplicaSet, which creates the pods and replaces missing ones.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -23,7 +22,7 @@ spec:
             - name: http
               containerPort: 8080
           env:
-            # The downward API: the pod learns who and where it is, and says so in its answers.
+            # The downward API: the pod learns its own name and node, and includes them in its responses.
             - name: POD_NAME
               valueFrom:
                 fieldRef:

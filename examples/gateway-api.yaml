@@ -1,5 +1,5 @@
-# Definitions of the Gateway API, as much of it as the lab's ingress proxy serves: GatewayClasses, Gateways, HTTPRoutes, GRPCRoutes and
-# ReferenceGrants. Upstream's CRDs work too. The proxy creates the GatewayClass `lenj`.
+# A subset of the Gateway API's CRDs: GatewayClasses, Gateways, HTTPRoutes, GRPCRoutes and ReferenceGrants.
+# Upstream's CRDs work too. The lab's ingress proxy creates the GatewayClass `lenj`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# The same by the Gateway API, after gateway-api.yaml.
+# A Gateway and an HTTPRoute for the Service of service.yaml. Apply gateway-api.yaml first.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: { name: lab }

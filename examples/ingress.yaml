@@ -1,4 +1,4 @@
-# A host name for the Service of deployment.yaml and service.yaml. The lab's ingress proxy answers for it on 127.0.0.1.
+# An Ingress for the Service of service.yaml. The lab's ingress proxy serves it on 127.0.0.1.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: { name: web }

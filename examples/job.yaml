@@ -1,4 +1,4 @@
-# Three pieces of work, two at a time; each pod is told which one is its own.
+# An Indexed Job: three completions, two in parallel. Each pod gets its own index.
 apiVersion: batch/v1
 kind: Job
 metadata:

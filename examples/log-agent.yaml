@@ -1,4 +1,4 @@
-# One pod on each node, which reads the logs of all the others there and prints what they write.
+# A DaemonSet: one pod on each node, which prints the logs of the other pods there.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -13,7 +13,7 @@ spec:
         app: log-agent
     spec:
       terminationGracePeriodSeconds: 1
-      tolerations: # on every node, whatever it is kept free for
+      tolerations: # run on every node, whatever its taints
         - operator: Exists
       containers:
         - name: agent
@@ -23,7 +23,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
-          # Files are named POD_NAMESPACE_CONTAINER-ID.log. It leaves out its own, which would never end.
+          # Files are named POD_NAMESPACE_CONTAINER-ID.log. The agent skips its own log, to avoid a loop.
           command:
             - sh
             - -c

@@ -1,4 +1,4 @@
-# A namespace: names in one do not clash with names in another, and deleting it deletes everything inside.
+# A namespace scopes object names. Deleting it deletes everything in it.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,5 +1,5 @@
-# A sidecar that is an init container with `restartPolicy: Always`: it is up (its startup probe succeeded) before the main container
-# starts, and is stopped after it. Ordinary init containers run to their end, one after the other.
+# A native sidecar is an init container with `restartPolicy: Always`. It passes its startup probe before the main container starts,
+# and is stopped after it. Ordinary init containers run to completion, one after the other.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -23,7 +23,7 @@ spec:
           path: /healthz
           port: 8081
         periodSeconds: 1
-        # By default it would be killed after three seconds, which a busy machine may need to start it.
+        # The default threshold would kill it after three seconds, which is too soon on a busy host.
         failureThreshold: 60
   containers:
     - name: web

@@ -1,4 +1,4 @@
-# Needs configmap.yaml and secret.yaml. Until both exist the container waits (CreateContainerConfigError), then starts by itself.
+# Needs configmap.yaml and secret.yaml. The container waits with CreateContainerConfigError until both exist.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -35,7 +35,7 @@ spec:
           port: 8080
         periodSeconds: 1
   volumes:
-    # One file a key. A change of the ConfigMap reaches these files after a while; environment never changes.
+    # One file for each key. The files follow changes to the ConfigMap; environment variables do not.
     - name: settings
       configMap:
         name: settings

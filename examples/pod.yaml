@@ -1,5 +1,4 @@
-# The smallest thing that runs: one pod with one container. Nobody starts it again elsewhere if its node fails;
-# that is what a Deployment is for.
+# One pod with one container. If its node fails, nothing recreates it; use a Deployment for that.
 apiVersion: v1
 kind: Pod
 metadata:

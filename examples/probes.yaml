@@ -1,5 +1,5 @@
-# Liveness and readiness answer different questions. POST /unhealthy to this pod: it leaves its Services (not ready) within two
-# seconds, and after three failures of the liveness probe its container is started again, healthy.
+# POST /unhealthy to this pod. Within two seconds its readiness probe fails, which removes it from its Services.
+# After three failures of the liveness probe, the kubelet restarts the container.
 apiVersion: v1
 kind: Pod
 metadata:

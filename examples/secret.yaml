@@ -1,4 +1,4 @@
-# Like a ConfigMap, for what not everybody may read. `stringData` takes plain text; what is kept and returned is `data`, in base64.
+# A Secret holds confidential configuration. `stringData` takes plain text; the API stores and returns it as base64 in `data`.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,4 +1,4 @@
-# A Service without an address of its own: its name resolves to the addresses of the ready pods themselves.
+# A headless Service has no cluster IP. Its name resolves to the addresses of the ready pods.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# The same pods from outside the cluster: port 30080 of every node leads to them, whichever node they run on.
+# A NodePort Service: port 30080 of every node forwards to the pods, on whichever node they run.
 apiVersion: v1
 kind: Service
 metadata:

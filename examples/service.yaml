@@ -1,4 +1,4 @@
-# One stable address and name in front of the pods of deployment.yaml: port 80 of the Service goes to port 8080 of a ready pod.
+# A stable cluster IP and name for the pods of deployment.yaml. Port 80 forwards to port 8080 of a ready pod.
 apiVersion: v1
 kind: Service
 metadata:

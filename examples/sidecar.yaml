@@ -1,4 +1,4 @@
-# Two containers of one pod share a volume, a network and a fate: one writes a log file, the other reads it out.
+# The containers of a pod share its volumes and network. One writes a log file, and the other prints it.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -20,8 +20,8 @@ spec:
       volumeMounts:
         - name: logs
           mountPath: /var/log/app
-  # These shells do not listen for SIGTERM, so waiting longer would change nothing.
+  # These shells ignore SIGTERM, so a longer grace period would not help.
   terminationGracePeriodSeconds: 1
   volumes:
     - name: logs
-      emptyDir: {} # made with the pod, gone with the pod
+      emptyDir: {} # created and deleted with the pod

@@ -1,4 +1,4 @@
-# Two pods with names and disks of their own: db-0 is made first, and keeps its data wherever it runs.
+# Two pods with stable names and their own volumes. db-0 is created first, and keeps its data on any node.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -21,7 +21,7 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
-  # Each pod gets a claim from this; the StorageClass "standard" makes the volume.
+  # Each pod gets a PVC from this template. The StorageClass "standard" provisions the volume.
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,5 +1,5 @@
-# Definitions of volume snapshots, as much of them as the lab serves for claims of the StorageClass `standard`. Upstream's own do as well.
-# The class `standard` comes by itself.
+# A subset of the VolumeSnapshot CRDs, for PVCs of the StorageClass `standard`. Upstream's CRDs work too.
+# The lab creates the VolumeSnapshotClass `standard`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# What is on the disk of statefulset.yaml's db-0 now, kept aside, and a new disk that begins with it. Apply volume-snapshot-api.yaml first.
+# A snapshot of the volume of db-0 (statefulset.yaml), and a new PVC restored from it. Apply volume-snapshot-api.yaml first.
 apiVersion: snapshot.storage.k8s.io/v1
 kind: VolumeSnapshot
 metadata:
@@ -19,4 +19,4 @@ spec:
     name: before
   resources:
     requests:
-      storage: 1Gi # as much as the first disk, or more
+      storage: 1Gi # at least the size of the source
