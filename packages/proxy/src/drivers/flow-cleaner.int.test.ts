@@ -1,5 +1,7 @@
 // Clients whose packets went to a pod that is gone: a router of the test's own between a client and two endpoints.
+
 import { spawnSync } from "node:child_process";
+import { describeNeeding } from "@lenj/base/testing";
 import { formatFullSync, formatIncrement, planRules } from "../core/rule-plan.js";
 import type { ServicePort } from "../core/service-map.js";
 
@@ -22,7 +24,7 @@ const portWith = (protocol: "tcp" | "udp", ...ips: string[]): ServicePort => {
   };
 };
 
-describe("FlowCleaner", () => {
+describeNeeding(["root", "ip", "nft", "conntrack"], "FlowCleaner", () => {
   it("lets a client use a port again whose last connection never came about, and one that talks UDP go on", () => {
     const [dead, alive] = ["10.244.1.9", "10.244.1.2"].map((ip) => [portWith("tcp", ip), portWith("udp", ip)]) as [
       ServicePort[],

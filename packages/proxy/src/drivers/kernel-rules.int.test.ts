@@ -1,5 +1,7 @@
 // The compiled rules in a real kernel: a network namespace of the test's own whose loopback carries the endpoints' addresses.
+
 import { spawnSync } from "node:child_process";
+import { describeNeeding } from "@lenj/base/testing";
 import { formatFullSync, formatIncrement, planRules } from "../core/rule-plan.js";
 import type { ServicePort } from "../core/service-map.js";
 
@@ -66,7 +68,7 @@ function inNamespace(scripts: readonly string[], client: string): unknown {
 const askMany = (host: string, portNumber: number, count: number): string =>
   `async (ask) => { const answers = []; for (let n = 0; n < ${count}; n++) answers.push(await ask("${host}", ${portNumber})); return [...new Set(answers)].sort(); }`;
 
-describe("rules in the kernel", () => {
+describeNeeding(["root", "ip", "nft", "conntrack"], "rules in the kernel", () => {
   it("reach every endpoint of a service through its cluster IP", () => {
     const rules = planRules([port({ clusterEndpoints: two })], options);
     expect(inNamespace([formatFullSync(rules, options)], askMany("10.96.0.7", 80, 40))).toEqual(["10.244.1.2", "10.244.1.3"]);

@@ -1,9 +1,11 @@
 // Routes, masquerading and clean-up in a network namespace of the test's own.
+
 import { spawnSync } from "node:child_process";
 import { request } from "node:http";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { silentLogger } from "@lenj/base";
+import { describeNeeding } from "@lenj/base/testing";
 import { formatFullSync, planRules } from "../core/rule-plan.js";
 import { HealthPorts } from "./health-ports.js";
 
@@ -33,7 +35,7 @@ function inNamespace(statements: string, env: Record<string, string> = {}): stri
   return result.stdout.trim();
 }
 
-describe("PodNetwork", () => {
+describeNeeding(["root", "ip", "nft"], "PodNetwork", () => {
   it("routes to other nodes' pods without any service rules, and follows the nodes after a restart", () => {
     const output = inNamespace(`
       await new PodNetwork("10.244.0.0/16").sync(new Map([["10.244.1.0/24", "10.200.1.2"], ["10.244.2.0/24", "10.200.1.3"]]));
@@ -44,7 +46,7 @@ describe("PodNetwork", () => {
   });
 });
 
-describe("removeServiceRules()", () => {
+describeNeeding(["root", "ip", "nft"], "removeServiceRules()", () => {
   it("leaves the pods' network alone and may find nothing to remove", () => {
     const options = { clusterCIDR: "10.244.0.0/16", nodeIPs: ["10.200.1.1"] };
     const output = inNamespace(
@@ -60,7 +62,7 @@ describe("removeServiceRules()", () => {
   });
 });
 
-describe("HealthPorts", () => {
+describeNeeding(["root", "ip", "nft"], "HealthPorts", () => {
   it("answers while the service has the port, and goes on when another is taken", async () => {
     const taken = createServer().listen(0, "0.0.0.0");
     const free = createServer().listen(0, "127.0.0.1");

@@ -1,5 +1,7 @@
 // NetworkPolicies in a real kernel: pods are network namespaces around a router that has the rules.
+
 import { spawnSync } from "node:child_process";
+import { describeNeeding } from "@lenj/base/testing";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { IPFamily } from "../core/ip-family.js";
 import type { ClusterNetworkPolicy } from "../core/policy/cluster-policy.js";
@@ -114,112 +116,113 @@ const podsOf = ({ addresses }: Family): corev1.Pod[] =>
 const only = (app: string) => ({ podSelector: { matchLabels: { app } } });
 const all = ["a", "b", "c"].flatMap((from) => ["a", "b", "c"].flatMap((to) => [`${from}>${to}:80`, `${from}>${to}:81`]));
 
-describe.each(families)("NetworkPolicies in the kernel, $name", (family) => {
-  const planned = (...specs: networkingv1.NetworkPolicySpec[]): string => plannedWith([], ...specs);
-  const plannedWith = (clusterPolicies: readonly ClusterNetworkPolicy[], ...specs: networkingv1.NetworkPolicySpec[]): string =>
-    formatPolicies(
-      planPolicies({
-        clusterPolicies,
-        pods: podsOf(family),
-        nodeName: "node-1",
-        family: family.name,
-        namespaces: [{ metadata: { name: "shop" } }],
-        podRanges: families.map(({ range }) => range),
-        policies: specs.map((spec, position) => ({ metadata: { name: `p${position}`, namespace: "shop", uid: `p${position}` }, spec })),
-      }),
-      family.name,
-    );
-  const byName: networkingv1.NetworkPolicySpec = {
-    ...only("b"),
-    policyTypes: ["Ingress"],
-    ingress: [{ from: [only("a")], ports: [{ port: "second" }] }],
-  };
-  const out: networkingv1.NetworkPolicySpec = {
-    ...only("a"),
-    policyTypes: ["Egress"],
-    egress: [{ to: [{ ipBlock: { cidr: family.range, except: [`${family.addresses["c"]}/${family.bits}`] } }] }],
-  };
-  const closed: networkingv1.NetworkPolicySpec = { ...only("b"), policyTypes: ["Ingress"] };
-  const open: networkingv1.NetworkPolicySpec = { ...closed, ingress: [{ ports: [{ port: 80 }] }] };
-  const pods = (app: string) => ({ pods: { namespaceSelector: {}, podSelector: { matchLabels: { app } } } });
-  const cluster = (clusterPolicies: readonly ClusterNetworkPolicy["spec"][], ...specs: networkingv1.NetworkPolicySpec[]): string =>
-    plannedWith(
-      clusterPolicies.map((spec, position) => ({ metadata: { name: `c${position}` }, spec })),
-      ...specs,
-    );
-  /** Before the status of c names its address. */
-  const early = (spec: networkingv1.NetworkPolicySpec): string =>
-    formatPolicies(
-      planPolicies({
-        pods: podsOf(family).slice(0, 2),
-        nodeName: "node-1",
-        podRanges: [family.range],
-        family: family.name,
-        namespaces: [],
-        policies: [{ metadata: { name: "p", namespace: "shop" }, spec }],
-      }),
-      family.name,
-    );
-  let results: string[][];
+for (const family of families)
+  describeNeeding(["root", "ip", "nft"], `NetworkPolicies in the kernel, ${family.name}`, () => {
+    const planned = (...specs: networkingv1.NetworkPolicySpec[]): string => plannedWith([], ...specs);
+    const plannedWith = (clusterPolicies: readonly ClusterNetworkPolicy[], ...specs: networkingv1.NetworkPolicySpec[]): string =>
+      formatPolicies(
+        planPolicies({
+          clusterPolicies,
+          pods: podsOf(family),
+          nodeName: "node-1",
+          family: family.name,
+          namespaces: [{ metadata: { name: "shop" } }],
+          podRanges: families.map(({ range }) => range),
+          policies: specs.map((spec, position) => ({ metadata: { name: `p${position}`, namespace: "shop", uid: `p${position}` }, spec })),
+        }),
+        family.name,
+      );
+    const byName: networkingv1.NetworkPolicySpec = {
+      ...only("b"),
+      policyTypes: ["Ingress"],
+      ingress: [{ from: [only("a")], ports: [{ port: "second" }] }],
+    };
+    const out: networkingv1.NetworkPolicySpec = {
+      ...only("a"),
+      policyTypes: ["Egress"],
+      egress: [{ to: [{ ipBlock: { cidr: family.range, except: [`${family.addresses["c"]}/${family.bits}`] } }] }],
+    };
+    const closed: networkingv1.NetworkPolicySpec = { ...only("b"), policyTypes: ["Ingress"] };
+    const open: networkingv1.NetworkPolicySpec = { ...closed, ingress: [{ ports: [{ port: 80 }] }] };
+    const pods = (app: string) => ({ pods: { namespaceSelector: {}, podSelector: { matchLabels: { app } } } });
+    const cluster = (clusterPolicies: readonly ClusterNetworkPolicy["spec"][], ...specs: networkingv1.NetworkPolicySpec[]): string =>
+      plannedWith(
+        clusterPolicies.map((spec, position) => ({ metadata: { name: `c${position}` }, spec })),
+        ...specs,
+      );
+    /** Before the status of c names its address. */
+    const early = (spec: networkingv1.NetworkPolicySpec): string =>
+      formatPolicies(
+        planPolicies({
+          pods: podsOf(family).slice(0, 2),
+          nodeName: "node-1",
+          podRanges: [family.range],
+          family: family.name,
+          namespaces: [],
+          policies: [{ metadata: { name: "p", namespace: "shop" }, spec }],
+        }),
+        family.name,
+      );
+    let results: string[][];
 
-  beforeAll(() => {
-    results = reached(family, [
-      ...[formatNoPolicies(family.name), planned(byName), planned(out, closed, open), formatNoPolicies(family.name)],
-      cluster(
-        [
-          // Of two with the same subject the lower number counts; what it passes on, NetworkPolicies decide.
-          { tier: "Admin", priority: 2, subject: pods("b"), ingress: [{ action: "Accept", from: [{ namespaces: {} }] }] },
+    beforeAll(() => {
+      results = reached(family, [
+        ...[formatNoPolicies(family.name), planned(byName), planned(out, closed, open), formatNoPolicies(family.name)],
+        cluster(
+          [
+            // Of two with the same subject the lower number counts; what it passes on, NetworkPolicies decide.
+            { tier: "Admin", priority: 2, subject: pods("b"), ingress: [{ action: "Accept", from: [{ namespaces: {} }] }] },
+            {
+              tier: "Admin",
+              priority: 1,
+              subject: pods("b"),
+              ingress: [
+                { action: "Deny", from: [pods("a")], protocols: [{ tcp: { destinationPort: { number: 80 } } }] },
+                { action: "Pass", from: [pods("c")] },
+              ],
+            },
+            // Overridden where a NetworkPolicy selects the pod.
+            { tier: "Baseline", priority: 1, subject: { namespaces: {} }, ingress: [{ action: "Deny", from: [{ namespaces: {} }] }] },
+            { tier: "Baseline", priority: 0, subject: pods("c"), ingress: [{ action: "Accept", from: [pods("a")] }] },
+          ],
+          closed,
+        ),
+        cluster([
           {
             tier: "Admin",
-            priority: 1,
-            subject: pods("b"),
-            ingress: [
-              { action: "Deny", from: [pods("a")], protocols: [{ tcp: { destinationPort: { number: 80 } } }] },
-              { action: "Pass", from: [pods("c")] },
+            priority: 0,
+            subject: pods("a"),
+            egress: [
+              { action: "Accept", to: [pods("b")], protocols: [{ destinationNamedPort: "second" }] },
+              { action: "Deny", to: [{ networks: [family.range] }] },
             ],
           },
-          // Overridden where a NetworkPolicy selects the pod.
-          { tier: "Baseline", priority: 1, subject: { namespaces: {} }, ingress: [{ action: "Deny", from: [{ namespaces: {} }] }] },
-          { tier: "Baseline", priority: 0, subject: pods("c"), ingress: [{ action: "Accept", from: [pods("a")] }] },
-        ],
-        closed,
-      ),
-      cluster([
-        {
-          tier: "Admin",
-          priority: 0,
-          subject: pods("a"),
-          egress: [
-            { action: "Accept", to: [pods("b")], protocols: [{ destinationNamedPort: "second" }] },
-            { action: "Deny", to: [{ networks: [family.range] }] },
-          ],
-        },
-      ]),
-      early({ ...only("c"), policyTypes: ["Egress"] }),
-      early({ ...only("c"), policyTypes: ["Ingress"] }),
-    ]);
-  }, 120_000);
+        ]),
+        early({ ...only("c"), policyTypes: ["Egress"] }),
+        early({ ...only("c"), policyTypes: ["Ingress"] }),
+      ]);
+    }, 120_000);
 
-  it("let everything through where there is none, and again when the last has gone", () => {
-    expect(results[0]).toEqual(all);
-    expect(results[3]).toEqual(all);
-  });
+    it("let everything through where there is none, and again when the last has gone", () => {
+      expect(results[0]).toEqual(all);
+      expect(results[3]).toEqual(all);
+    });
 
-  it("let in what one allows, by pod and by the name of a port; a pod always reaches itself", () => {
-    expect(results[1]).toEqual(all.filter((path) => !path.includes(">b:") || ["a>b:81", "b>b:80", "b>b:81"].includes(path)));
-  });
+    it("let in what one allows, by pod and by the name of a port; a pod always reaches itself", () => {
+      expect(results[1]).toEqual(all.filter((path) => !path.includes(">b:") || ["a>b:81", "b>b:80", "b>b:81"].includes(path)));
+    });
 
-  it("come after what administrators decided, and before what they have as a rule", () => {
-    expect(results[4]).toEqual(["a>a:80", "a>a:81", "a>b:81", "a>c:80", "a>c:81", "b>b:80", "b>b:81", "c>c:80", "c>c:81"]);
-    expect(results[5]).toEqual(all.filter((path) => !["a>b:80", "a>c:80", "a>c:81"].includes(path)));
-  });
+    it("come after what administrators decided, and before what they have as a rule", () => {
+      expect(results[4]).toEqual(["a>a:80", "a>a:81", "a>b:81", "a>c:80", "a>c:81", "b>b:80", "b>b:81", "c>c:80", "c>c:81"]);
+      expect(results[5]).toEqual(all.filter((path) => !["a>b:80", "a>c:80", "a>c:81"].includes(path)));
+    });
 
-  it("hold back a pod whose address is not known yet, in the direction that they speak of", () => {
-    expect(results[6]).toEqual(all.filter((path) => !/^c>[ab]/.test(path)));
-    expect(results[7]).toEqual(all.filter((path) => !/^[ab]>c/.test(path)));
-  });
+    it("hold back a pod whose address is not known yet, in the direction that they speak of", () => {
+      expect(results[6]).toEqual(all.filter((path) => !/^c>[ab]/.test(path)));
+      expect(results[7]).toEqual(all.filter((path) => !/^[ab]>c/.test(path)));
+    });
 
-  it("need the leave of both sides, and add up", () => {
-    expect(results[2]).toEqual(all.filter((path) => !path.startsWith("a>c") && !["a>b:81", "c>b:81"].includes(path)));
+    it("need the leave of both sides, and add up", () => {
+      expect(results[2]).toEqual(all.filter((path) => !path.startsWith("a>c") && !["a>b:81", "c>b:81"].includes(path)));
+    });
   });
-});
