@@ -450,8 +450,8 @@ export const fabricProcesses = ["gateway/proxy", "ingress"] as const;
 const pairOf = (a: string, b: string): string => [a, b].sort().join(" ");
 
 function processEnvironment(): NodeJS.ProcessEnv {
-  const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin", TZ = "UTC" } = process.env;
-  return { PATH, HOME: "/root", TZ };
+  const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin", TZ = "UTC", LENJ_GRPC_DRIVER } = process.env;
+  return { PATH, HOME: "/root", TZ, LENJ_GRPC_DRIVER };
 }
 
 export class UnknownNameError extends Error {
