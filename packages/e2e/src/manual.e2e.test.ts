@@ -90,7 +90,7 @@ describeLab("the manual", () => {
     const then = "kubectl get nodes; etcdctl endpoint status; ls $LENJ_CACERT $LENJ_CERT $LENJ_KEY";
     expect(await reader.type('eval "$(lenj env)"', {}, then)).toMatch(/^node-1 +Ready [\s\S]*127\.0\.0\.1:\d+, [\s\S]*admin\.key$/m);
     expect(await reader.type('eval "$(lenj completion bash)"', {}, "complete -p lenj")).toContain("-F _lenj lenj");
-    expect(await reader.type("lenj kubeconfig merge")).toMatch(/^lenj-\w+ is in .*, and the current context/);
+    expect(await reader.type("lenj kubeconfig merge")).toMatch(/^Added context lenj-\w+ to .* and switched to it/);
     const merged = (): string => readFileSync(`${reader.folder}/home/.kube/config`, "utf8");
     expect(merged()).toMatch(/current-context"?: "?lenj-/);
     await reader.type("lenj kubeconfig remove");

@@ -12,7 +12,7 @@ describeLab("pretend nodes", () => {
 
   beforeAll(async () => {
     lab = await reader.bringUp(
-      ["lenj up --pretend-nodes 50", "lenj up --apiservers 2", "lenj up --node-group small,max=5,cpu=2,memory=4Gi"],
+      ["lenj up --fake-nodes 50", "lenj up --apiservers 2", "lenj up --node-group small,max=5,cpu=2,memory=4Gi"],
       "--nodes 1 --store-replicas 1",
     );
   }, 180_000);

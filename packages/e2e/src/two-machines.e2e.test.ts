@@ -86,7 +86,7 @@ describeLab("a node of another machine", () => {
       await machine.run("ip", "addr", "add", address, "dev", "eth0");
       await machine.run("ip", "link", "set", "eth0", "up");
     }
-    await home.must("up", "--nodes", "1", "--store-replicas", "1", "--ip-families", "ipv4,ipv6", "--outside");
+    await home.must("up", "--nodes", "1", "--store-replicas", "1", "--ip-families", "ipv4,ipv6", "--egress");
   }, 300_000);
 
   afterAll(async () => {

@@ -6,8 +6,12 @@ import { repository } from "./lab.js";
 const pages = [
   "README.md",
   "deploy/README.md",
+  "docs/quick-start.md",
   "docs/concepts/differences.md",
-  ...["labs", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map((name) => `docs/how-to/${name}.md`),
+  "docs/concepts/labs.md",
+  ...["labs", "nodes", "faults", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map(
+    (name) => `docs/how-to/${name}.md`,
+  ),
 ];
 
 /** What a test cannot type as it stands there, and the test that does the same. */
@@ -15,7 +19,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   "lenj token create": "packages/e2e/src/two-machines.e2e.test.ts",
   "lenj join": "packages/e2e/src/two-machines.e2e.test.ts",
   "lenj examples": "packages/e2e/src/install.e2e.test.ts",
-  "lenj up --outside": "packages/e2e/src/two-machines.e2e.test.ts",
+  "lenj up --egress": "packages/e2e/src/two-machines.e2e.test.ts",
   "lenj up --dns-replicas 2": "packages/e2e/src/lab.e2e.test.ts",
   "lenj up --node-disk 1Gi": "packages/e2e/src/hardships.e2e.test.ts",
   "lenj press node-1 --disk 950Mi": "packages/e2e/src/hardships.e2e.test.ts",
