@@ -2,7 +2,7 @@
 //
 // P1. Requests that are under way go on by the routes they began with.
 // P2. Nothing is reported from an incomplete view of the cluster.
-import { type Clock, Doorbell, delay, type IPRange, type Logger, parseIPRange, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, delay, type IPRange, type Logger, Notifier, parseIPRange, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, InformerFactory, isAlreadyExists, isNotFound } from "@lenj/client";
 import type { Address } from "../core/endpoints.js";
 import { gatewayController, gatewayResources } from "../core/gateway/types.js";
@@ -59,7 +59,7 @@ export class Proxy {
   readonly #front: Front;
   readonly #forwarder: Forwarder;
   readonly #tasks = new TaskGroup();
-  readonly #bell = new Doorbell();
+  readonly #changes = new Notifier();
   readonly #certificates: CertificateStore;
   readonly #reporter: Reporter;
   readonly #gatewayRange: IPRange | undefined;
@@ -70,7 +70,7 @@ export class Proxy {
   constructor(options: ProxyOptions) {
     this.#options = options;
     this.#informers = new InformerFactory(options);
-    this.#view = new ClusterView(this.#informers, () => this.#bell.ring());
+    this.#view = new ClusterView(this.#informers, () => this.#changes.notify());
     const { listenOn = (port: number) => port, reach = (pod: Address) => pod } = options.detour ?? {};
     this.#gatewayRange = options.gatewayAddressRange === undefined ? undefined : parseIPRange(options.gatewayAddressRange);
     this.#forwarder = new Forwarder({ ...options, reach, endpointsOf: (target) => this.#view.endpointsOf(target) });
@@ -110,7 +110,7 @@ export class Proxy {
   async #run(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
     await this.#informers.waitForSync(signal);
-    for (let nextInMs = 0; ; await this.#bell.sleep(clock, nextInMs, signal)) {
+    for (let nextInMs = 0; ; await this.#changes.wait(clock, nextInMs, signal)) {
       await delay(clock, batchMs, signal);
       try {
         await this.#sync(signal);
@@ -144,7 +144,7 @@ export class Proxy {
     if (this.#loadingSinceMs !== undefined && clock.monotonicMs() - this.#loadingSinceMs < loadingMsMax) return;
     this.#hasPlanned = true;
     // The statuses of this plan do not know yet which ports could not be bound.
-    if (havePortsChanged) return this.#bell.ring();
+    if (havePortsChanged) return this.#changes.notify();
     this.#reporter.warn(plan.warnings);
     if (this.#view.lacksGatewayClass) await this.#createGatewayClass(signal);
     await this.#reporter.write(plan.statuses, signal);

@@ -1,5 +1,5 @@
 // Hands out equal parts of an address range. Source: pkg/controller/nodeipam/ipam/cidrset.
-import { formatAddress, parseAddress } from "../../core/ip-address.js";
+import { formatIP, parseIP, parseIPRange } from "@lenj/base";
 
 export class CIDRSet {
   readonly #isIPv6: boolean;
@@ -19,8 +19,7 @@ export class CIDRSet {
     if (nodeMaskSize < maskSize || nodeMaskSize > this.#bits)
       throw new Error(`node CIDR mask size ${nodeMaskSize} does not fit cluster CIDR ${cidr}`);
     this.#nodeMaskSize = nodeMaskSize;
-    const hostBits = BigInt(this.#bits - maskSize);
-    this.#base = (parseAddress(address) >> hostBits) << hostBits;
+    this.#base = parseIPRange(cidr).first;
     this.#count = 2 ** Math.min(nodeMaskSize - maskSize, 16);
   }
 
@@ -43,15 +42,15 @@ export class CIDRSet {
       this.#used.add(part);
       this.#next = (part + 1) % this.#count;
       const address = this.#base + (BigInt(part) << BigInt(this.#bits - this.#nodeMaskSize));
-      return `${formatAddress(address, this.#isIPv6)}/${this.#nodeMaskSize}`;
+      return `${formatIP(address, this.#isIPv6 ? "IPv6" : "IPv4")}/${this.#nodeMaskSize}`;
     }
     return undefined;
   }
 
   #partOf(cidr: string): number | undefined {
-    const address = cidr.split("/")[0] ?? "";
-    if (address === "" || address.includes(":") !== this.#isIPv6) return undefined;
-    const part = (parseAddress(address) - this.#base) >> BigInt(this.#bits - this.#nodeMaskSize);
+    const address = parseIP(cidr.split("/")[0] ?? "");
+    if (address?.bits !== this.#bits) return undefined;
+    const part = (address.value - this.#base) >> BigInt(this.#bits - this.#nodeMaskSize);
     return part >= 0n && part < BigInt(this.#count) ? Number(part) : undefined;
   }
 }

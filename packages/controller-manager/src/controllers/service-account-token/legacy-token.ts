@@ -1,6 +1,7 @@
 // The token of a Secret of type kubernetes.io/service-account-token: a JWT without expiry.
 // Source: pkg/serviceaccount/legacy.go.
-import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign } from "node:crypto";
+import { createPrivateKey } from "node:crypto";
+import { type JWTKey, serviceAccountKey, signJWT } from "@lenj/component-base/jwt";
 
 export interface LegacyTokenSubject {
   readonly namespace: string;
@@ -11,31 +12,20 @@ export interface LegacyTokenSubject {
 
 /** Signs with RS256 or ES256, as the key is. */
 export class LegacyTokenSigner {
-  readonly #key: KeyObject;
-  readonly #header: string;
+  readonly #key: JWTKey;
 
   constructor(privateKeyPEM: string) {
-    this.#key = createPrivateKey(privateKeyPEM);
-    const der = createPublicKey(this.#key).export({ type: "spki", format: "der" });
-    const kid = createHash("sha256").update(der).digest("base64url");
-    this.#header = encode({ alg: this.#key.asymmetricKeyType === "ec" ? "ES256" : "RS256", kid });
+    this.#key = serviceAccountKey(createPrivateKey(privateKeyPEM));
   }
 
   sign(subject: LegacyTokenSubject): string {
-    const claims = {
+    return signJWT(this.#key, {
       iss: "kubernetes/serviceaccount",
       "kubernetes.io/serviceaccount/namespace": subject.namespace,
       "kubernetes.io/serviceaccount/secret.name": subject.secretName,
       "kubernetes.io/serviceaccount/service-account.name": subject.serviceAccountName,
       "kubernetes.io/serviceaccount/service-account.uid": subject.serviceAccountUID,
       sub: `system:serviceaccount:${subject.namespace}:${subject.serviceAccountName}`,
-    };
-    const signed = `${this.#header}.${encode(claims)}`;
-    const signature = sign("sha256", Buffer.from(signed), { key: this.#key, dsaEncoding: "ieee-p1363" });
-    return `${signed}.${signature.toString("base64url")}`;
+    });
   }
-}
-
-function encode(value: unknown): string {
-  return Buffer.from(JSON.stringify(value)).toString("base64url");
 }

@@ -1,9 +1,10 @@
 // Ranges that Services get their addresses from: each is ready once it is protected, and goes only when no address is left without one.
 // Source: pkg/controller/servicecidrs/servicecidrs_controller.go, KEP-1880.
+
+import { parseZonedIP } from "@lenj/base";
 import type { Plan } from "@lenj/controller-runtime";
 import type { metav1, networkingv1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
-import { parseAddress } from "../../core/ip-address.js";
 import { formatTime, parseTime } from "../../core/time.js";
 
 export const serviceCIDRs = { group: "networking.k8s.io", version: "v1", resource: "servicecidrs" } as const;
@@ -83,6 +84,6 @@ function parseRange(text: string): Range {
   const isIPv6 = address.includes(":");
   const bits = isIPv6 ? 128n : 32n;
   const hosts = 1n << (bits - BigInt(size ?? bits));
-  const first = parseAddress(address) & ~(hosts - 1n);
+  const first = parseZonedIP(address).value & ~(hosts - 1n);
   return { isIPv6, first, last: first + hosts - 1n };
 }

@@ -1,7 +1,7 @@
 // Addresses that load balancers of a lab may have.
 //
 // AP1. No two owners hold one address at a time, and no owner holds two.
-import { formatAddress, parseAddress } from "../../core/ip-address.js";
+import { formatIP, parseIP, parseIPRange } from "@lenj/base";
 
 export class AddressPool {
   readonly #first: bigint;
@@ -12,15 +12,15 @@ export class AddressPool {
 
   /** `range`: "10.200.64.0/18". Its first and last address are nobody's. */
   constructor(range: string) {
-    const [address = "", size = "32"] = range.split("/");
-    const hostBits = BigInt(32 - Number(size));
-    this.#first = ((parseAddress(address) >> hostBits) << hostBits) + 1n;
-    this.#count = Math.max(2 ** (32 - Number(size)) - 2, 0);
+    const { first, size } = parseIPRange(range.includes("/") ? range : `${range}/32`);
+    this.#first = first + 1n;
+    this.#count = Math.max(Number(size) - 2, 0);
   }
 
   holds(address: string): boolean {
-    if (!/^\d+\.\d+\.\d+\.\d+$/.test(address)) return false;
-    const offset = parseAddress(address) - this.#first;
+    const parsed = parseIP(address);
+    if (parsed?.family !== "IPv4") return false;
+    const offset = parsed.value - this.#first;
     return offset >= 0n && offset < BigInt(this.#count);
   }
 
@@ -37,7 +37,7 @@ export class AddressPool {
   take(owner: string): string | undefined {
     for (let tried = 0; tried < this.#count; tried++) {
       const offset = (this.#next + tried) % this.#count;
-      const address = formatAddress(this.#first + BigInt(offset), false);
+      const address = formatIP(this.#first + BigInt(offset), "IPv4");
       if (!this.claim(address, owner)) continue;
       this.#next = (offset + 1) % this.#count;
       return address;

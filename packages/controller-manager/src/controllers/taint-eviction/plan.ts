@@ -4,6 +4,7 @@
 // TE2. The wait begins when the taint and the pod met: the taint's own time says it where there is one, so that it outlasts
 //      a restart; else it is when they were first seen together.
 // Source: pkg/controller/tainteviction/taint_eviction.go.
+import { tolerates } from "@lenj/api/node-selection";
 import { objectName, resources } from "@lenj/client";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -52,12 +53,6 @@ function usedTolerations(
     used.push({ taint, toleration });
   }
   return used;
-}
-
-function tolerates(toleration: corev1.Toleration, taint: corev1.Taint): boolean {
-  if (toleration.effect && toleration.effect !== taint.effect) return false;
-  if (toleration.key && toleration.key !== taint.key) return false;
-  return toleration.operator === "Exists" || (toleration.value ?? "") === (taint.value ?? "");
 }
 
 function metAtMs(pod: corev1.Pod, taint: corev1.Taint, nowMs: number): number {

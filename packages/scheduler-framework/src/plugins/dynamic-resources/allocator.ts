@@ -3,7 +3,9 @@
 // AL1. A device serves one request only, unless it may serve several, or the request is for looking after it (adminAccess).
 // AL2. The first combination in the order of claims, requests, alternatives and devices is taken, as upstream.
 // Source: k8s.io/dynamic-resource-allocation structured, allocator.
+
 import { createHash } from "node:crypto";
+import { tolerates } from "@lenj/api/node-selection";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { selectsDevice } from "./device-selector.js";
 import { type DeviceChoice, type NodeInventory, placeOf } from "./inventory.js";
@@ -114,11 +116,6 @@ function candidatesFor(claim: resourcev1.ResourceClaim, { wanted, deviceClass }:
       }) &&
       (device.taints ?? []).every((taint) => taint.effect === "None" || (wanted.tolerations ?? []).some((one) => tolerates(one, taint))),
   );
-}
-
-function tolerates({ key, operator, value, effect }: resourcev1.DeviceToleration, taint: resourcev1.DeviceTaint): boolean {
-  if ((effect && effect !== taint.effect) || (key && key !== taint.key)) return false;
-  return operator === "Exists" || (value ?? "") === (taint.value ?? "");
 }
 
 const isAdmin = ({ wanted }: Alternative): boolean => "adminAccess" in wanted && wanted.adminAccess === true;
