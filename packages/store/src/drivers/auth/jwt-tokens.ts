@@ -1,25 +1,12 @@
-// Signed tokens: whoever has the key can tell whose a token is, and nothing needs to be remembered.
-//
-// Signatures are made and checked synchronously, unlike in the usual libraries: requests of a watch stream must be taken in their order,
-// and waiting for each would cost more than the check itself.
-// J1. A token is taken only with the configured method; what the token says about itself decides nothing.
-// Source: etcd server/auth/jwt.go; RFC 7515, RFC 7518 §3.
-import {
-  constants,
-  createHmac,
-  createPrivateKey,
-  createPublicKey,
-  createSecretKey,
-  type KeyObject,
-  sign,
-  timingSafeEqual,
-  verify,
-} from "node:crypto";
+// JWT auth tokens: any member with the key can verify one, so no token is stored.
+// Source: etcd server/auth/jwt.go.
+import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Clock } from "@lenj/base";
+import { signJWT, verifyJWT } from "@lenj/component-base/jwt";
 import type { AuthIdentity } from "../../core/auth/auth-state.js";
 import { StoreError } from "../../core/errors.js";
-import type { JWTMethod, JWTOptions } from "./token-options.js";
+import type { JWTOptions } from "./token-options.js";
 
 export class JWTTokens {
   readonly #signingKey: KeyObject | undefined;
@@ -55,57 +42,15 @@ export class JWTTokens {
   issue(identity: AuthIdentity): string {
     if (this.#signingKey === undefined) throw new StoreError("TOKEN_VERIFY_ONLY");
     const expirySeconds = Math.floor((this.clock.wallMs() + this.options.ttlMs) / 1_000);
-    const signed = `${encode({ alg: this.options.method, typ: "JWT" })}.${encode({ ...identity, exp: expirySeconds })}`;
-    return `${signed}.${signature(this.options.method, Buffer.from(signed), this.#signingKey).toString("base64url")}`;
+    return signJWT({ algorithm: this.options.method, key: this.#signingKey }, { ...identity, exp: expirySeconds }, { typ: "JWT" });
   }
 
-  /** undefined when the token is none of ours, or over. */
+  /** Undefined when the token is invalid or has expired. */
   identify(token: string): AuthIdentity | undefined {
-    const [head = "", body = "", mark = "", ...rest] = token.split(".");
-    if (mark === "" || rest.length > 0) return undefined;
-    if (decode(head)?.["alg"] !== this.options.method) return undefined;
-    if (!isSignature(this.options.method, Buffer.from(`${head}.${body}`), Buffer.from(mark, "base64url"), this.#checkingKey))
-      return undefined;
-    const claims = decode(body) ?? {};
-    const { username, revision, exp, nbf } = claims;
+    const { username, revision, exp, nbf } = verifyJWT([{ algorithm: this.options.method, key: this.#checkingKey }], token) ?? {};
     const nowSeconds = this.clock.wallMs() / 1_000;
     if (typeof exp === "number" && exp <= nowSeconds) return undefined;
     if (typeof nbf === "number" && nbf > nowSeconds) return undefined;
     return typeof username === "string" && typeof revision === "number" ? { username, revision } : undefined;
   }
-}
-
-const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString("base64url");
-
-function decode(part: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(part, "base64url").toString());
-    return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined; // Not JSON, so no token.
-  }
-}
-
-function hashOf(method: JWTMethod): string | undefined {
-  return method === "EdDSA" ? undefined : `sha${method.slice(2)}`;
-}
-
-function keyOptions(method: JWTMethod, key: KeyObject) {
-  if (method.startsWith("PS")) return { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
-  return method.startsWith("ES") ? { key, dsaEncoding: "ieee-p1363" as const } : { key };
-}
-
-function signature(method: JWTMethod, data: Buffer, key: KeyObject): Buffer {
-  const hash = hashOf(method);
-  if (method.startsWith("HS"))
-    return createHmac(hash ?? "", key)
-      .update(data)
-      .digest();
-  return sign(hash, data, keyOptions(method, key));
-}
-
-function isSignature(method: JWTMethod, data: Buffer, mark: Buffer, key: KeyObject): boolean {
-  if (!method.startsWith("HS")) return verify(hashOf(method), data, keyOptions(method, key), mark);
-  const expected = signature(method, data, key);
-  return mark.length === expected.length && timingSafeEqual(mark, expected);
 }

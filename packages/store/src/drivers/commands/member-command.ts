@@ -4,6 +4,7 @@
 // M2. New members begin as learners; `--auto-promote` and `replace` wait until they are in sync.
 // M3. Interrupted, the same command goes on from where it was.
 import { type Clock, delay, SystemClock } from "@lenj/base";
+import { parseDuration } from "@lenj/component-base";
 import { type Command, InvalidArgumentError } from "commander";
 import {
   findMember,
@@ -54,7 +55,7 @@ export function addMemberCommands(program: Command, signal: AbortSignal): void {
       .option(
         "--timeout <duration>",
         "how long to wait for a new member to be in sync, such as 90s or 10m",
-        parseDuration,
+        parseTimeout,
         defaultTimeoutMs,
       );
   withEndpoints(member.command("list"))
@@ -175,8 +176,12 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-function parseDuration(text: string): number {
-  const match = /^(\d+)(ms|s|m|h)$/.exec(text);
-  if (match === null) throw new InvalidArgumentError("Must be a duration such as 90s or 10m.");
-  return Number(match[1]) * { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }[match[2] as "s"];
+function parseTimeout(text: string): number {
+  try {
+    const timeoutMs = parseDuration(text);
+    if (timeoutMs >= 0) return timeoutMs;
+  } catch {
+    // Reported below, with an example.
+  }
+  throw new InvalidArgumentError("Must be a duration such as 90s or 10m.");
 }
