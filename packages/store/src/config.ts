@@ -1,12 +1,11 @@
 // The store's configuration, decided from its flags.
 
-import { parseDuration } from "@lenj/component-base";
 import type { KeepAliveOptions } from "@lenj/grpc";
 import { parseTokenOptions, type TokenOptions } from "./drivers/auth/token-options.js";
 import type { WebRules } from "./drivers/http/web-rules.js";
 import type { AdmissionRules } from "./drivers/tls/admission.js";
 import { ownCertificateFiles } from "./drivers/tls/own-certificate.js";
-import type { StoreOptions } from "./options.js";
+import { parseRetention, type StoreOptions } from "./options.js";
 import { memberIDOf } from "./services/membership-changes.js";
 
 export interface TLSFiles {
@@ -215,16 +214,4 @@ export function parseInitialCluster(pairs: readonly string[], clusterToken: stri
   return [...urlsByName]
     .map(([name, peerURLs]) => ({ id: memberIDOf(peerURLs, clusterToken), name, peerURLs }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-}
-
-/** Periodic: hours as a bare number, or a duration, in milliseconds. By revision: a count. 0: off. NaN: neither. */
-export function parseRetention(mode: string, text: string): number {
-  if (text === "") return 0;
-  if (/^\d+$/.test(text)) return mode === "revision" ? Number(text) : Number(text) * 3_600_000;
-  if (mode === "revision") return Number.NaN;
-  try {
-    return parseDuration(text);
-  } catch {
-    return Number.NaN;
-  }
 }

@@ -1,6 +1,5 @@
 import { isIP } from "node:net";
-import { type FlagValues, type LoggingChoice, type LogLevel, listFlag, stringFlag } from "@lenj/component-base";
-import { parseRetention } from "./config.js";
+import { type FlagValues, type LoggingChoice, type LogLevel, listFlag, parseDuration, stringFlag } from "@lenj/component-base";
 import { parseTokenOptions } from "./drivers/auth/token-options.js";
 import { unknownCipherSuite } from "./drivers/tls/cipher-suites.js";
 import { choiceFlag, countFlag, numberFlag, switchFlag, timeFlag, urlsFlag } from "./flags/flag-kinds.js";
@@ -193,4 +192,16 @@ function tlsProblems(options: StoreOptions): string[] {
   if (peer !== undefined && !options.peerAutoTls && (options.peerCertFile === "" || options.peerKeyFile === ""))
     problems.push(`TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for peer url ${peer} with HTTPS scheme`);
   return problems;
+}
+
+/** Periodic: hours as a bare number, or a duration, in milliseconds. By revision: a count. 0: off. NaN: neither. */
+export function parseRetention(mode: string, text: string): number {
+  if (text === "") return 0;
+  if (/^\d+$/.test(text)) return mode === "revision" ? Number(text) : Number(text) * 3_600_000;
+  if (mode === "revision") return Number.NaN;
+  try {
+    return parseDuration(text);
+  } catch {
+    return Number.NaN;
+  }
 }

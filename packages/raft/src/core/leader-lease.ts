@@ -13,24 +13,6 @@ import { noMember } from "../types.js";
 import type { RaftCore } from "./raft-core.js";
 import type { LeaderRole } from "./role.js";
 
-export class LeaderLease {
-  /** Rounds of which the lease may still be alive, oldest first. */
-  #sent: { readonly round: number; readonly tick: number }[] = [];
-  /** Somebody was told to campaign (E2). */
-  isOffered = false;
-
-  /** A round of heartbeats leaves at `tick`; `ticks` is how long a lease lasts. */
-  onRoundSent(round: number, tick: number, ticks: number): void {
-    this.#sent = this.#sent.filter((each) => tick - each.tick < ticks);
-    this.#sent.push({ round, tick });
-  }
-
-  /** Whether `confirmed`, the newest round that a quorum has answered, was sent less than `ticks` ago. */
-  isHeld(confirmed: number, tick: number, ticks: number): boolean {
-    return !this.isOffered && this.#sent.some((each) => each.round <= confirmed && each.round > 0 && tick - each.tick < ticks);
-  }
-}
-
 const leaseTicks = (core: RaftCore): number => (core.config.electionTicks * 3) >> 2;
 
 export function noteRoundForLease(core: RaftCore, role: LeaderRole, round: number): void {

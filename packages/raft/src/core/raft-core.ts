@@ -19,7 +19,7 @@ import { Progress } from "../tracker/progress.js";
 import { type ConfState, type MemberID, type Message, noMember, type ReadState, type Role, type Term } from "../types.js";
 import type { ResolvedConfig } from "./config.js";
 import { HeldProposals } from "./held-proposals.js";
-import { LeaderLease } from "./leader-lease.js";
+import { LeaderLease } from "./lease-rounds.js";
 import { ReadQueue } from "./read-queue.js";
 import type { LeaderRole, RoleState } from "./role.js";
 import type { SafetyRules } from "./safety-rules.js";

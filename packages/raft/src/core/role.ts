@@ -1,7 +1,7 @@
 import type { Progress } from "../tracker/progress.js";
 import type { LogIndex, MemberID } from "../types.js";
 import type { HeldProposals } from "./held-proposals.js";
-import type { LeaderLease } from "./leader-lease.js";
+import type { LeaderLease } from "./lease-rounds.js";
 import type { ReadQueue } from "./read-queue.js";
 
 export interface FollowerRole {

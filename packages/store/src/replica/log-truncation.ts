@@ -1,6 +1,6 @@
 // Cuts the raft log once enough was applied since the last time, never past what the backend holds durably.
 import type { Entry, Snapshot } from "@lenj/raft";
-import type { ReplicaConfig, ReplicaParts } from "./replica.js";
+import type { ReplicaConfig, ReplicaParts } from "./parts.js";
 
 /** Entries that the log keeps for an archive that is behind; past that it is cut, and the archive may get a gap. */
 const archiveLagMax = 100_000;

@@ -7,15 +7,15 @@
 // L2. A Ready's `messagesAfterPersist` leave, and the core hears of it, only after its write is on disk.
 // L3. The log is cut only below what the backend has on disk.
 // L4. That the log has lost entries is on disk before the member ends for it: the next leader would not know, and let it vote.
-import { type Clock, invariant, type Logger, type Random } from "@lenj/base";
+import { invariant } from "@lenj/base";
 import type { WatchHub } from "@lenj/mvcc";
 import type { ConfChangeContext } from "@lenj/proto/raft";
-import { type ConfChange, isRaftError, type MemoryLog, type Message, RaftNode, type Ready, type SnapMessage } from "@lenj/raft";
+import { type ConfChange, isRaftError, type Message, RaftNode, type Ready, type SnapMessage } from "@lenj/raft";
 import type { Answer } from "../core/answers.js";
 import type { Command } from "../core/command.js";
 import { DataDamaged, StoreError } from "../core/errors.js";
 import type { StateMachine } from "../core/state-machine.js";
-import { type Applied, Applier } from "./applier.js";
+import { Applier } from "./applier.js";
 import { CatchUp } from "./catch-up.js";
 import { DeletionWriter } from "./deletion-writer.js";
 import { FirstQuorum } from "./first-quorum.js";
@@ -23,10 +23,9 @@ import { bestSuccessor, waitWhile } from "./hand-over.js";
 import { KnownPeers } from "./known-peers.js";
 import { LogStall } from "./log-stall.js";
 import { LogTruncation } from "./log-truncation.js";
-import type { DurableBackend, DurableLog, EntryArchive, NextTurn, PeerAddress, PeerTransport } from "./ports.js";
+import type { ReplicaConfig, ReplicaParts } from "./parts.js";
 import { Proposals } from "./proposals.js";
 import { ReadPoints } from "./read-points.js";
-import type { RequestTimes } from "./request-times.js";
 import { RowDropper } from "./row-dropper.js";
 import { Ticker } from "./ticker.js";
 
@@ -35,42 +34,6 @@ const applyLagMax = 5_000;
 const leaderlessReportMs = 5_000;
 /** As upstream logs it before it exits. */
 const removedText = "the member has been permanently removed from the cluster";
-
-export interface ReplicaConfig {
-  readonly memberID: bigint;
-  readonly clusterID: bigint;
-  readonly heartbeatMs: number;
-  readonly electionTicks: number;
-  /** A write of the log that takes longer makes a leader hand over, and a member with peers refuse requests; an election timeout unless given. */
-  readonly diskStallMs?: number;
-  /** Applied entries between log truncations. */
-  readonly snapshotCount: number;
-  /** Entries kept behind a truncation for followers that lag a little. */
-  readonly catchUpEntries: number;
-  readonly maxRequestBytes: number;
-  /** Deletions of so many keys are written down bit by bit; as many as make a pause that is worth avoiding unless given. */
-  readonly deferredKeysMin?: number;
-  /** Whom a member that joins can answer while its state does not name it yet. */
-  readonly initialPeers?: readonly PeerAddress[];
-}
-
-export interface ReplicaParts {
-  readonly clock: Clock;
-  readonly nextTurn: NextTurn;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly state: StateMachine;
-  readonly backend: DurableBackend;
-  readonly log: DurableLog;
-  readonly memoryLog: MemoryLog;
-  readonly transport: PeerTransport;
-  /** Where applied entries are kept besides; none unless asked for. */
-  readonly archive?: EntryArchive | undefined;
-  /** Told where the time of requests goes; nobody unless asked for. */
-  readonly times?: RequestTimes | undefined;
-  /** Applied index and term of the loaded state. */
-  readonly applied: Applied;
-}
 
 export class Replica {
   readonly node: RaftNode;

@@ -23,8 +23,9 @@ export { isStateUnusable, noteRefilled, type Quarantine, type QuarantineMark } f
 export { forwardTo } from "../forward-to.js";
 export { InService } from "../in-service.js";
 export { Recovery } from "../recovery.js";
+export type { ReplicaConfig } from "../replica/parts.js";
 export type { PeerAddress, PeerTransport } from "../replica/ports.js";
-export { Replica, type ReplicaConfig } from "../replica/replica.js";
+export { Replica } from "../replica/replica.js";
 export { RequestTimes } from "../replica/request-times.js";
 export { Access } from "../services/access.js";
 export type { ServiceContext } from "../services/context.js";
