@@ -1,6 +1,6 @@
 // Life of a process: flags, logger, health and metrics, signals, orderly stop.
 import { type Clock, FastClock, type Logger, parseClockSpeed, type Random, SystemClock, SystemRandom } from "@lenj/base";
-import { grpcDriverVariable, isGrpcDriverName } from "@lenj/grpc/driver-choice";
+import { grpcDriverVariable, isGrpcDriverName, leanConnections } from "@lenj/grpc/driver-choice";
 import type { Registry } from "prom-client";
 import { boolFlag, type FlagSpecs, type FlagValues, formatUsage, type ParsedFlags, parseFlags, stringFlag } from "../flags.js";
 import { HealthChecks } from "./health.js";
@@ -109,9 +109,19 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
     level: Number(common.v) >= 4 ? "debug" : (logging.level ?? "info"),
   });
   redirectConsole(logger);
+  logFirstLeanConnection(logger);
   const speed = parseClockSpeed(common.clockSpeed);
   const clock = speed === undefined ? new SystemClock() : new FastClock(new SystemClock(), speed);
   return (othersEnded) => runUntilStopped(definition, options, { logger, clock, othersEnded });
+}
+
+/** Shows in the log whether `--grpc-driver grpc-js` covers everything that the process does. */
+function logFirstLeanConnection(logger: Logger): void {
+  let isLogged = false;
+  leanConnections.subscribe(() => {
+    if (!isLogged) logger.info("Using the lean HTTP/2 transport");
+    isLogged = true;
+  });
 }
 
 /** What validation finds beside the flags that could not even be read, whose values are not what was meant. */

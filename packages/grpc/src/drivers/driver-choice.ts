@@ -1,4 +1,5 @@
-// Which transport carries this process's gRPC traffic. Imports nothing, so that reading flags loads no transport.
+// Which transport carries this process's gRPC traffic. Imports no transport, so that reading flags loads none.
+import { type Channel, channel } from "node:diagnostics_channel";
 
 /** "lean" is Lenj's own HTTP/2 implementation; "grpc-js" is @grpc/grpc-js. */
 export type GrpcDriverName = "lean" | "grpc-js";
@@ -16,3 +17,6 @@ export function chosenGrpcDriver(fallback: GrpcDriverName = "lean"): GrpcDriverN
   if (!isGrpcDriverName(name)) throw new Error(`${grpcDriverVariable} must be "lean" or "grpc-js", got ${JSON.stringify(name)}`);
   return name;
 }
+
+/** Receives a message for each connection, incoming or outgoing, that runs on the lean driver. */
+export const leanConnections: Channel = channel("lenj.grpc.lean.connection");

@@ -1,3 +1,4 @@
+import { leanConnections } from "../driver-choice.js";
 import { ConnectionError, errorCode, frameHeaderBytes, preface, uint24, uint31 } from "./frames.js";
 import { receiveFrameBytesMax } from "./limits.js";
 
@@ -20,6 +21,7 @@ export class FrameReader {
 
   constructor(from: "client" | "server") {
     this.#hasPreface = from === "server";
+    leanConnections.publish(from);
   }
 
   /** Hands on every frame that is whole. Throws {@link ConnectionError}. */
