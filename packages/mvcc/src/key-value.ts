@@ -1,8 +1,8 @@
 // mvccpb.KeyValue in its protobuf encoding. Kept encoded on disk, in memory and on the wire, so that a read copies bytes instead of
 // decoding and encoding them, and so that hashes over the data equal etcd's.
 
+import { sizeOfVarint, writeVarint } from "@lenj/base/wire";
 import { type Key, keyFromBytes } from "./key-range.js";
-import { sizeOfVarint, writeVarint } from "./varint.js";
 
 export interface KeyValue {
   readonly key: Uint8Array;

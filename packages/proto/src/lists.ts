@@ -1,5 +1,5 @@
 // Messages that are a list in one field, asked for again and again with mostly the same items: each item is coded once.
-import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { Reader, tag, Writer, wireType } from "@lenj/base/wire";
 
 /** What it encodes must not change afterwards. `listField`: the number of the field that has the items. */
 export function createListEncoder<Item extends object>(
@@ -8,7 +8,8 @@ export function createListEncoder<Item extends object>(
 ): (items: readonly Item[]) => Buffer {
   const known = new WeakMap<Item, Uint8Array>();
   const fieldOf = (item: Item): Uint8Array => {
-    const field = new BinaryWriter().tag(listField, WireType.LengthDelimited).bytes(encode(item)).finish();
+    // Copied out of Node.js' shared buffer pool, because it is kept as long as the item.
+    const field = new Uint8Array(Writer.create().uint32(tag(listField, wireType.bytes)).bytes(encode(item)).finish());
     known.set(item, field);
     return field;
   };
@@ -18,11 +19,11 @@ export function createListEncoder<Item extends object>(
 /** What is left of a message without its lists. */
 export function withoutFields(message: Buffer, fields: readonly number[]): Buffer {
   const kept: Buffer[] = [];
-  for (const reader = new BinaryReader(message); reader.pos < reader.len; ) {
+  for (const reader = new Reader(message); reader.pos < reader.len; ) {
     const start = reader.pos;
-    const [field, type] = reader.tag();
-    reader.skip(type, field);
-    if (!fields.includes(field)) kept.push(message.subarray(start, reader.pos));
+    const field = reader.uint32();
+    reader.skipType(field & 7);
+    if (!fields.includes(field >>> 3)) kept.push(message.subarray(start, reader.pos));
   }
   return Buffer.concat(kept);
 }
@@ -37,16 +38,15 @@ export function createListDecoder<Item>(decode: (bytes: Uint8Array) => Item, lis
   return (message) => {
     if (known.size > 2 * longest + spareItemsMax) known.clear();
     const items: Item[] = [];
-    for (const reader = new BinaryReader(message); reader.pos < reader.len; ) {
-      const [field, type] = reader.tag();
-      if (field !== listField || type !== WireType.LengthDelimited) {
-        reader.skip(type, field);
+    for (const reader = new Reader(message); reader.pos < reader.len; ) {
+      const field = reader.uint32();
+      if (field !== tag(listField, wireType.bytes)) {
+        reader.skipType(field & 7);
         continue;
       }
       const length = reader.uint32();
       const start = reader.pos;
-      reader.pos += length;
-      if (reader.pos > reader.len) throw new RangeError("premature EOF");
+      reader.skip(length);
       const text = message.toString("latin1", start, reader.pos);
       let item = known.get(text);
       if (item === undefined) {

@@ -25,13 +25,13 @@ export function writeVarint(bytes: Uint8Array, offset: number, value: number): n
 }
 
 /** Writes a one-byte tag and a varint: the field's value or its length. Returns the offset after it. */
-export function writeField(bytes: Buffer, at: number, field: number, value: number): number {
+export function writeField(bytes: Uint8Array, at: number, field: number, value: number): number {
   bytes[at] = field;
   return writeVarint(bytes, at + 1, value);
 }
 
 /** Like writeField, but omits 0. */
-export function writeNumber(bytes: Buffer, at: number, field: number, value: number): number {
+export function writeNumber(bytes: Uint8Array, at: number, field: number, value: number): number {
   return value === 0 ? at : writeField(bytes, at, field, value);
 }
 

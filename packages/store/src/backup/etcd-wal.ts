@@ -3,7 +3,7 @@
 // Such a log holds one membership entry per member in term 1, and a snapshot record that covers them all. Every key is then in the database
 // file. Any other log can hold writes that the database file lacks.
 // Source: etcd server/storage/wal (format), etcdutl/snapshot/v3_snapshot.go (saveWALAndSnap).
-import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { Reader, readBigint, wireType } from "@lenj/base/wire";
 
 const recordType = { entry: 2n, hardState: 3n, snapshot: 5n } as const;
 const confChangeEntry = 1n;
@@ -49,11 +49,11 @@ const nested = (message: Fields, field: number): Fields => decodeFields(message.
 
 function decodeFields(bytes: Uint8Array): Fields {
   const fields = new Map<number, bigint | Uint8Array>();
-  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
-    const [field, wireType] = reader.tag();
-    if (wireType === WireType.Varint) fields.set(field, BigInt(reader.uint64()));
-    else if (wireType === WireType.LengthDelimited) fields.set(field, reader.bytes());
-    else reader.skip(wireType);
+  for (const reader = Reader.create(bytes); reader.pos < reader.len; ) {
+    const tag = reader.uint32();
+    if ((tag & 7) === wireType.varint) fields.set(tag >>> 3, readBigint(reader));
+    else if ((tag & 7) === wireType.bytes) fields.set(tag >>> 3, reader.bytes());
+    else reader.skipType(tag & 7);
   }
   return fields;
 }

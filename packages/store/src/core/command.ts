@@ -2,7 +2,8 @@
 //
 // Layout: version (1 byte), member (8), request number (6), then an etcdserverpb.InternalRaftRequest. Member and number together are
 // unique per request, so that the member that asked finds who waits for the answer; others only apply.
-import { readUint64, sizeOfVarint, writeUint64, writeVarint } from "@lenj/mvcc";
+import { sizeOfField, writeField } from "@lenj/base/wire";
+import { readUint64, writeUint64 } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { StoreError } from "./errors.js";
 
@@ -64,12 +65,11 @@ function isPlain({ lease, prevKv, ignoreValue, ignoreLease }: etcdserverpb.PutRe
 const tag = { put: 0x22, key: 0x0a, value: 0x12 } as const;
 
 function sizeOfPlainPut({ key, value }: etcdserverpb.PutRequest): number {
-  const size = sizeOfField(key.length) + sizeOfField(value.length);
-  return 1 + sizeOfVarint(size) + size;
+  return sizeOfField(sizeOfBytes(key) + sizeOfBytes(value));
 }
 
 function writePlainPut(bytes: Uint8Array, { key, value }: etcdserverpb.PutRequest): void {
-  let at = writeField(bytes, headerBytes, tag.put, sizeOfField(key.length) + sizeOfField(value.length));
+  let at = writeField(bytes, headerBytes, tag.put, sizeOfBytes(key) + sizeOfBytes(value));
   for (const [field, part] of [[tag.key, key] as const, [tag.value, value] as const]) {
     if (part.length === 0) continue;
     at = writeField(bytes, at, field, part.length);
@@ -78,14 +78,8 @@ function writePlainPut(bytes: Uint8Array, { key, value }: etcdserverpb.PutReques
   }
 }
 
-/** A tag and a length. */
-function writeField(bytes: Uint8Array, at: number, field: number, length: number): number {
-  bytes[at] = field;
-  return writeVarint(bytes, at + 1, length);
-}
-
-/** Of bytes in a field; empty ones are left out. */
-const sizeOfField = (length: number): number => (length === 0 ? 0 : 1 + sizeOfVarint(length) + length);
+/** Empty fields are omitted. */
+const sizeOfBytes = ({ length }: Buffer): number => (length === 0 ? 0 : sizeOfField(length));
 
 export interface CommandHeader {
   readonly memberID: bigint;

@@ -1,7 +1,8 @@
 // Answers as etcd's response messages, key-value pairs copied in the encoding that they already have.
 // Field numbers are those of proto/etcd/rpc.proto and kv.proto.
-// Written by hand, size first: a writer that does not know how much comes takes ten times as long.
-import { type EncodedKeyValue, type KeyEvent, sizeOfVarint, writeVarint } from "@lenj/mvcc";
+// Written directly into a buffer of the computed size; `npm run bench -- codec` compares this with protobufjs and ts-proto.
+import { sizeOfField, sizeOfNumber, writeField } from "@lenj/base/wire";
+import type { EncodedKeyValue, KeyEvent } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { DeleteRangeAnswer, OpAnswer, PutAnswer, RangeAnswer, TxnAnswer } from "../core/answers.js";
 
@@ -129,8 +130,7 @@ function encodeField(field: number, values: readonly Uint8Array[]): Buffer {
 
 // Sizes are with tag and length, and who writes returns where it ends. Numbers are not below zero.
 const lengthDelimited = (field: number): number => field * 8 + 2;
-const sizeOfNumber = (value: number): number => (value === 0 ? 0 : 1 + sizeOfVarint(value));
-const sizeOfBytes = ({ length }: Uint8Array): number => 1 + sizeOfVarint(length) + length;
+const sizeOfBytes = ({ length }: Uint8Array): number => sizeOfField(length);
 
 function sizeOfAll(values: readonly Uint8Array[]): number {
   let size = 0;
@@ -139,14 +139,11 @@ function sizeOfAll(values: readonly Uint8Array[]): number {
 }
 
 function writeNumber(into: Buffer, at: number, field: number, value: number): number {
-  if (value === 0) return at;
-  into[at] = field * 8;
-  return writeVarint(into, at + 1, value);
+  return value === 0 ? at : writeField(into, at, field * 8, value);
 }
 
 function writeBytes(into: Buffer, at: number, field: number, value: Uint8Array): number {
-  into[at] = lengthDelimited(field);
-  const start = writeVarint(into, at + 1, value.length);
+  const start = writeField(into, at, lengthDelimited(field), value.length);
   into.set(value, start);
   return start + value.length;
 }

@@ -1,7 +1,9 @@
 // Log entries (lenj.raft.v1.Entry) as bytes, and back.
+
+import { sizeOfField, sizeOfNumber, writeField, writeNumber } from "@lenj/base/wire";
 import { EntryType as WireEntryType } from "@lenj/proto/raft";
 import type { Entry } from "@lenj/raft";
-import { type Cursor, sizeOfField, sizeOfNumber, writeField, writeNumber } from "./wire-cursor.js";
+import type { Cursor } from "./wire-cursor.js";
 
 /** Field numbers and wire types, as they stand in proto/raft/raft.proto. */
 const tag = { type: 0x08, term: 0x10, index: 0x18, data: 0x22 } as const;

@@ -1,8 +1,8 @@
+import { writeField } from "@lenj/base/wire";
 import { EntryType, MessageType, PeerFrame, Message as WireMessage } from "@lenj/proto/raft";
 import type { Entry, Message } from "@lenj/raft";
 import fc from "fast-check";
 import { decodeFrame, encodeBatch, encodeHello } from "./frame-codec.js";
-import { writeField } from "./wire-cursor.js";
 
 const count = fc.oneof(fc.nat(200), fc.maxSafeNat());
 const id = fc.oneof(fc.bigInt(1n, 300n), fc.bigInt(1n, 2n ** 64n - 1n));

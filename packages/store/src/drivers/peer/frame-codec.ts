@@ -1,12 +1,14 @@
 // Frames of the peer stream (lenj.raft.v1.PeerFrame) as bytes, and back.
 //
 // F1. What is read back keeps views of the frame's bytes: who keeps an entry keeps the frame.
+
+import { sizeOfField, writeField } from "@lenj/base/wire";
 import { type Hello, PeerFrame, Message as WireMessageCodec } from "@lenj/proto/raft";
 import type { Message } from "@lenj/raft";
 import { StoreError } from "../../core/errors.js";
 import { decodeMessage, encodeMessage } from "./message-codec.js";
 import { isPlain, readPlain, sizeOfPlain, writePlain } from "./plain-messages.js";
-import { Cursor, sizeOfField, writeField } from "./wire-cursor.js";
+import { Cursor } from "./wire-cursor.js";
 
 /** Field numbers and wire types, as they stand in proto/raft/raft.proto. */
 const tag = { batch: 0x12, message: 0x0a } as const;

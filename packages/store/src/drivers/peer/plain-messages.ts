@@ -2,11 +2,13 @@
 // answers them. Votes, snapshots and hand-overs are the generated code's.
 // P1. Bytes are those of lenj.raft.v1.Message; the entries come last. They are read in any order.
 // P2. Fields that a newer version may have added are passed over, as the generated code does.
+
+import { sizeOfField, sizeOfNumber, writeField, writeNumber } from "@lenj/base/wire";
 import { MessageType } from "@lenj/proto/raft";
 import type { Entry, Message } from "@lenj/raft";
 import { readEntry, sizeOfEntry, writeEntry } from "./entry-codec.js";
 import { readID, sizeOfID, writeID } from "./member-id-codec.js";
-import { type Cursor, sizeOfField, sizeOfNumber, writeField, writeNumber } from "./wire-cursor.js";
+import type { Cursor } from "./wire-cursor.js";
 
 export type PlainMessage = Extract<
   Message,
