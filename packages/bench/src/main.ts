@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 // Benchmarks as ratios against upstream in the same run. Prints tables; judges nothing.
 //   floor   what disk, network and Node.js cost alone
-//   rpc     our gRPC server driver and grpc-js
+//   rpc     the lean gRPC driver and grpc-js
+//   codec   our protobuf codecs, protobufjs and ts-proto
 //   store   three members of our store and of etcd
 //   slow    the same with slow disks and a slow network
 //   api     our api-server and kube-apiserver
@@ -12,15 +13,16 @@
 //   scale   keys, watchers, objects, nodes and Services at ten and a hundred times a usual size
 // Without a name: all of them, and what came out beside what is aimed at.
 import { existsSync } from "node:fs";
-import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { intFlag, stringFlag } from "@lenj/component-base";
 import { describeAims } from "./aims.js";
 import { benchAPI } from "./api/table.js";
 import { benchCluster } from "./cluster/table.js";
+import { benchCodec } from "./codec/table.js";
 import { benchFloor } from "./floor/table.js";
 import { benchLab } from "./lab/table.js";
 import { benchNetwork } from "./network/table.js";
 import { benchNode } from "./node/table.js";
-import { readFlags } from "./read-flags.js";
+import { etcdFlag, namesFlag, readFlags } from "./read-flags.js";
 import { benchRpc } from "./rpc.js";
 import { benchScale } from "./scale.js";
 import { benchSlow } from "./store/slow.js";
@@ -29,6 +31,7 @@ import { benchStore } from "./store/table.js";
 const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>> = {
   floor: benchFloor,
   rpc: benchRpc,
+  codec: benchCodec,
   store: benchStore,
   slow: benchSlow,
   lab: benchLab,
@@ -41,8 +44,8 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
 
 const names = Object.keys(parts);
 const flags = {
-  parts: listFlag(`Parts to run, of ${names.join(", ")}; default: all`, names),
-  etcd: stringFlag("The etcd to compare the store with: a program's path, or its name", "etcd"),
+  parts: namesFlag("Parts to run", names),
+  etcd: etcdFlag,
   rounds: intFlag("Times that each row is measured; 0 leaves that to each part", 0),
   upstream: stringFlag(
     "Folder with kube-apiserver, kube-scheduler, kube-controller-manager, kube-proxy and coredns; without it ours run alone",
@@ -51,11 +54,7 @@ const flags = {
 
 /** A part whose peers are not on this machine is left out, and said so. */
 async function benchAll(argv: readonly string[]): Promise<void> {
-  const { values, problems: mistakes } = readFlags("", flags, argv);
-  const unknown = values.parts.filter((name) => !names.includes(name)).map((name) => `--parts: ${name} must be one of ${names.join(", ")}`);
-  const problems = [...mistakes, ...unknown];
-  for (const problem of problems) process.stderr.write(`${problem}\n`);
-  if (problems.length > 0) process.exit(2);
+  const values = readFlags("", flags, argv);
   const { etcd, upstream, rounds } = values;
   const options: Readonly<Record<string, readonly string[]>> = {
     store: [`--etcd=${etcd}`],
@@ -67,7 +66,7 @@ async function benchAll(argv: readonly string[]): Promise<void> {
   };
   for (const [name, run] of Object.entries(parts).filter(([one]) => values.parts.includes(one))) {
     console.log(`\n== ${name}\n`);
-    const hasRounds = rounds > 0 && !["floor", "rpc", "scale"].includes(name);
+    const hasRounds = rounds > 0 && !["floor", "scale"].includes(name);
     await run([...(options[name] ?? []), ...(hasRounds ? [`--rounds=${rounds}`] : [])]).catch((error: Error) => giveUp(name, error));
   }
   console.log(`\n== aims\n\n${describeAims().join("\n")}`);

@@ -1,83 +1,132 @@
-// What one core gives in unary echo calls: the drivers of @lenj/grpc in turn, asked by h2load (Debian package nghttp2-client).
-// Server CPU is what the kernel says the server used, so that the client's share of the machine does not matter.
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+// `npm run bench -- rpc`: CPU time per operation of real processes on the lean gRPC driver and on grpc-js.
+// Only the measured side changes its driver; the other end of each connection stays on lean.
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { fileURLToPath } from "node:url";
+import { type ApiClient, createApiClient, type KubeObject, parseKubeconfig } from "@lenj/client";
+import { intFlag } from "@lenj/component-base";
+import type { EtcdClient } from "@lenj/etcd-client";
+import { type GrpcDriverName, grpcDriverVariable } from "@lenj/grpc";
+import { configMap } from "./api/objects.js";
+import { ControlPlane } from "./cluster/control-plane.js";
+import { onInterrupt } from "./interrupts.js";
+import { readFlags } from "./read-flags.js";
+import { BenchCluster } from "./store/cluster.js";
+import { inParallel, median } from "./store/load.js";
 
-const serverProgram = fileURLToPath(new URL("rpc-server.js", import.meta.url));
-const drivers = ["lean", "grpc-js"] as const;
-const rounds = 3;
-const callsARound: Readonly<Record<(typeof drivers)[number], number>> = { lean: 400_000, "grpc-js": 40_000 };
-const [connections, streams] = [4, 32];
-const message = Buffer.alloc(16, 0x78);
-/** The kernel counts in hundredths of a second. */
-const ticksPerSecond = 100;
+const flags = {
+  rounds: intFlag("Number of measurements of each row", 3),
+  requests: intFlag("Requests in one measurement", 4_000),
+  concurrency: intFlag("Requests in flight", 8),
+} as const;
+const configMaps = { group: "", version: "v1", resource: "configmaps" };
+const key = Buffer.from("/registry/pods/default/web");
+const value = Buffer.alloc(2_000, "pod");
 
-export async function benchRpc(): Promise<void> {
-  if (spawnSync("h2load", ["--version"]).status !== 0) throw new Error("h2load is not installed (Debian package nghttp2-client)");
-  const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
-  const request = `${folder}/request`;
-  const prefix = Buffer.alloc(5);
-  prefix.writeUInt32BE(message.length, 1);
-  writeFileSync(request, Buffer.concat([prefix, message]));
-  const servers: { name: (typeof drivers)[number]; process: ChildProcess; port: number; found: number[] }[] = [];
+const template = JSON.parse(configMap({ name: "" })) as KubeObject;
+const objectOf = (name: object): KubeObject => ({ ...template, metadata: { namespace: "default", ...name } });
+
+interface Workload {
+  readonly run: () => Promise<unknown>;
+  /** CPU time that the measured process has used so far. */
+  readonly cpuSeconds: () => number;
+}
+
+/** Servers on one driver. */
+interface Servers {
+  readonly store: BenchCluster;
+  readonly leader: number;
+  readonly plane: ControlPlane;
+}
+
+export async function benchRpc(argv: readonly string[]): Promise<void> {
+  const { rounds, requests, concurrency } = readFlags("rpc", flags, argv);
+  const directory = mkdtempSync(`${tmpdir()}/lenj-bench-`);
+  const clients: (ApiClient | EtcdClient)[] = [];
+  const cleanUp = async (): Promise<void> => {
+    await Promise.all([...clients.map((client) => client.close()), BenchCluster.closeAll(), ControlPlane.closeAll()]);
+    rmSync(directory, { recursive: true, force: true });
+  };
+  const stopListening = onInterrupt(() => void cleanUp().then(() => process.exit(130)));
+  const microsOf = async ({ run, cpuSeconds }: Workload): Promise<number> => {
+    const before = cpuSeconds();
+    await inParallel(requests, concurrency, run);
+    return ((cpuSeconds() - before) * 1e6) / requests;
+  };
   try {
-    for (const name of drivers) {
-      const server = spawn(process.execPath, [serverProgram, name], { stdio: ["ignore", "pipe", "inherit"], detached: true });
-      const [line] = (await once(server.stdout, "data")) as [Buffer];
-      servers.push({ name, process: server, port: Number(line), found: [] });
-    }
-    console.log(["driver".padEnd(10), "calls /s".padStart(10), "calls /s of server CPU".padStart(24), "µs a call".padStart(10)].join(" "));
-    for (let round = 0; round <= rounds; round++) {
-      for (const { name, process: server, port, found } of servers) {
-        const calls = callsARound[name];
-        const [beforeTicks, startedMs] = [cpuTicks(server), performance.now()];
-        load(port, request, calls);
-        const [ticks, tookMs] = [cpuTicks(server) - beforeTicks, performance.now() - startedMs];
-        // The first round warms up.
-        if (round === 0) continue;
-        found.push((calls * ticksPerSecond) / ticks);
-        if (round === rounds) {
-          const perCPUSecond = found.sort((a, b) => a - b)[Math.floor(found.length / 2)] ?? 0;
-          console.log(
-            [
-              name.padEnd(10),
-              ((calls * 1_000) / tookMs).toFixed(0).padStart(10),
-              perCPUSecond.toFixed(0).padStart(24),
-              (1e6 / perCPUSecond).toFixed(1).padStart(10),
-            ].join(" "),
-          );
-        }
-      }
+    const leanServers = await startServers("lean", directory);
+    const lean = await workloads("lean", leanServers, leanServers, clients);
+    const grpcJs = await workloads("grpc-js", await startServers("grpc-js", directory), leanServers, clients);
+    printRow("CPU µs per operation", ["lean", "grpc-js", "ratio"]);
+    for (const [name, workload] of Object.entries(lean)) {
+      const pairs: [number, number][] = [];
+      for (let round = 0; round <= rounds; round++) pairs.push([await microsOf(workload), await microsOf(grpcJs[name] as Workload)]);
+      // Round 0 is the warm-up.
+      const of = (read: (pair: [number, number]) => number): number => median(pairs.slice(1).map(read));
+      printRow(name, [of(([own]) => own).toFixed(0), of(([, other]) => other).toFixed(0), of(([own, other]) => other / own).toFixed(2)]);
     }
   } finally {
-    for (const { process: server } of servers) server.kill("SIGKILL");
-    rmSync(folder, { recursive: true, force: true });
+    stopListening();
+    await cleanUp();
   }
 }
 
-function load(port: number, request: string, calls: number): void {
-  const { stdout } = spawnSync(
-    "h2load",
-    [
-      `--requests=${calls}`,
-      `--clients=${connections}`,
-      `--max-concurrent-streams=${streams}`,
-      `--data=${request}`,
-      "--header=content-type: application/grpc",
-      "--header=te: trailers",
-      `http://127.0.0.1:${port}/bench.Echo/Echo`,
-    ],
-    { encoding: "utf8" },
-  );
-  const succeeded = /(\d+) succeeded/.exec(stdout)?.[1];
-  if (Number(succeeded) !== calls) throw new Error(`h2load: ${succeeded ?? "no"} of ${calls} calls succeeded\n${stdout}`);
+/** The processes that `start` spawns and the connections that it opens use `driver`. */
+async function withDriver<T>(driver: GrpcDriverName, start: () => Promise<T>): Promise<T> {
+  const previous = process.env[grpcDriverVariable] ?? "";
+  process.env[grpcDriverVariable] = driver;
+  try {
+    return await start();
+  } finally {
+    process.env[grpcDriverVariable] = previous;
+  }
 }
 
-/** User and system time so far, of a process whose name has no blanks. */
-function cpuTicks({ pid }: ChildProcess): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(" ");
-  return Number(fields[13]) + Number(fields[14]);
+function startServers(driver: GrpcDriverName, directory: string): Promise<Servers> {
+  return withDriver(driver, async () => {
+    const folder = `${directory}/${driver}`;
+    const store = await BenchCluster.start({ name: "lenj", folder, etcd: "", certificates: undefined, fsyncDelayMs: 0 });
+    const plane = await ControlPlane.start(`${folder}/plane`);
+    await plane.client.create(configMaps, objectOf({ name: "settings" }));
+    return { store, leader: await store.leader(), plane };
+  });
+}
+
+async function workloads(
+  driver: GrpcDriverName,
+  servers: Servers,
+  leanServers: Servers,
+  clients: (ApiClient | EtcdClient)[],
+): Promise<Record<string, Workload>> {
+  const connect = (clientDriver: GrpcDriverName, { store, leader, plane }: Servers) =>
+    withDriver(clientDriver, async () => {
+      const etcd = store.clientOf(leader);
+      const config = await parseKubeconfig(readFileSync(plane.kubeconfig, "utf8"), { folder: plane.folder, origin: "the benchmark" });
+      const api = await createApiClient(config);
+      clients.push(etcd, api);
+      await etcd.put({ key, value });
+      return {
+        range: () => etcd.range({ key, serializable: true }),
+        put: () => etcd.put({ key, value }),
+        get: () => api.get(configMaps, { namespace: "default", name: "settings" }),
+        create: () => api.create(configMaps, objectOf({ generateName: "settings-" })),
+      };
+    });
+  const toServers = await connect("lean", servers);
+  const asClient = await connect(driver, leanServers);
+  const member = (offset: number) => () => servers.store.usage((servers.leader + offset) % 3).cpuSeconds;
+  const apiServer = (): number => servers.plane.usage("apiserver").cpuSeconds;
+  const self = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
+  return {
+    "store server: range, 2 KB": { run: toServers.range, cpuSeconds: member(0) },
+    "store leader: put, 2 KB": { run: toServers.put, cpuSeconds: member(0) },
+    "store follower (peer stream only): put, 2 KB": { run: toServers.put, cpuSeconds: member(1) },
+    "etcd client: put, 2 KB": { run: asClient.put, cpuSeconds: self },
+    "api-server (server and etcd client): get, 3 KB": { run: toServers.get, cpuSeconds: apiServer },
+    "api-server (server and etcd client): create, 3 KB": { run: toServers.create, cpuSeconds: apiServer },
+    "API client: get, 3 KB": { run: asClient.get, cpuSeconds: self },
+  };
+}
+
+function printRow(name: string, cells: readonly string[]): void {
+  console.log(name.padEnd(52) + cells.map((cell) => cell.padStart(10)).join(""));
 }

@@ -1,9 +1,7 @@
-// `npm run bench -- scale`: other parts at a usual size, and at ten and a hundred times that.
-import { listFlag, stringFlag } from "@lenj/component-base";
 import { measureAside, note } from "./aims.js";
 import { benchCluster } from "./cluster/table.js";
 import { benchNetwork } from "./network/table.js";
-import { readFlags } from "./read-flags.js";
+import { etcdFlag, namesFlag, readFlags } from "./read-flags.js";
 import { benchStore } from "./store/table.js";
 
 interface Series {
@@ -47,15 +45,12 @@ const series: Readonly<Record<string, Series>> = {
 };
 const names = Object.keys(series);
 const flags = {
-  only: listFlag(`What grows, of ${names.join(", ")}; default: all`, names),
-  etcd: stringFlag("The etcd to compare the store with: a program's path, or its name", "etcd"),
+  only: namesFlag("Dimensions to scale", names),
+  etcd: etcdFlag,
 } as const;
 
 export async function benchScale(argv: readonly string[]): Promise<void> {
-  const { values, problems: mistakes } = readFlags("scale", flags, argv);
-  const unknown = values.only.filter((name) => !names.includes(name)).map((name) => `--only: ${name} must be one of ${names.join(", ")}`);
-  for (const problem of [...mistakes, ...unknown]) process.stderr.write(`${problem}\n`);
-  if (mistakes.length + unknown.length > 0) process.exit(2);
+  const values = readFlags("scale", flags, argv);
   const lines: string[] = [];
   for (const name of values.only) lines.push("", ...(await measureSeries(name, values.etcd)));
   console.log(lines.join("\n"));

@@ -1,17 +1,20 @@
 // Single requests of the benchmark itself.
 import { type Agent, request } from "node:https";
-import type { Side } from "./side.js";
+import type { Credentials } from "./credentials.js";
 
 export interface Answer {
   readonly code: number;
   readonly sizeBytes: number;
 }
 
-type Asked = Pick<Side, "port" | "options">;
+interface Server {
+  readonly port: number;
+  readonly options: { readonly credentials: Credentials };
+}
 
 /** A GET, or a POST of `body`, on a connection of its own unless `agent` has one. What comes back is counted, not kept. */
 export function ask(
-  { port, options }: Asked,
+  { port, options }: Server,
   path: string,
   more: { readonly accept?: string; readonly body?: string; readonly agent?: Agent } = {},
 ): Promise<Answer> {

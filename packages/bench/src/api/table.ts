@@ -1,11 +1,11 @@
 // `npm run bench:api`: our api-server and kube-apiserver in turn, each on an etcd of its own, a ratio a row.
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
-import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { intFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
 import { onInterrupt } from "../interrupts.js";
-import { readFlags } from "../read-flags.js";
+import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
 import { type Load, median } from "../store/load.js";
 import { cell } from "../store/print.js";
 import { ask } from "./ask.js";
@@ -17,28 +17,26 @@ import { Side } from "./side.js";
 const parts = ["create", "get", "pod", "list", "watch", "long-list"];
 
 const flags = {
-  only: listFlag(`Parts to run, of ${parts.join(", ")}; default: all`, parts),
-  "kube-apiserver": stringFlag("Path of upstream's api-server; default: $KUBE_APISERVER; without it ours runs alone"),
-  etcd: stringFlag("The etcd below both: a program's path, or its name", "etcd"),
+  only: namesFlag("Parts to run", parts),
+  "kube-apiserver": stringFlag(
+    "Path of kube-apiserver (or set $KUBE_APISERVER); without it only Lenj is measured",
+    process.env["KUBE_APISERVER"],
+  ),
+  etcd: etcdFlag,
   requests: intFlag("Requests of a row with small answers, each time", 3_000),
   rounds: intFlag("Times that each row is measured, in turn", 3),
   watchers: intFlag("Watches of one resource", 1_000),
   pods: intFlag("Pods of the long list", 20_000),
 } as const;
 
-type Options = ReturnType<typeof readFlags<typeof flags>>["values"];
+type Options = ReturnType<typeof readFlags<typeof flags>>;
 
 const listedPods = 3_000;
 const programs = { h2load: "nghttp2-client", setsid: "util-linux" } as const;
 
 export async function benchAPI(argv: readonly string[]): Promise<void> {
-  const { values, problems: mistakes } = readFlags("api", flags, argv);
-  const upstream = values.kubeApiserver || process.env["KUBE_APISERVER"] || undefined;
-  const isMissing = upstream !== undefined && !existsSync(upstream);
-  const unknown = values.only.filter((name) => !parts.includes(name)).map((name) => `--only: ${name} must be one of ${parts.join(", ")}`);
-  const problems = [...mistakes, ...unknown, ...(isMissing ? [`--kube-apiserver: there is no ${upstream}`] : [])];
-  for (const problem of problems) process.stderr.write(`${problem}\n`);
-  if (problems.length > 0) process.exit(2);
+  const values = readFlags("api", flags, argv, ({ kubeApiserver }) => missing("kube-apiserver", kubeApiserver));
+  const upstream = values.kubeApiserver || undefined;
   for (const [program, debianPackage] of Object.entries({ [values.etcd]: "etcd-server", ...programs }))
     if (spawnSync(program, ["--version"]).error !== undefined)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);

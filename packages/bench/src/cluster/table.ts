@@ -1,12 +1,12 @@
 // `npm run bench:cluster`: our scheduler and controller-manager beside upstream's, on the same store and api-server of ours.
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
-import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { intFlag, stringFlag } from "@lenj/component-base";
 import { note, noteRounds } from "../aims.js";
 import { onInterrupt } from "../interrupts.js";
 import { ownProgram, usePrograms } from "../own-programs.js";
-import { readFlags } from "../read-flags.js";
+import { missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
 import { ControlPlane, type Program } from "./control-plane.js";
 import { ManagerMeter, measureCollection, measureRollouts, rolloutControllers, type Step, startNodes } from "./rollouts.js";
 import { createNodes, measureScheduling, type SchedulingResult } from "./scheduling.js";
@@ -21,9 +21,9 @@ const flags = {
     "Requests a second that upstream's programs may make, and as many at once; 0 leaves them their own limits",
     5_000,
   ),
-  programs: stringFlag("Folder with other programs of ours than those of this checkout, such as dist/programs/packages of another one"),
-  only: listFlag(`Parts to run, of ${parts.join(", ")}; without it all`),
-  sides: listFlag("Whose programs to run: lenj, upstream; without it both, where there is --upstream"),
+  programs: programsFlag,
+  only: namesFlag("Parts to run", parts),
+  sides: namesFlag("Implementations to run (default: both if --upstream is set)", ["lenj", "upstream"], []),
   nodes: intFlag("Nodes that pods are scheduled on", 1_000),
   pods: intFlag("Pods that wait for a node", 2_000),
   rounds: intFlag("Times that each side schedules a workload, in turn", 2),
@@ -32,20 +32,12 @@ const flags = {
 } as const;
 
 export async function benchCluster(argv: readonly string[]): Promise<void> {
-  const { values, problems: mistakes } = readFlags("cluster", flags, argv);
-  const wanted = values.only.length > 0 ? values.only : parts;
-  const programs = ["kube-scheduler", "kube-controller-manager"].map((name) => `${values.upstream}/${name}`);
-  const needed = programs.filter((_, position) => wanted.some((name) => managerParts.includes(name) === (position === 1)));
-  const problems = [
-    ...mistakes,
-    ...wanted.filter((name) => !parts.includes(name)).map((name) => `--only: ${name} must be one of ${parts.join(", ")}`),
-    ...values.sides
-      .filter((side) => side !== "lenj" && (side !== "upstream" || values.upstream === ""))
-      .map((side) => `--sides: ${side} must be lenj, or upstream where --upstream says where its programs are`),
-    ...(values.upstream === "" ? [] : needed.filter((path) => !existsSync(path)).map((path) => `--upstream: there is no ${path}`)),
-  ];
-  for (const problem of problems) process.stderr.write(`${problem}\n`);
-  if (problems.length > 0) process.exit(2);
+  const values = readFlags("cluster", flags, argv, ({ only, sides, upstream }) => {
+    if (upstream === "") return sides.includes("upstream") ? ["--sides upstream requires --upstream"] : [];
+    const binaries = new Set(only.map((name) => (managerParts.includes(name) ? "kube-controller-manager" : "kube-scheduler")));
+    return [...binaries].flatMap((binary) => missing("upstream", `${upstream}/${binary}`));
+  });
+  const wanted = values.only;
   if (values.programs !== "") usePrograms(resolve(values.programs));
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const end = async (): Promise<void> => {
@@ -58,7 +50,8 @@ export async function benchCluster(argv: readonly string[]): Promise<void> {
     void end().finally(() => process.exit(1));
   });
   try {
-    const [scheduler = "", manager = ""] = values.upstream === "" ? [] : programs;
+    const [scheduler = "", manager = ""] =
+      values.upstream === "" ? [] : ["kube-scheduler", "kube-controller-manager"].map((name) => `${values.upstream}/${name}`);
     const { upstreamQps: qps } = values;
     const limits = qps === 0 ? [] : [`--kube-api-qps=${qps}`, `--kube-api-burst=${qps}`];
     if (values.upstream !== "") console.log(describeLimits(qps));

@@ -16,8 +16,7 @@ const message = Buffer.alloc(300, 0x78);
 const megabyte = Buffer.alloc(1_000_000, 0x78);
 
 export async function benchFloor(argv: readonly string[]): Promise<void> {
-  const { problems } = readFlags("floor", {}, argv);
-  if (problems.length > 0) throw new Error(problems.join("; "));
+  readFlags("floor", {}, argv);
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   try {
     await measureDisk(folder);

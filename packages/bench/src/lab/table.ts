@@ -7,10 +7,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { createApiClient, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
-import { intFlag, listFlag } from "@lenj/component-base";
+import { intFlag } from "@lenj/component-base";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { note } from "../aims.js";
-import { readFlags } from "../read-flags.js";
+import { namesFlag, readFlags } from "../read-flags.js";
 import { median } from "../store/load.js";
 import { usageOf } from "../store/usage.js";
 import { familyOf, memoryOf, startedWith } from "./processes.js";
@@ -20,7 +20,7 @@ const root = fileURLToPath(new URL("../../../../", import.meta.url));
 const program = `${root}/packages/cli/dist/main.js`;
 const manifest = `${root}/examples/deployment.yaml`;
 const flags = {
-  only: listFlag(`Parts to run, of ${parts.join(", ")}; default: all`, parts),
+  only: namesFlag("Parts to run", parts),
   nodes: intFlag("Nodes of the lab", 3),
   rounds: intFlag("Times that a lab with state is started, and the example is deployed", 3),
   idle: intFlag("Seconds that the idle lab is looked at", 30),
@@ -30,11 +30,7 @@ const availableMsMax = 120_000;
 const settleMs = 40_000;
 
 export async function benchLab(argv: readonly string[]): Promise<void> {
-  const { values, problems: mistakes } = readFlags("lab", flags, argv);
-  const unknown = values.only.filter((name) => !parts.includes(name)).map((name) => `--only: ${name} must be one of ${parts.join(", ")}`);
-  const problems = [...mistakes, ...unknown];
-  for (const problem of problems) process.stderr.write(`${problem}\n`);
-  if (problems.length > 0) process.exit(2);
+  const values = readFlags("lab", flags, argv);
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   console.log(
     `A lab of ${values.nodes} nodes on ${cpus().length} processors (${cpus()[0]?.model}); medians of ${values.rounds} where repeated.\n`,

@@ -5,7 +5,7 @@ import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { ownProgram } from "../own-programs.js";
-import type { NetworkSettings } from "./inside.js";
+import type { NetworkSettings } from "./messages.js";
 import type { Side } from "./proxy.js";
 
 const port = 5_300;

@@ -6,23 +6,8 @@ import { each } from "../cluster/busy.js";
 import { ControlPlane } from "../cluster/control-plane.js";
 import { median } from "../store/load.js";
 import { dnsSides, measureAnswers } from "./dns.js";
+import type { NetworkRow, NetworkSettings } from "./messages.js";
 import { endpointSlice, measureProxy, podAddresses, proxySides, servePods } from "./proxy.js";
-
-export interface NetworkSettings {
-  readonly folder: string;
-  /** Paths; empty: ours alone. */
-  readonly kubeProxy: string;
-  readonly coredns: string;
-  readonly services: number;
-  readonly rounds: number;
-}
-
-/** What goes to the parent process, a line each. */
-export interface NetworkRow {
-  readonly row: string;
-  /** Ours first. */
-  readonly sides: readonly (readonly [name: string, value: number])[];
-}
 
 const nodeName = "n1";
 const namespace = "default";

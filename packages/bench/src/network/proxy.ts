@@ -9,7 +9,7 @@ import type { discoveryv1 } from "@lenj/proto/k8s";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { ownProgram } from "../own-programs.js";
 import { median } from "../store/load.js";
-import type { NetworkSettings } from "./inside.js";
+import type { NetworkSettings } from "./messages.js";
 
 export interface Side {
   readonly name: string;

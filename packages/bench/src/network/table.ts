@@ -1,15 +1,15 @@
 // `npm run bench -- network`: our proxy beside kube-proxy (nftables mode), our DNS server beside CoreDNS, for one cluster in turn.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { intFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
 import { onInterrupt } from "../interrupts.js";
-import { readFlags } from "../read-flags.js";
-import type { NetworkRow, NetworkSettings } from "./inside.js";
+import { missing, readFlags } from "../read-flags.js";
+import type { NetworkRow, NetworkSettings } from "./messages.js";
 
 const flags = {
   "kube-proxy": stringFlag("Path of upstream's proxy; without it ours runs alone"),
@@ -20,16 +20,10 @@ const flags = {
 const needed = { nft: "nftables", dnsperf: "dnsperf", taskset: "util-linux", ip: "iproute2" } as const;
 
 export async function benchNetwork(argv: readonly string[]): Promise<void> {
-  const { values, problems: mistakes } = readFlags("network", flags, argv);
-  const { kubeProxy, coredns, services, rounds } = values;
-  const problems = [
-    ...mistakes,
-    ...Object.entries({ "kube-proxy": kubeProxy, coredns }).flatMap(([flag, path]) =>
-      path === "" || existsSync(path) ? [] : [`--${flag}: there is no ${path}`],
-    ),
-  ];
-  for (const problem of problems) process.stderr.write(`${problem}\n`);
-  if (problems.length > 0) process.exit(2);
+  const { kubeProxy, coredns, services, rounds } = readFlags("network", flags, argv, (values) => [
+    ...missing("kube-proxy", values.kubeProxy),
+    ...missing("coredns", values.coredns),
+  ]);
   if (process.getuid?.() !== 0) throw new Error("rules of the kernel need root");
   for (const [program, debianPackage] of Object.entries(needed))
     if (spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0)

@@ -1,39 +1,30 @@
 // `npm run bench:node`: pods on our node, with our container runtime and with containerd.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { intFlag } from "@lenj/component-base";
 import { capsuleProgram, removeCapsuleCgroups } from "@lenj/kubelet/testing";
 import { note } from "../aims.js";
 import { onInterrupt } from "../interrupts.js";
-import { readFlags } from "../read-flags.js";
+import { missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
 import { median } from "../store/load.js";
 import type { NodeResult, NodeSettings } from "./inside.js";
 
 const sides = ["lenj", "containerd"];
 const flags = {
-  sides: listFlag(`Container runtimes, of ${sides.join(", ")}; default: all that are here`),
-  programs: stringFlag("Folder with other programs of ours than those of this checkout, such as dist/programs/packages of another one"),
+  sides: namesFlag("Container runtimes (default: all that are installed)", sides, []),
+  programs: programsFlag,
   pods: intFlag("Pods that come and go at once", 100),
   containers: intFlag("Containers of each pod; our runtime is also run with one more", 1),
   rounds: intFlag("Times that they do", 3),
 } as const;
 
 export async function benchNode(argv: readonly string[]): Promise<void> {
-  const { values, problems: mistakes } = readFlags("node", flags, argv);
-  const problems = [
-    ...mistakes,
-    ...values.sides.filter((side) => !sides.includes(side)).map((side) => `--sides: ${side} must be one of ${sides.join(", ")}`),
-    ...(values.programs === "" || existsSync(`${values.programs}/kubelet/dist/main.js`)
-      ? []
-      : [`--programs: there is no kubelet/dist/main.js in ${values.programs}`]),
-  ];
-  for (const problem of problems) process.stderr.write(`${problem}\n`);
-  if (problems.length > 0) process.exit(2);
+  const values = readFlags("node", flags, argv, ({ programs }) => missing("programs", programs && `${programs}/kubelet/dist/main.js`));
   if (process.getuid?.() !== 0) throw new Error("pods need root");
   const here = spawnSync("containerd", ["--version"]).status === 0 ? sides : ["lenj"];
   const settings = {

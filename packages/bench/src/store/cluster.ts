@@ -124,8 +124,9 @@ export class BenchCluster {
     return this.#createClient([this.endpoints[n] as string]);
   }
 
-  usage(): Usage {
-    return usageOf([...this.#members.values()].flatMap(pidsUnder));
+  /** Of member `only`, or else of all members together. */
+  usage(only?: number): Usage {
+    return usageOf([...this.#members].flatMap(([n, child]) => (only === undefined || n === only ? pidsUnder(child) : [])));
   }
 
   /** Which member says that it leads. */

@@ -2,9 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { boolFlag, durationFlag, intFlag, listFlag, stringFlag } from "@lenj/component-base";
+import { boolFlag, durationFlag, intFlag } from "@lenj/component-base";
 import { onInterrupt } from "../interrupts.js";
-import { readFlags } from "../read-flags.js";
+import { etcdFlag, namesFlag, readFlags } from "../read-flags.js";
 import { createCertificates } from "./certificates.js";
 import { BenchCluster, type ClusterOptions } from "./cluster.js";
 import { type Contest, type Part, type PartName, parts, type Settings } from "./parts.js";
@@ -17,7 +17,7 @@ const part = (name: PartName): Part => parts[name];
 const extras = names.filter((name) => part(name).isExtra === true);
 
 const flags = {
-  only: listFlag(`Parts to run, of ${names.join(", ")}; without it all but ${extras.join(", ")}`),
+  only: namesFlag(`Parts to run (default: all except ${extras.join(", ")})`, names, []),
   tls: boolFlag("TLS towards clients and between members, with the same certificates on both sides"),
   requests: intFlag("Requests of a row with 64 clients, each time", 6_000),
   "warm-up": intFlag("Operations of a row before it is measured, at least: of each side alike", 5_000),
@@ -26,7 +26,7 @@ const flags = {
   kills: intFlag("Times that the leader is killed, and asked to hand over", 5),
   keys: intFlag("Keys to grow to from 10,000", 100_000),
   "deleted-keys": intFlag("Keys that one request deletes", 170_000),
-  etcd: stringFlag("The etcd to compare with: a program's path, or its name", "etcd"),
+  etcd: etcdFlag,
   "fsync-delay": durationFlag("Added to every fsync on both sides, by strace", 0),
   million: boolFlag("Grow to a million keys"),
   "check-perf": boolFlag("Also run etcdctl's check perf at s, m and l, a minute each on each side"),
@@ -35,12 +35,8 @@ const flags = {
 const debianPackages = { etcdctl: "etcd-client", h2load: "nghttp2-client", setsid: "util-linux" } as const;
 
 export async function benchStore(argv: readonly string[]): Promise<void> {
-  const { values, problems: mistakes } = readFlags("store", flags, argv);
+  const values = readFlags("store", flags, argv);
   const wanted = wantedParts(values.only, values.checkPerf);
-  const unknown = wanted.filter((name) => !names.includes(name as PartName));
-  const problems = [...mistakes, ...unknown.map((name) => `--only: ${name} must be one of ${names.join(", ")}`)];
-  for (const problem of problems) process.stderr.write(`${problem}\n`);
-  if (problems.length > 0) process.exit(2);
   for (const [program, debianPackage] of Object.entries({
     [values.etcd]: "etcd-server",
     ...debianPackages,

@@ -1,6 +1,7 @@
 // Many watchers of one key on a few connections. They count what arrives instead of decoding it, so that they press as little as they
 // can on the processor that they share with the servers.
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
+import { Reader, tag, wireType } from "@lenj/base/wire";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { BenchCluster } from "./cluster.js";
 import { framed, grpcHeaderBytes } from "./framing.js";
@@ -84,13 +85,11 @@ export class WatchCrowd {
   }
 
   #countFields(bytes: Buffer, start: number, end: number): void {
-    for (let offset = start; offset < end; ) {
-      const tag = bytes[offset++] as number;
-      const number = readVarint(bytes, offset);
-      offset = number.end;
-      if (tag === ((eventsField << 3) | 2)) this.#arrived += 1;
-      if (tag === createdField << 3 && number.value === 1) this.#created += 1;
-      if ((tag & 7) === 2) offset += number.value;
+    for (const reader = new Reader(bytes).skip(start); reader.pos < end; ) {
+      const field = reader.uint32();
+      if (field === tag(eventsField, wireType.bytes)) this.#arrived += 1;
+      if (field === tag(createdField, wireType.varint)) this.#created += 1;
+      reader.skipType(field & 7);
     }
   }
 
@@ -114,16 +113,4 @@ export class WatchCrowd {
 function createRequest(key: Uint8Array): Buffer {
   const value = etcdserverpb.WatchCreateRequest.fromPartial({ key: Buffer.from(key) });
   return framed(etcdserverpb.WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish());
-}
-
-/** All fields of a watch response have a varint next to a tag of one byte: a number or a length. */
-function readVarint(bytes: Buffer, start: number): { readonly value: number; readonly end: number } {
-  let value = 0;
-  let factor = 1;
-  for (let offset = start; ; offset += 1) {
-    const byte = bytes[offset] as number;
-    value += (byte & 0x7f) * factor;
-    if (byte < 0x80) return { value, end: offset + 1 };
-    factor *= 128;
-  }
 }
