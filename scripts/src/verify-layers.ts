@@ -1,9 +1,10 @@
 // Checks the architecture's rules on the tree: packages import only lower layers, and what a package imports is declared both
-// in its package.json and its tsconfig; packages meet the machine at their edges only, and `core/` folders are synchronous besides.
-// Prints every breach and exits with 1 when there is one.
+// in its package.json and its tsconfig; no files import each other in a cycle; I/O happens only at a package's edges, and `core/`
+// directories are also synchronous. Prints every violation and exits with 1 if there is one.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { findCycles } from "./import-cycles.js";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
@@ -11,6 +12,8 @@ interface Package {
   readonly name: string;
   readonly folder: string;
   readonly layer: number;
+  /** Tests and benchmarks that are never shipped. All their files count as test code. */
+  readonly isHarness: boolean;
   readonly dependencies: ReadonlySet<string>;
   readonly devDependencies: ReadonlySet<string>;
   /** Folder names of the referenced projects. */
@@ -23,11 +26,8 @@ const reservedFor: Readonly<Record<string, readonly string[]>> = {
   "@lenj/mvcc": ["@lenj/store", "@lenj/simulator", "@lenj/bench"],
 };
 
-/** Layer 6 composes processes, so its packages may import each other's lower layers freely. */
-const composingLayer = 6;
-
-/** Only the edges of a package that a process is made of may meet the machine, so that it runs under virtual time and from a seed. */
-const edges = /\/src\/(?:(?:main|options)\.ts$|(?:.*\/)?(?:drivers|testing)\/)/;
+/** Only these files may do I/O, so that everything else runs in virtual time from a seed. `page/` runs in a browser. */
+const edges = /\/src\/(?:(?:main|options|deploy)\.ts$|(?:actions|bin|commands|page)\/|(?:.*\/)?(?:drivers|testing)\/)/;
 
 type Bans = readonly (readonly [pattern: RegExp, instead: string])[];
 
@@ -60,11 +60,13 @@ const packageBans: Bans = [
 ];
 
 const breaches: string[] = [];
+const imports = new Map<string, string[]>();
 const packages = readPackages();
 for (const pkg of packages.values()) {
   checkManifest(pkg);
   for (const file of sourceFiles(join(root, "packages", pkg.folder, "src"))) checkFile(pkg, file);
 }
+for (const cycle of findCycles(imports)) breaches.push(`${cycle[0]}: import cycle among ${cycle.join(", ")}`);
 for (const breach of breaches) process.stdout.write(`${breach}\n`);
 process.stdout.write(breaches.length === 0 ? `Layers hold in ${packages.size} packages.\n` : `${breaches.length} breaches.\n`);
 process.exitCode = breaches.length === 0 ? 0 : 1;
@@ -76,7 +78,7 @@ function readPackages(): Map<string, Package> {
     if (!existsSync(path)) continue;
     const manifest = readJSON(path) as {
       name: string;
-      lenj?: { layer?: number };
+      lenj?: { layer?: number; harness?: boolean };
       dependencies?: Record<string, string>;
       devDependencies?: Record<string, string>;
     };
@@ -89,6 +91,7 @@ function readPackages(): Map<string, Package> {
       name: manifest.name,
       folder,
       layer,
+      isHarness: manifest.lenj?.harness === true,
       dependencies: new Set(Object.keys(manifest.dependencies ?? {})),
       devDependencies: new Set(Object.keys(manifest.devDependencies ?? {})),
       references: readReferences(folder),
@@ -125,7 +128,7 @@ function checkManifest(pkg: Package): void {
 function mayImport(from: Package, to: Package): boolean {
   const allowed = reservedFor[to.name];
   if (allowed !== undefined && !allowed.includes(from.name)) return false;
-  return to.layer < from.layer || (from.layer === composingLayer && to.layer === composingLayer);
+  return to.layer < from.layer;
 }
 
 function* sourceFiles(folder: string): IterableIterator<string> {
@@ -141,17 +144,18 @@ function* sourceFiles(folder: string): IterableIterator<string> {
 function checkFile(pkg: Package, path: string): void {
   const text = readFileSync(path, "utf8");
   const shown = relative(root, path);
-  const isTest = /\.test\.tsx?$/.test(path) || path.includes("/src/testing/");
+  const imported: string[] = [];
+  imports.set(shown, imported);
+  const isTest = pkg.isHarness || /\.test\.tsx?$/.test(path) || path.includes("/src/testing/");
   for (const [, named, called, bare] of text.matchAll(
     /(?:^|\s)(?:import|export)\s[^"';]*?from\s+"([^"]+)"|\bimport\("([^"]+)"\)|^import\s+"([^"]+)"/gm,
   )) {
     const specifier = named ?? called ?? bare ?? "";
     if (specifier.startsWith("@lenj/")) checkImport(pkg, shown, specifier, isTest);
+    else if (specifier.startsWith(".")) imported.push(join(dirname(shown), specifier.replace(/\.js$/, ".ts")));
   }
-  if (path.includes("/core/") && (pkg.layer === 5 || pkg.folder === "scheduler-framework") && !isTest)
-    checkBans(shown, text, { bans: coreBans, place: "a core" });
-  else if (pkg.layer < composingLayer && !isTest && !edges.test(path))
-    checkBans(shown, text, { bans: packageBans, place: "a package's inside" });
+  if (path.includes("/core/") && pkg.layer >= 5 && !isTest) checkBans(shown, text, { bans: coreBans, place: "a core" });
+  else if (!isTest && !edges.test(path)) checkBans(shown, text, { bans: packageBans, place: "a package's inside" });
 }
 
 function checkImport(pkg: Package, file: string, specifier: string, isTest: boolean): void {
