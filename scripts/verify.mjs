@@ -13,6 +13,7 @@ const checks = [
   ["proto files", bin("buf"), ["lint"]],
   ["clients of proto/lenj", bin("buf"), ["breaking", "--against", "proto/lenj/released.binpb"]],
   ["package boundaries", process.execPath, ["scripts/dist/verify-layers.js"]],
+  ["generated reference", process.execPath, ["scripts/dist/reference/main.js", "--check"]],
   ["public surface", process.execPath, ["scripts/dist/surface/main.js"]],
 ];
 let failed = 0;
