@@ -7,7 +7,7 @@ export const dnsFlags = {
   "listen-address": stringFlag("Address and port for DNS over UDP and TCP", "0.0.0.0:53"),
   "cluster-domain": stringFlag("Domain of the cluster", "cluster.local"),
   forward: stringFlag(
-    "Servers for names outside the cluster, as addresses with an optional port, separated by commas, or a file like /etc/resolv.conf that names them; empty: such names do not exist",
+    "Upstream servers for names outside the cluster: comma-separated addresses with optional ports, or a file such as /etc/resolv.conf; empty disables forwarding",
     "",
   ),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:8181"),

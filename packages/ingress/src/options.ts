@@ -5,11 +5,11 @@ import { type FlagValues, stringFlag } from "@lenj/component-base";
 export const ingressFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig for the api-server"),
   "bind-address": stringFlag("Address to listen on, at ports 80 and 443 and those of Gateways", "0.0.0.0"),
-  "publish-address": stringFlag("Address at which clients reach it; shown in the status of Ingresses and Gateways"),
+  "publish-address": stringFlag("Address of the proxy that is published in the status of Ingresses and Gateways"),
   "gateway-address-range": stringFlag(
     "CIDR range that this host can listen on, from which each Gateway gets an address; empty: Gateways share --publish-address",
   ),
-  "forwarded-ports": stringFlag("Two ports elsewhere that lead to ports 80 and 443, such as 9080,9443; used in redirects to HTTPS"),
+  "forwarded-ports": stringFlag("External ports that forward to ports 80 and 443, such as 9080,9443; used in redirects to HTTPS"),
   "dns-servers": stringFlag("Addresses of the DNS servers for ExternalName Services, separated by commas; empty: the host's resolver"),
   "source-addresses": stringFlag("Source addresses of connections to backends, one for each IP family, separated by commas; empty: any"),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:10254"),

@@ -7,17 +7,17 @@ import { isRange } from "./core/ip-ranges.js";
 export const proxyFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig for the api-server"),
   "hostname-override": stringFlag("Name of the node this proxy runs on"),
-  "cluster-cidr": stringFlag("Range of all pods' addresses, or one a family; traffic from outside of it to services is masqueraded"),
+  "cluster-cidr": stringFlag("Pod CIDRs, at most one for each IP family; Service traffic from other addresses is masqueraded"),
   "proxy-mode": stringFlag(
-    "nftables: rules for Services and the pods' network; routes: the pods' network alone, beside another proxy",
+    "nftables programs Services and pod routes; routes programs only pod routes, for use with another proxy",
     "nftables",
   ),
   "dns-addresses": stringFlag("Addresses or ranges, separated by commas, that network policies select as the cluster DNS pods"),
   "ingress-addresses": stringFlag("Addresses or ranges, separated by commas, that network policies select as the ingress-nginx pods"),
   cleanup: boolFlag("Remove the rules for Services from the kernel and exit"),
-  "nftables-min-sync-period": durationFlag("Least time between two changes of the kernel's rules", 100),
+  "nftables-min-sync-period": durationFlag("Minimum interval between updates of the nftables rules", 100),
   "conntrack-tcp-timeout-close-wait": durationFlag(
-    "How long a silent, half-closed connection is kept; 0 leaves that to the kernel",
+    "Conntrack timeout of connections in CLOSE_WAIT; 0 keeps the kernel's setting",
     3_600_000,
   ),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:10256"),

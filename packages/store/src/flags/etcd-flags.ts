@@ -15,12 +15,12 @@ interface Unserved {
 const accept = (flag: FlagSpec<unknown>, reason: string): Unserved => ({ flag, reason });
 const refuse = (flag: FlagSpec<unknown>, reason: string, ...taken: string[]): Unserved => ({ flag, reason, taken: ["", ...taken] });
 
-const text = stringFlag("Taken, see the log");
-const toggle = switchFlag("Taken, see the log");
-const count = countFlag("Taken, see the log", 0);
-const time = timeFlag("Taken, see the log", 0);
-const refusedText = stringFlag("Refused");
-const refusedSwitch = switchFlag("Refused");
+const text = stringFlag("Accepted for etcd compatibility and ignored; the log says why");
+const toggle = switchFlag("Accepted for etcd compatibility and ignored; the log says why");
+const count = countFlag("Accepted for etcd compatibility and ignored; the log says why", 0);
+const time = timeFlag("Accepted for etcd compatibility and ignored; the log says why", 0);
+const refusedText = stringFlag("Not supported");
+const refusedSwitch = switchFlag("Not supported");
 
 const oneLog = "there are no snapshot or WAL files: the raft log is cut by --snapshot-count";
 const grouped = "writes are grouped by what waits, not by time or number";
@@ -42,7 +42,10 @@ export const unservedFlags: Readonly<Record<string, Unserved>> = {
   ),
   "backend-batch-interval": accept(time, grouped),
   "backend-batch-limit": accept(count, grouped),
-  "backend-bbolt-freelist-type": accept(choiceFlag("Taken, see the log", "map", ["array", "map"]), noBolt),
+  "backend-bbolt-freelist-type": accept(
+    choiceFlag("Accepted for etcd compatibility and ignored; the log says why", "map", ["array", "map"]),
+    noBolt,
+  ),
   "experimental-backend-bbolt-freelist-type": accept(text, noBolt),
   "memory-mlock": accept(toggle, "pages are not locked"),
   "experimental-memory-mlock": accept(toggle, "pages are not locked"),
@@ -82,7 +85,10 @@ export const unservedFlags: Readonly<Record<string, Unserved>> = {
   "listen-client-http-urls": refuse(refusedText, "HTTP and gRPC are served at the same addresses"),
   "socket-reuse-address": accept(toggle, "it is set on every listening socket"),
   "socket-reuse-port": refuse(refusedSwitch, "the runtime cannot share a port", "false"),
-  metrics: accept(choiceFlag("Taken, see the log", "basic", ["basic", "extensive"]), "all metrics are always there"),
+  metrics: accept(
+    choiceFlag("Accepted for etcd compatibility and ignored; the log says why", "basic", ["basic", "extensive"]),
+    "all metrics are always there",
+  ),
   "enable-pprof": accept(toggle, "there are no profiles of Go here: start with NODE_OPTIONS=--cpu-prof, or use --inspect"),
   "enable-log-rotation": refuse(refusedSwitch, "rotate files from outside", "false"),
   "log-rotation-config-json": accept(text, "see --enable-log-rotation"),
@@ -101,8 +107,11 @@ export const unservedFlags: Readonly<Record<string, Unserved>> = {
   "discovery-srv": refuse(refusedText, noDiscovery),
   "discovery-srv-name": refuse(refusedText, noDiscovery),
   "discovery-token": refuse(refusedText, noDiscovery),
-  "discovery-endpoints": refuse(listFlag("Refused"), noDiscovery),
-  "discovery-fallback": accept(choiceFlag("Taken, see the log", "exit", ["exit", "proxy"]), noDiscovery),
+  "discovery-endpoints": refuse(listFlag("Not supported"), noDiscovery),
+  "discovery-fallback": accept(
+    choiceFlag("Accepted for etcd compatibility and ignored; the log says why", "exit", ["exit", "proxy"]),
+    noDiscovery,
+  ),
   "discovery-proxy": accept(text, noDiscovery),
   "discovery-dial-timeout": accept(time, noDiscovery),
   "discovery-request-timeout": accept(time, noDiscovery),
@@ -118,7 +127,7 @@ export const unservedFlags: Readonly<Record<string, Unserved>> = {
   "enable-v2": refuse(refusedSwitch, noV2, "false"),
   "experimental-enable-v2v3": refuse(refusedText, noV2),
   "v2-deprecation": accept(text, noV2),
-  proxy: refuse(choiceFlag("Refused", "off", ["off", "readonly", "on"]), noProxy, "off"),
+  proxy: refuse(choiceFlag("Not supported", "off", ["off", "readonly", "on"]), noProxy, "off"),
   "proxy-failure-wait": accept(count, noProxy),
   "proxy-refresh-interval": accept(count, noProxy),
   "proxy-dial-timeout": accept(count, noProxy),
