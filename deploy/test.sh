@@ -139,7 +139,7 @@ expect() { # expect TEXT COMMAND...: its output has the text
 expect "leader" lenj status
 cat "$work/out"
 expect "store-1 killed with SIGKILL; it is started again" lenj kill store-1
-expect "cut off from store-3" lenj partition store-2 store-3
+expect "partitioned from store-3" lenj partition store-2 store-3
 expect "store-2 *store-3" lenj status
 expect "all cuts healed" lenj heal
 say "status, kill and partition by lenj"
@@ -156,7 +156,7 @@ expect "losing 10 %, at 1 Mbit/s" lenj link node-1 --loss 10% --rate 1mbit
 expect "node-1 *losing 10 %" lenj status
 expect "has its whole link again" lenj link node-1
 expect "paused until" lenj pause apiserver-1
-expect "goes on" lenj resume apiserver-1
+expect "resumed" lenj resume apiserver-1
 
 # The dashboard, in a browser: what it shows, and that its buttons work here.
 node "$here/../packages/e2e/dist/dashboard-of-containers.js" "$LENJ_HOST_DIR" > "$work/out" 2>&1 || { cat "$work/out" >&2; failed; }

@@ -1,11 +1,10 @@
 // Parsers for the arguments and options of `lenj`. Each throws InvalidArgumentError with what it expects.
 import { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "@lenj/lab/text/units";
+import { nodesMax } from "@lenj/lab/topology/nodes";
 import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/published-port";
 import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import { InvalidArgumentError } from "commander";
 
-/** Each real node has a /24 of the pod network and an address in 10.200.1.0/24. */
-const nodesMax = 250;
 /** Longer timers overflow. */
 const durationMsMax = 24 * 86_400_000;
 const nodeMemoryBytesMin = 64 * 2 ** 20;

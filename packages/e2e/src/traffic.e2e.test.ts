@@ -154,11 +154,11 @@ describeLab("traffic", () => {
   it("gets no answer from the pods of a frozen node, which go on as they were when it does", async () => {
     const answers = async (): Promise<string[]> =>
       Object.keys(await fromHost("node-1/kubelet", { server: `${server}:8080`, client: `${client}:8080` }));
-    expect(await reader.type("lenj pause node-2")).toBe("node-2 frozen until `lenj resume node-2`\n");
+    expect(await reader.type("lenj pause node-2")).toBe("node-2 paused until `lenj resume node-2`\n");
     expect(await answers()).not.toContain("client");
     await eventually("the other node's pod to answer", async () => (await answers()).includes("server"));
     expect(await lab.mustLenj("status")).toMatch(/^node-2 +is frozen$/m);
-    expect(await reader.type("lenj resume node-2")).toBe("node-2 goes on\n");
+    expect(await reader.type("lenj resume node-2")).toBe("node-2 resumed\n");
     await eventually("both to answer", async () => (await answers()).length === 2);
     expect(await field("pod/client", ".status.containerStatuses[0].restartCount")).toBe("0");
   }, 120_000);

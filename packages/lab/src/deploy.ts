@@ -76,13 +76,13 @@ program
   });
 
 program
-  .command("faults", { hidden: true })
-  .description("inject, time and undo faults in a Compose lab for the lenj command that started this process")
+  .command("serve", { hidden: true })
+  .description("serve the lab API of a Compose lab for as long as it has clients or faults")
   .requiredOption("--state <directory>", "the lab's state directory")
   .action(async ({ state }: { state: string }) => {
     const lab = (await import("./state/drivers/lab-state.js")).readLab(state);
-    const control = new (await import("./backends/compose/drivers/container-control.js")).ContainerControl(lab);
-    (await import("./backends/compose/drivers/fault-process.js")).serveFaults(lab, (path, parameters) => control.change(path, parameters));
+    await (await import("./backends/compose/drivers/server.js")).serveCompose(lab);
+    process.exit(0);
   });
 
 interface CredentialsOptions {

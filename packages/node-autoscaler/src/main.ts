@@ -4,7 +4,6 @@ import { runComponent, serveHealth } from "@lenj/component-base";
 import { PretendFleet } from "@lenj/fake-nodes/fleet";
 import { Autoscaler, type NodeProvider } from "./autoscaler.js";
 import { labelsOf } from "./core/node-group.js";
-import { createLabNodes } from "./drivers/lab-nodes.js";
 import { autoscalerFlags, groupsOf, validateAutoscalerFlags } from "./options.js";
 
 await runComponent({
@@ -17,7 +16,10 @@ await runComponent({
     const fleet = await PretendFleet.open(options, context);
     const healthServer = await serveHealth({ address: options.healthzBindAddress, port: options.healthzPort, health, metrics });
     const closing = new AbortController();
-    const lab = options.supervisorSocket === "" ? undefined : createLabNodes(options.supervisorSocket, closing.signal);
+    const lab =
+      options.supervisorSocket === ""
+        ? undefined
+        : (await import("./drivers/lab-nodes.js")).createLabNodes(options.supervisorSocket, closing.signal);
     const pretenders = new Set<string>();
     const provider: NodeProvider = {
       add: async (name, group) => {

@@ -16,7 +16,7 @@ function candidates(argument: string, context: ProgramContext): readonly string[
   const fixed: Readonly<Record<string, readonly string[]>> = { state: ["on", "off"], shell: ["bash", "zsh", "fish"], resource: ["nodes"] };
   const known = fixed[argument];
   if (known !== undefined) return known;
-  if (!["process", "node", "host", "a", "b", "snapshot"].includes(argument)) return [];
+  if (!["process", "node", "host", "from", "a", "b", "snapshot"].includes(argument)) return [];
   try {
     const { config, paths } = readLab(context.state());
     if (argument === "snapshot") return listSnapshots(paths).map(({ name }) => name);

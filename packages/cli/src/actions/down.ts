@@ -1,10 +1,10 @@
 // `lenj down`: ends everything and leaves nothing behind but, unless purged, the state folder for the next `up`.
-import { ControlClient } from "@lenj/lab/api/drivers/control-client";
-import { refuseContainers } from "@lenj/lab/api/drivers/control-of";
+import { isUp } from "@lenj/lab/api/drivers/connect";
+import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { closeOutside } from "@lenj/lab/backends/namespaces/network/drivers/outside";
 import { forgetLab } from "@lenj/lab/state/drivers/known-labs";
-import { findLab, labPaths, readLabPid } from "@lenj/lab/state/drivers/lab-state";
+import { findLab, labPaths, readLabPid, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
 import { namesIn, purgeStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { removeFromKubeconfig } from "./kubeconfig.js";
 
@@ -20,10 +20,9 @@ export async function down(options: { state: string; purge: boolean }): Promise<
     return;
   }
   refuseContainers(lab, "docker compose down");
-  const control = new ControlClient(lab);
-  if (await control.isUp()) {
+  if (await isUp(lab)) {
     process.stdout.write("Stopping all processes (some seconds)\n");
-    await control.post("/stop");
+    await requestStop(lab);
     const deadlineMs = performance.now() + orderlyStopMs;
     while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await new Promise((resolve) => setTimeout(resolve, 50));
   }

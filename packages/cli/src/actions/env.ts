@@ -13,8 +13,9 @@ export function formatEnvironment(options: { state: string }): string {
     ETCDCTL_CACERT: `${paths.pki}/etcd/ca.crt`,
     ETCDCTL_CERT: `${paths.pki}/etcd/client.crt`,
     ETCDCTL_KEY: `${paths.pki}/etcd/client.key`,
-    // For clients of lenj.api.v1 that read no kubeconfig, like grpcurl.
+    // For clients of lenj.api.v1 and lenj.lab.v1 that read no kubeconfig, like grpcurl.
     LENJ_GRPC: `127.0.0.1:${config.ports.grpc}`,
+    ...(config.ports.labApi !== undefined && { LENJ_LAB_GRPC: `127.0.0.1:${config.ports.labApi}` }),
     LENJ_CACERT: `${paths.pki}/ca.crt`,
     LENJ_CERT: `${paths.pki}/admin.crt`,
     LENJ_KEY: `${paths.pki}/admin.key`,

@@ -7,9 +7,10 @@ import { fileURLToPath } from "node:url";
 import { PullRequestQueue, serveRegistry } from "@lenj/images";
 import { loginFor, pullImage } from "@lenj/images/pull";
 import { ImageStore } from "@lenj/images/store";
-import { serveControl } from "@lenj/lab/api/drivers/control-server";
+import { serveLab } from "@lenj/lab/api/drivers/lab-server";
+import type { LabService } from "@lenj/lab/api/lab-service";
+import { pullHandlers } from "@lenj/lab/backends/namespaces/drivers/helper-service";
 import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
-import type { Supervisor } from "@lenj/lab/backends/namespaces/drivers/supervisor";
 import { run } from "@lenj/lab/host/drivers/run";
 import { labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
 import type { LabConfig } from "@lenj/lab/topology/config";
@@ -58,19 +59,7 @@ describe("an image in a registry", () => {
     const lab = { config: { id: labIdentity(folder) } as LabConfig, paths: labPaths(folder) };
     writeLab(lab);
     mkdirSync(lab.paths.logs);
-    const nothing = (): never => {
-      throw new Error("Nobody asks for this");
-    };
-    const others = {
-      supervisor: {} as Supervisor,
-      status: nothing,
-      progress: nothing,
-      stop: nothing,
-      scale: nothing,
-      refusals: { refuse: nothing, accept: nothing },
-      ports: { serve: (): void => {} },
-    };
-    const closeControl = await serveControl(`${lab.paths.sockets}/control.sock`, { wishes, ...others });
+    const server = await serveLab(lab.paths, {} as LabService, { ...pullHandlers(wishes), watchPorts: () => new Promise(() => {}) });
     startMachineHelper(lab);
     const port = await freePort();
     const options = { address: "127.0.0.1", port, folder: store.folder, advice: "type this" };
@@ -88,7 +77,7 @@ describe("an image in a registry", () => {
       expect(await missing.text()).toMatch(/shop\/nothing\/manifests\/1: not found: manifest unknown/);
     } finally {
       await close();
-      await closeControl();
+      server.close();
       rmSync(lab.paths.sockets, { recursive: true, force: true });
     }
   }, 90_000);

@@ -2,7 +2,8 @@
 import { hostname } from "node:os";
 import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
-import { ControlClient } from "@lenj/lab/api/drivers/control-client";
+import { isUp } from "@lenj/lab/api/drivers/connect";
+import { LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-channel";
 import { enterWorld, isRoot, leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { parseToken } from "@lenj/lab/remote-hosts/discovery";
 import { createLink } from "@lenj/lab/remote-hosts/drivers/controller";
@@ -32,7 +33,7 @@ export async function join(options: JoinOptions): Promise<void> {
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing !== undefined && existing.config.member === undefined)
     throw new Error(`${existing.paths.state} already holds a lab. Choose another directory with --state.`);
-  if (existing !== undefined && (await new ControlClient(existing).isUp()))
+  if (existing !== undefined && (await isUp(existing)))
     throw new Error(`Node ${existing.config.member?.name} is already running on this host. To restart it, run \`lenj down\` first.`);
   if (options.server === undefined && existing === undefined)
     throw new Error("Specify the lab to join. `lenj token create` on its host prints the full command.");
@@ -108,7 +109,11 @@ async function start(lab: Lab, say: Progress): Promise<void> {
   rememberLab(lab.config.id, lab.paths.state);
   await enterWorld(lab, []);
   await createLink(lab, link, { local: await addressTowards(other), remote: other.address });
-  await new ControlClient(lab).post("/machine", { name: "lab", address: link.apiserver, link: linkDevice(link.id) });
+  await new LabChannel(lab.paths).call(supervisorMethods.addRemoteHost, {
+    name: "lab",
+    address: link.apiserver,
+    link: linkDevice(link.id),
+  });
   say(`connected to ${other.address}`);
   await followStart(lab, say);
   process.stdout.write(`

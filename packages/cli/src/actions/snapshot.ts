@@ -1,7 +1,7 @@
 // `lenj snapshot`, `lenj rewind` and `lenj fork`: going back in time, and going on from there twice.
 import { SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { ControlClient } from "@lenj/lab/api/drivers/control-client";
+import { readStatus } from "@lenj/lab/api/drivers/connect";
 import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
 import { run } from "@lenj/lab/host/drivers/run";
 import { forkState, listSnapshots, readFacts, removeSnapshot, rewindState, saveSnapshot } from "@lenj/lab/snapshots/drivers/snapshots";
@@ -19,7 +19,7 @@ const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 export async function save(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
-  const { processes } = await new ControlClient(lab).status();
+  const { processes } = await readStatus(lab);
   const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock: new SystemClock() });
   const saveStore = async (file: string): Promise<void> => {
     say("Saving the store and the volumes; pods are paused meanwhile (some seconds)");

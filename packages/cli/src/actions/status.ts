@@ -1,6 +1,6 @@
 // `lenj status`: what runs, who leads, which nodes are Ready.
 import type { LabStatus, ProcessStatus } from "@lenj/lab/api/control";
-import { controlOf } from "@lenj/lab/api/drivers/control-of";
+import { connectLab, withHostPids } from "@lenj/lab/api/drivers/connect";
 import { describeLink } from "@lenj/lab/backends/netem/link-plan";
 import { readLab } from "@lenj/lab/state/drivers/lab-state";
 import { problemsOf } from "@lenj/lab/status/problems";
@@ -9,9 +9,10 @@ import { formatTable } from "../table.js";
 const watchMs = 1_000;
 
 export async function status(options: { state: string; output: string; watch: boolean }): Promise<void> {
-  const control = await controlOf(readLab(options.state));
+  const lab = readLab(options.state);
+  const client = await connectLab(lab);
   const format = async (): Promise<string> => {
-    const found = await control.status();
+    const found = withHostPids(lab, await client.status());
     return options.output === "json" ? `${JSON.stringify(found, null, 2)}\n` : formatStatus(found);
   };
   process.stdout.write(await format());

@@ -1,7 +1,7 @@
 // `lenj store`: the store's own commands. Those that need a running member use the lab's replicas unless --endpoints is given.
 
 import { existsSync } from "node:fs";
-import { ControlClient } from "@lenj/lab/api/drivers/control-client";
+import { readStatus } from "@lenj/lab/api/drivers/connect";
 import { insideNetwork } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
@@ -23,7 +23,7 @@ export async function storeCommand(args: readonly string[], state: string): Prom
 /** Runs the command in the lab's network namespace, where the members' advertised addresses are reachable. */
 async function inLab(command: readonly string[], args: readonly string[], state: string): Promise<string[]> {
   const lab = readOwnLab(state);
-  const { processes } = await new ControlClient(lab).status();
+  const { processes } = await readStatus(lab);
   const healthy = ordinals(lab.config.storeReplicas).filter((n) =>
     processes.some(({ name, store }) => name === `store-${n}` && store?.hasLeader === true),
   );

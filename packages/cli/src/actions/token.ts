@@ -6,14 +6,13 @@ import { networkInterfaces } from "node:os";
 import { delay, SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, isNotFound, loadKubeconfig, resources } from "@lenj/client";
 import { kubeletVersion } from "@lenj/kubelet/identity";
-import { ControlClient } from "@lenj/lab/api/drivers/control-client";
-import { refuseContainers } from "@lenj/lab/api/drivers/control-of";
+import { readStatus } from "@lenj/lab/api/drivers/connect";
 import { ensureObject } from "@lenj/lab/backends/drivers/ensure-object";
 import { isRoot } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { clusterInfoKey, formatToken, hashOfAuthority, isSigned } from "@lenj/lab/remote-hosts/discovery";
 import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
 import { clusterInfo, joinRules, tokenSecret } from "@lenj/lab/remote-hosts/join-objects";
-import { type Lab, readOwnLab, writeLab } from "@lenj/lab/state/drivers/lab-state";
+import { type Lab, readOwnLab, refuseContainers, writeLab } from "@lenj/lab/state/drivers/lab-state";
 import type { LabConfig } from "@lenj/lab/topology/config";
 import type { corev1 } from "@lenj/proto/k8s";
 
@@ -32,7 +31,7 @@ export async function createToken({ state, address, ttlMs }: TokenOptions): Prom
   refuseContainers(lab, "docker compose up -d --scale node=1");
   if (!isRoot()) throw new Error("Connecting the lab's network to another host needs root. Run `lenj up` and this command as root.");
   // Throws if the lab is down.
-  await new ControlClient(lab).look();
+  await readStatus(lab);
   const clock = new SystemClock();
   const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock });
   try {

@@ -6,8 +6,7 @@ import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import { ensureBuiltInImages } from "@lenj/images/build";
 import { ImageStore } from "@lenj/images/store";
-import { ControlClient } from "@lenj/lab/api/drivers/control-client";
-import { refuseContainers } from "@lenj/lab/api/drivers/control-of";
+import { isUp } from "@lenj/lab/api/drivers/connect";
 import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
 import { enterWorld, isRoot, leaveWorld, listenLocally } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { closeOutside, openOutside, writeResolvConf } from "@lenj/lab/backends/namespaces/network/drivers/outside";
@@ -15,7 +14,15 @@ import { detectCgroups } from "@lenj/lab/backends/namespaces/nodes/drivers/cgrou
 import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
 import { finishRewind } from "@lenj/lab/snapshots/drivers/snapshots";
 import { rememberLab } from "@lenj/lab/state/drivers/known-labs";
-import { findLab, kubeconfigVariableOf, type Lab, labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
+import {
+  findLab,
+  kubeconfigVariableOf,
+  type Lab,
+  labIdentity,
+  labPaths,
+  refuseContainers,
+  writeLab,
+} from "@lenj/lab/state/drivers/lab-state";
 import { ensureCredentials } from "@lenj/lab/state/drivers/pki";
 import { checkNewStateDirectory, createStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { quoteForShell } from "@lenj/lab/text/shell";
@@ -38,7 +45,7 @@ export async function up(options: UpFlags & { readonly state: string }): Promise
   if (existing !== undefined) refuseContainers(existing, "docker compose up -d");
   if (existing?.config.member !== undefined)
     throw new Error(`${options.state} holds a node that joined a lab on another host. Start it with \`lenj join\`.`);
-  if (existing !== undefined && (await new ControlClient(existing).isUp())) {
+  if (existing !== undefined && (await isUp(existing))) {
     checkUnchanged(options, existing.config);
     say("lab is already up");
     await buildImages(existing, say);
@@ -122,12 +129,13 @@ async function openListeners(
   try {
     const apiserver = await open("apiserver", requestedPort ?? last?.apiserver ?? 6443, requestedPort === undefined ? undefined : "--port");
     const grpc = await open("grpc", last?.grpc ?? 0);
+    const labApi = await open("lab-api", last?.labApi ?? 0);
     const stores: number[] = [];
     for (const n of ordinals(storeReplicas)) stores.push(await open(`store-${n}`, last?.stores[n - 1] ?? 0));
     const [http = 9080, https = 9443] = last?.ingress ?? [];
     const ingress = [await open("ingress-http", http), await open("ingress-https", https)] as const;
     for (const { port } of published) await open(publishedListener(port), port, "--publish");
-    return { ports: { apiserver, grpc, stores, ingress }, listeners };
+    return { ports: { apiserver, grpc, labApi, stores, ingress }, listeners };
   } catch (error) {
     for (const { server } of listeners) server.close();
     throw error;

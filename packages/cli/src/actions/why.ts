@@ -16,7 +16,7 @@ import { formatCause, outputSourcesOf } from "@lenj/explain/cause";
 import { readContainerOutput } from "@lenj/explain/drivers/container-output";
 import { findLine } from "@lenj/explain/log-line";
 import { ClusterView, viewed } from "@lenj/explain/view";
-import { controlOf } from "@lenj/lab/api/drivers/control-of";
+import { readStatus } from "@lenj/lab/api/drivers/connect";
 import { logFileOf } from "@lenj/lab/backends/namespaces/drivers/supervisor";
 import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
@@ -26,9 +26,8 @@ const listTimeoutMs = 30_000;
 export async function why(about: string, options: { readonly state: string; readonly namespace: string }): Promise<void> {
   const { kind, name } = parseAbout(about);
   const lab = readOwnLab(options.state);
-  const control = await controlOf(lab);
   // The status of a Compose lab needs access to Docker; the API alone does not.
-  const status = await (lab.config.containers === undefined ? control.look() : control.look().catch(() => undefined));
+  const status = await (lab.config.containers === undefined ? readStatus(lab) : readStatus(lab).catch(() => undefined));
   const config = await loadKubeconfig(`${lab.paths.state}/kubeconfig`);
   const client = await createApiClient(config, { clock: new SystemClock(), logger: silentLogger });
   try {

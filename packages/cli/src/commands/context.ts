@@ -1,6 +1,6 @@
 // What all commands of `lenj` share: which lab is meant, and how to ask it for a change.
 
-import { controlOf } from "@lenj/lab/api/drivers/control-of";
+import type { Change, LabClient } from "@lenj/lab/api/lab-client";
 import { stateOfName } from "@lenj/lab/state/drivers/known-labs";
 import { readLab } from "@lenj/lab/state/drivers/lab-state";
 import type { Command } from "commander";
@@ -15,10 +15,11 @@ export class ProgramContext {
     return name === undefined ? (state ?? process.env["LENJ_STATE"] ?? ".lenj") : stateOfName(name);
   }
 
-  /** Asks the supervisor for a change and says what was done. */
-  async change(path: string, parameters: Readonly<Record<string, string | undefined>>): Promise<void> {
-    const control = await controlOf(readLab(this.state()));
-    process.stdout.write(`${await withPatience(control.post(path, parameters))}\n`);
+  /** Changes the lab and prints what was done. */
+  async change(operate: (lab: LabClient) => Promise<Change | readonly Change[]>): Promise<void> {
+    const { withLab } = await import("@lenj/lab/api/drivers/connect");
+    const changes = await withPatience(withLab(readLab(this.state()), operate));
+    for (const { subject, text } of [changes].flat()) process.stdout.write(`${subject} ${text}\n`);
   }
 }
 

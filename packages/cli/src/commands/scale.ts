@@ -12,6 +12,6 @@ export function addScale(program: Command, context: ProgramContext): void {
     .action(async (resource: string, number: number) => {
       if (resource !== "nodes") throw new Error(`Cannot scale ${JSON.stringify(resource)}: must be nodes`);
       process.stdout.write("Starting new nodes and draining removed ones (a few seconds)\n");
-      await context.change("/scale", { nodes: String(number) });
+      await context.change((lab) => lab.scale(number));
     });
 }

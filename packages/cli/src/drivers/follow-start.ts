@@ -1,6 +1,9 @@
 // Reports a lab's start step by step, and ends with what was observed: ready, working in part, or an error.
 import { setTimeout } from "node:timers/promises";
-import { ControlClient } from "@lenj/lab/api/drivers/control-client";
+import { openChannel } from "@lenj/lab/api/drivers/connect";
+import { createLabClient } from "@lenj/lab/api/drivers/grpc-lab-client";
+import { type LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-channel";
+import type { LabClient } from "@lenj/lab/api/lab-client";
 import type { Lab } from "@lenj/lab/state/drivers/lab-state";
 import { lastingProblems } from "@lenj/lab/status/drivers/lasting-problems";
 import { problemsOf } from "@lenj/lab/status/problems";
@@ -22,39 +25,40 @@ const checksPerReport = 5;
 
 /** Throws Error if the lab cannot serve. The supervisor keeps trying, so the lab may still recover. */
 export async function followStart(lab: Lab, say: Progress, isRunning = false): Promise<void> {
-  const control = new ControlClient(lab);
+  const channel = await openChannel(lab);
+  const control = createLabClient(channel);
   const fail = (reason: string): Error => new Error(`${reason}\nLogs: ${lab.paths.logs}`);
   // A lab that became ready earlier has only outdated steps to report.
-  if (!isRunning || (await control.look()).phase !== "ready") {
-    const error = await followSteps(control, say);
+  if (!isRunning || (await control.status()).phase !== "ready") {
+    const error = await followSteps(channel, control, say);
     if (error !== undefined) throw fail(`The lab did not start: ${error}`);
   }
   const problems = await lastingProblems(control, settlingMsMax);
   const listed = problems.map((text) => `\n          ${text}`).join("");
   if (problems.length === 0) say("lab is ready");
-  else if (isServing(await control.look())) say(`lab works, but not all of it:${listed}`);
+  else if (isServing(await control.status())) say(`lab works, but not all of it:${listed}`);
   else throw fail(`The lab is running, but its API does not work:${listed}`);
 }
 
 /** Resolves with the reason if the start failed. */
-async function followSteps(control: ControlClient, say: Progress): Promise<string | undefined> {
+async function followSteps(channel: LabChannel, control: LabClient, say: Progress): Promise<string | undefined> {
   const done = new AbortController();
   let steps = 0;
   const follow = async (): Promise<string | undefined> => {
-    for await (const event of control.progress(done.signal)) {
+    for await (const event of channel.stream(supervisorMethods.watchProgress, {}, done.signal)) {
       if (event.type !== "step") return event.type === "failed" ? event.error : undefined;
       steps += 1;
-      say(event.text);
+      say(event.text ?? "");
     }
     return undefined;
   };
   const watch = async (): Promise<string> => {
     for (;;) {
       await setTimeout(checkMs, undefined, { signal: done.signal });
-      const [before, step] = [await control.look(), steps];
+      const [before, step] = [await control.status(), steps];
       for (let checks = 1; step === steps; checks++) {
         await setTimeout(checkMs, undefined, { signal: done.signal });
-        const now = await control.look();
+        const now = await control.status();
         const blocker = startBlocker(before, now);
         if (blocker !== undefined) return `${blocker}. The lab keeps trying until \`lenj down\`.`;
         if (checks % checksPerReport === 0) say(`still waiting: ${problemsOf(now).slice(0, 3).join("; ") || "for the next step"}`);
@@ -63,7 +67,7 @@ async function followSteps(control: ControlClient, say: Progress): Promise<strin
   };
   try {
     const error = await Promise.race([follow(), watch()]);
-    return error ?? ((await control.look()).phase === "ready" ? undefined : "it was stopped");
+    return error ?? ((await control.status()).phase === "ready" ? undefined : "it was stopped");
   } catch {
     return "its supervisor exited";
   } finally {

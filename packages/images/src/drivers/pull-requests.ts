@@ -4,7 +4,6 @@
 // W1. Each request is looked up by itself, with its own credentials, so it sees every push that preceded it. Downloads are shared.
 // W2. A request has no time limit: the pod stays in Pulling while the download makes progress.
 import { createHash } from "node:crypto";
-import type { ServerResponse } from "node:http";
 import type { Descriptor } from "./image-store.js";
 
 /** Credentials from a pod's imagePullSecrets. */
@@ -53,15 +52,6 @@ export class PullRequestQueue {
     this.#pending.delete(id);
   }
 
-  /** The helper reads requests from `response`, one JSON object with an `id` on each line, for as long as the lab runs. */
-  serve(response: ServerResponse): void {
-    response.writeHead(200, { "content-type": "application/x-ndjson" }).flushHeaders();
-    response.once(
-      "close",
-      this.attach((request) => response.write(`${JSON.stringify(request)}\n`)),
-    );
-  }
-
   async want(request: PullRequest): Promise<PullResult> {
     const send = this.#send;
     if (send === undefined) return { failure: "disabled", message: "" };
@@ -71,10 +61,5 @@ export class PullRequestQueue {
       this.#pending.set(id, resolve);
       send({ id, ...request });
     });
-  }
-
-  /** `result` is a PullResult as JSON. */
-  answer(id: string, result: string | undefined): void {
-    this.resolve(id, JSON.parse(result ?? "") as PullResult);
   }
 }

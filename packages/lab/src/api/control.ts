@@ -1,4 +1,4 @@
-// What the `lenj` command and the supervisor say to each other, as JSON over HTTP on a unix socket.
+// The status of a lab, and the messages of its start.
 import type { Fault, LinkQuality } from "@lenj/faults";
 import type { ProcessPhase } from "../backends/namespaces/process-state.js";
 import type { StoreStatus } from "../status/store-status.js";

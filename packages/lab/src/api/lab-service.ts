@@ -45,6 +45,11 @@ export class LabService implements LabClient {
     this.#keeper = new FaultKeeper(clock, (change) => this.#record(change));
   }
 
+  /** Whether a failed attempt to clear a fault or to delete an object is being retried. */
+  get isClearing(): boolean {
+    return this.#keeper.failures.length > 0;
+  }
+
   async status(): Promise<LabStatus> {
     const [status, faults] = await Promise.all([this.backend.status(), this.faults()]);
     return { ...status, backend: this.backend.name, faults, failedUndos: this.#keeper.failures };

@@ -17,7 +17,7 @@ export interface LabBackend {
 }
 
 /** The rest of the status is derived from the active faults. */
-export type BackendStatus = Omit<LabStatus, "backend" | "faults" | "hardships" | "failedUndos" | "labApi">;
+export type BackendStatus = Omit<LabStatus, "backend" | "faults" | "hardships" | "failedUndos">;
 
 export type FaultHandlers = { readonly [T in FaultType]?: FaultHandler<T> };
 

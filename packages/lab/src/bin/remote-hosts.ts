@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { SystemClock, SystemRandom } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
-import { ControlClient } from "../api/drivers/control-client.js";
+import { LabChannel, supervisorMethods } from "../api/drivers/lab-channel.js";
 import { relay } from "../backends/namespaces/network/drivers/relay.js";
 import { RemoteHostController } from "../remote-hosts/drivers/controller.js";
 import { readLab } from "../state/drivers/lab-state.js";
@@ -25,11 +25,14 @@ try {
 }
 relay(server, () => ({ address: "127.0.0.1", port: ports.apiserver }));
 
-const control = new ControlClient(lab);
-control.untilEnd().then(
-  () => process.exit(0),
-  () => process.exit(0),
-);
+const control = new LabChannel(lab.paths);
+control
+  .stream(supervisorMethods.watchLifetime, {})
+  .next()
+  .then(
+    () => process.exit(0),
+    () => process.exit(0),
+  );
 process.send?.({}, () => process.disconnect());
 
 const [clock, random] = [new SystemClock(), new SystemRandom()];

@@ -2,10 +2,9 @@
 import { delay, SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
-import { PullRequestQueue } from "@lenj/images";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { LabStatus } from "../api/control.js";
-import { serveControl } from "../api/drivers/control-server.js";
+import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
 import { isNodeReady, Progress } from "../backends/namespaces/drivers/bring-up.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
@@ -14,9 +13,6 @@ import type { Lab } from "../state/drivers/lab-state.js";
 import type { Member } from "../topology/config.js";
 
 const pollMs = 200;
-
-const elsewhere = (): Promise<never> =>
-  Promise.reject(new Error("This machine has one node of another machine's lab: what is about the whole lab is done there"));
 
 /** `onListening`: the command may ask from then on. */
 export async function superviseMember({ config, paths }: Lab, onListening: () => void): Promise<void> {
@@ -35,15 +31,13 @@ export async function superviseMember({ config, paths }: Lab, onListening: () =>
     return supervisor.status(progress.phase, new Map(), node && new Set(isNodeReady(node) ? [name] : []));
   };
   const stop = new AbortController();
-  const closeControl = await serveControl(`${paths.sockets}/control.sock`, {
+  const closeControl = await serveSupervisor({
     supervisor,
+    client,
+    clock,
+    progress,
     status,
-    wishes: new PullRequestQueue(),
-    progress: () => progress.follow(),
     stop: () => stop.abort(new Error("Asked to stop")),
-    ports: { serve: (response) => void response.writeHead(404).end() },
-    refusals: { refuse: elsewhere, accept: elsewhere },
-    scale: elsewhere,
   });
   endInOrder(stop, { supervisor, client, closeControl, events, logger });
   onListening();

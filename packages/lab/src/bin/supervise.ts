@@ -6,11 +6,15 @@ import { createLogger } from "@lenj/component-base";
 import { PullRequestQueue, serveRegistry } from "@lenj/images";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { LabStatus, SupervisorStart } from "../api/control.js";
-import { serveControl } from "../api/drivers/control-server.js";
+import { LabError } from "../api/errors.js";
+import type { Change } from "../api/lab-client.js";
+import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
 import { bringUp, isNodeReady, Progress, readStores } from "../backends/namespaces/drivers/bring-up.js";
+import { groupNodeHandlers, portHandlers, pullHandlers } from "../backends/namespaces/drivers/helper-service.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
+import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
 import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
-import { Refusals } from "../backends/namespaces/faults/drivers/throttle.js";
+import { Throttles } from "../backends/namespaces/faults/drivers/throttle.js";
 import { keepDNSEndpoints } from "../backends/namespaces/network/drivers/dns-endpoints.js";
 import { IngressOnDemand } from "../backends/namespaces/network/drivers/ingress.js";
 import { LoadBalancerPorts } from "../backends/namespaces/network/drivers/load-balancer-ports.js";
@@ -23,7 +27,7 @@ import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
 import { plural } from "../text/plural.js";
 import { addressPlan } from "../topology/addresses.js";
-import { nodesOf } from "../topology/nodes.js";
+import { nodesMax, nodesOf } from "../topology/nodes.js";
 import { formatPublishedPort, publishedListener } from "../topology/published-port.js";
 import { superviseMember } from "./supervise-member.js";
 
@@ -47,10 +51,10 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const stop = new AbortController();
   const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/admin-inside`), { clock });
 
-  const refusals = new Refusals(client);
+  const throttles = new Throttles(client);
   const status = async (): Promise<LabStatus> => {
     const [stores, nodes] = await Promise.all([readStores(config), readyNodeNames()]);
-    return { ...supervisor.status(progress.phase, stores, nodes), hardships: [...supervisor.hardships.list(), ...refusals.list()] };
+    return supervisor.status(progress.phase, stores, nodes);
   };
   const readyNodeNames = async (): Promise<Set<string> | undefined> => {
     try {
@@ -67,20 +71,22 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
   supervisor.addCloser(() => ports.close());
   const groupNodes = new GroupNodes({ supervisor, client, clock, signal: stop.signal });
-  const closeControl = await serveControl(`${paths.sockets}/control.sock`, {
+  const scale = async (nodes: number): Promise<Change> => {
+    if (nodes < 1 || nodes > nodesMax) throw new LabError("INVALID_ARGUMENT", `The number of nodes must be from 1 to ${nodesMax}`);
+    if (progress.phase !== "ready") throw new Error("The lab is not ready yet: `lenj status` says what is missing");
+    return { subject: "lab", text: await scaleNodes({ supervisor, client, clock }, nodes) };
+  };
+  const closeControl = await serveSupervisor({
     supervisor,
-    wishes,
-    ports,
-    refusals,
     client,
-    groupNodes,
+    clock,
+    progress,
     status,
-    progress: () => progress.follow(),
     stop: () => stop.abort(new Error("Asked to stop")),
-    scale: (nodes) => {
-      if (progress.phase !== "ready") throw new Error("The lab is not ready yet: `lenj status` says what is missing");
-      return scaleNodes({ supervisor, client, clock }, nodes);
-    },
+    throttles,
+    operations: { scale, ...snapshotOperations(paths, client, status) },
+    internal: { ...pullHandlers(wishes), ...portHandlers(ports, events), ...groupNodeHandlers(groupNodes) },
+    listener: listeners[start.listeners.indexOf("lab-api")],
   });
   onListening();
   endInOrder(stop, { supervisor, client, closeControl, events, logger });
@@ -101,6 +107,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     supervisor.addCloser(() => ingress.close());
     start.listeners.forEach((name, position) => {
       const server = listeners[position] as Server;
+      if (name === "lab-api") return;
       if (name === "ingress-http" || name === "ingress-https")
         return supervisor.addCloser(relay(server, () => ingress.locate(name === "ingress-http" ? 80 : 443)));
       const target = published.find(({ port }) => publishedListener(port) === name)?.target;
@@ -119,7 +126,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     progress.ready();
     groupNodes.start().catch((error: unknown) => logger.warn("Nodes of groups that were ended stay in the cluster", { error }));
     // A crash may have left some.
-    await refusals.clear();
+    await throttles.clear();
     ingress.watch();
     ports.watch();
     events.add("lab", "is ready");

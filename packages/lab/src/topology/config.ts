@@ -13,6 +13,8 @@ export interface LabConfig {
   readonly ports: {
     readonly apiserver: number;
     readonly grpc: number;
+    /** lenj.lab.v1 with TLS. Absent in a Compose lab, and until a lab of an earlier release is started again. */
+    readonly labApi?: number;
     readonly stores: readonly number[];
     /** For Ingresses and Gateways: HTTP and HTTPS. */
     readonly ingress?: readonly [number, number];
@@ -95,3 +97,10 @@ export interface LabPaths {
 
 /** The name servers that the machine asks, for a lab with a way out. */
 export const resolvConfOf = ({ state }: Pick<LabPaths, "state">): string => `${state}/resolv.conf`;
+
+/** The lab API and the supervisor's internal service, both gRPC. */
+export const apiSocketOf = ({ sockets }: LabPaths): string => `${sockets}/api.sock`;
+/** An HTTP CONNECT proxy to addresses inside the lab. */
+export const tunnelSocketOf = ({ sockets }: LabPaths): string => `${sockets}/tunnel.sock`;
+/** Where the supervisor of an earlier release serves JSON over HTTP. */
+export const formerSocketOf = ({ sockets }: LabPaths): string => `${sockets}/control.sock`;

@@ -18,7 +18,7 @@ import {
   storeAddress,
   storePorts,
 } from "./addresses.js";
-import { type LabConfig, type LabPaths, resolvConfOf } from "./config.js";
+import { apiSocketOf, type LabConfig, type LabPaths, resolvConfOf } from "./config.js";
 import { realGroupsOf } from "./group-nodes.js";
 import type { ProcessSpec } from "./spec.js";
 
@@ -213,7 +213,7 @@ export function autoscalerProcess(groups: readonly string[], paths: LabPaths): P
     args: [
       `--kubeconfig=${paths.kubeconfigs}/node-autoscaler`,
       `--node-groups=${groups.join(" ")}`,
-      ...(realGroupsOf(groups).length === 0 ? [] : [`--supervisor-socket=${paths.sockets}/control.sock`]),
+      ...(realGroupsOf(groups).length === 0 ? [] : [`--supervisor-socket=${apiSocketOf(paths)}`]),
       `--node-address-range=${groupRange}`,
       `--client-ca-file=${paths.pki}/ca.crt`,
       `--tls-cert-file=${paths.pki}/node-autoscaler.crt`,

@@ -110,3 +110,6 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
   };
   return [config.containerRuntime === "embedded" ? embedded : containerd, kubelet, proxy];
 }
+
+/** Each real node has a /24 of the pod network and an address in 10.200.1.0/24. */
+export const nodesMax = 250;

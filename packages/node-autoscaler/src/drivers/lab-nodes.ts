@@ -1,27 +1,31 @@
-// Real nodes, which the supervisor of a lab makes and ends when it is asked on its socket.
-import { request } from "node:http";
-import { text } from "node:stream/consumers";
+// Real nodes, which the supervisor of a lab adds and removes on request.
+import { Client, credentials, type MethodDefinition } from "@grpc/grpc-js";
+import { SupervisorServiceService as methods } from "@lenj/proto/supervisor";
 import type { NodeProvider } from "../autoscaler.js";
 
-type Listed = Awaited<ReturnType<NonNullable<NodeProvider["list"]>>>;
-
 export function createLabNodes(socketPath: string, signal: AbortSignal): Required<NodeProvider> {
-  const ask = (method: string, query: Record<string, string> = {}): Promise<unknown> =>
+  const client = new Client(`unix:${socketPath}`, credentials.createInsecure(), { "grpc.enable_http_proxy": 0 });
+  const call = <Request, Response>(method: MethodDefinition<Request, Response>, request: Request): Promise<Response> =>
     new Promise((resolve, reject) => {
-      request({ socketPath, method, path: `/group-nodes?${new URLSearchParams(query)}`, agent: false, signal }, (response) => {
-        text(response)
-          .then((body) => {
-            if (response.statusCode !== 200) throw new Error(`The lab's supervisor answered ${response.statusCode}: ${body}`);
-            resolve(JSON.parse(body));
-          })
-          .catch(reject);
-      })
-        .once("error", reject)
-        .end();
+      signal.throwIfAborted();
+      const cancel = (): void => pending.cancel();
+      const pending = client.makeUnaryRequest(
+        method.path,
+        method.requestSerialize,
+        method.responseDeserialize,
+        request,
+        (error, response) => {
+          signal.removeEventListener("abort", cancel);
+          if (error === null) resolve(response as Response);
+          else reject(error);
+        },
+      );
+      signal.addEventListener("abort", cancel);
     });
+  signal.addEventListener("abort", () => client.close());
   return {
-    add: async (name, group) => void (await ask("PUT", { name, group: group.name })),
-    remove: async (name) => void (await ask("DELETE", { name })),
-    list: async () => (await ask("GET")) as Listed,
+    add: async (name, group) => void (await call(methods.addGroupNode, { name, group: group.name })),
+    remove: async (name) => void (await call(methods.removeGroupNode, { name })),
+    list: async () => (await call(methods.listGroupNodes, {})).nodes,
   };
 }

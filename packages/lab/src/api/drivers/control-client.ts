@@ -6,7 +6,7 @@ import type { HostFlow } from "../../backends/namespaces/network/host-flows.js";
 import { descendantsOf } from "../../host/drivers/process-tree.js";
 import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
 import { type LabStatus, type ProgressEvent, sessionHeader } from "../control.js";
-import type { Entrance } from "./tunnels.js";
+import type { ServiceProxy as Entrance } from "../lab-client.js";
 
 /** The supervisor did not answer: the lab is down, or crashed. */
 export class LabDownError extends Error {

@@ -1,14 +1,8 @@
 // Connections to addresses inside a lab for programs outside of it, by HTTP's CONNECT.
-import { type RequestOptions, request } from "node:http";
+import { request } from "node:http";
 import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
-
-/** A way into a lab's Services while it is open. */
-export interface Entrance {
-  /** Where the server is that opens tunnels. */
-  readonly server: Pick<RequestOptions, "socketPath" | "host" | "port" | "headers">;
-  readonly close: () => Promise<void>;
-}
+import type { ServiceProxy } from "../lab-client.js";
 
 /** Answers a CONNECT to `address`. `tunnels`: those that are open. */
 export function openTunnel(address: string, socket: Duplex, tunnels: Set<Socket>): void {
@@ -36,7 +30,7 @@ export function openTunnel(address: string, socket: Duplex, tunnels: Set<Socket>
 }
 
 /** A connection to `address` inside the lab. Rejects with the code that connecting failed with. */
-export function connectInside(server: Entrance["server"], address: string, signal: AbortSignal): Promise<Socket> {
+export function connectInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const call = request({ ...server, method: "CONNECT", path: address, signal });
     call.once("connect", (response, socket) => {
@@ -51,3 +45,5 @@ export function connectInside(server: Entrance["server"], address: string, signa
     call.end();
   });
 }
+
+export type Entrance = ServiceProxy;

@@ -1,7 +1,9 @@
 // What happened to a lab, one line each: faults that the user made, and what its processes did. `lenj events` shows it.
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, statSync } from "node:fs";
 import type { Clock } from "@lenj/base";
+import type { LabEvent } from "../../api/lab-client.js";
 import type { LabPaths } from "../../topology/config.js";
+import { EventFeed } from "../event-feed.js";
 
 /** Past this size the file is kept once as events.log.1 when the lab starts. */
 const bytesMax = 8 * 1024 * 1024;
@@ -14,27 +16,33 @@ export const eventFileOf = (paths: LabPaths): string => `${paths.logs}/events.lo
 export const readEvents = (paths: LabPaths, from = 0): string =>
   existsSync(eventFileOf(paths)) ? readFileSync(eventFileOf(paths)).subarray(from).toString("utf8") : "";
 
-export class EventLog {
+function parseEvent(line: string): LabEvent[] {
+  const [, time, subject = "", text = ""] = /^(\S+Z) {2}(\S+) {2,}(.*)$/.exec(line) ?? [];
+  return time === undefined ? [] : [{ timeMs: Date.parse(time), subject, text }];
+}
+
+/** An EventFeed that starts with the events in the file, and appends new ones to it. */
+export class EventLog extends EventFeed {
   readonly #file: string;
   #unwritten: string[] = [];
 
-  constructor(
-    paths: LabPaths,
-    private readonly clock: Clock,
-  ) {
+  constructor(paths: LabPaths, clock: Clock) {
+    super(clock, readEvents(paths).split("\n").flatMap(parseEvent));
     this.#file = eventFileOf(paths);
     mkdirSync(paths.logs, { recursive: true });
     if ((statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0) > bytesMax) renameSync(this.#file, `${this.#file}.1`);
   }
 
   /** `subject`: the process or host that it happened to, or "lab". Never throws: a full disk must not stop the caller from repairing the lab. */
-  add(subject: string, text: string): void {
-    this.#unwritten.push(`${new Date(this.clock.wallMs()).toISOString()}  ${subject.padEnd(20)}  ${text}\n`);
+  override add(subject: string, text: string): LabEvent {
+    const event = super.add(subject, text);
+    this.#unwritten.push(`${new Date(event.timeMs).toISOString()}  ${subject.padEnd(20)}  ${text}\n`);
     try {
       appendFileSync(this.#file, this.#unwritten.join(""));
       this.#unwritten = [];
     } catch {
       this.#unwritten = this.#unwritten.slice(-unwrittenMax);
     }
+    return event;
   }
 }

@@ -8,7 +8,7 @@ import { type Clock, Doorbell, delay, type Logger, type Random } from "@lenj/bas
 import { type ApiClient, InformerFactory, isNotFound, type KubeObject, resources } from "@lenj/client";
 import { parseSigningRequest } from "@lenj/component-base/pki";
 import type { certificatesv1, corev1 } from "@lenj/proto/k8s";
-import type { ControlClient } from "../../api/drivers/control-client.js";
+import { type LabChannel, supervisorMethods } from "../../api/drivers/lab-channel.js";
 import { insideNetwork } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { run } from "../../host/drivers/run.js";
 import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
@@ -35,7 +35,7 @@ export interface RemoteHostControllerOptions {
   readonly lab: Lab;
   /** The machine's own address, to which the others' links lead. */
   readonly address: string;
-  readonly control: ControlClient;
+  readonly control: LabChannel;
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly random: Random;
@@ -113,7 +113,11 @@ export class RemoteHostController {
     const { lab, address, control, logger } = this.options;
     await this.#unlink(machine);
     await createLink(lab, { id: machine.id, port: vxlanPort }, { local: address, remote: machine.address });
-    await control.post("/machine", { name, address: remoteNodeAddress(machine.ordinal), link: linkDevice(machine.id) });
+    await control.call(supervisorMethods.addRemoteHost, {
+      name,
+      address: remoteNodeAddress(machine.ordinal),
+      link: linkDevice(machine.id),
+    });
     this.#linked.set(name, machine.address);
     logger.info("Linked with another machine", { node: name, address: machine.address });
   }
@@ -145,7 +149,7 @@ export class RemoteHostController {
     const name = metadata?.name ?? "";
     const podCIDRs = (spec?.podCIDRs ?? []).join();
     if (podCIDRs === "" || this.#routed.get(name) === podCIDRs) return;
-    await this.options.control.post("/pod-route", { podCIDRs, address: remoteNodeAddress(ordinal) });
+    await this.options.control.call(supervisorMethods.routePods, { podCidrs: podCIDRs.split(","), address: remoteNodeAddress(ordinal) });
     this.#routed.set(name, podCIDRs);
   }
 
@@ -156,7 +160,7 @@ export class RemoteHostController {
     if (nowMs - sinceMs < forgetAfterMs) return;
     const { [name]: machine, ...others } = this.#machines;
     if (machine !== undefined) await this.#unlink(machine);
-    await this.options.control.post("/machine", { name });
+    await this.options.control.call(supervisorMethods.removeRemoteHost, { name });
     for (const known of [this.#linked, this.#routed, this.#missingSinceMs]) known.delete(name);
     this.#save(others);
   }

@@ -108,3 +108,8 @@ export function writeLabPid(lab: Lab, pid: number): void {
 
 /** Stands in the command line of the process that holds the lab's namespaces. */
 export const labMark = (id: string): string => `lenj-world-${id}`;
+
+/** Throws Error for a lab whose processes `lenj` does not start. */
+export function refuseContainers({ config, paths }: Lab, instead: string): void {
+  if (config.containers !== undefined) throw new Error(`The lab in ${paths.state} is made of containers: use \`${instead}\``);
+}

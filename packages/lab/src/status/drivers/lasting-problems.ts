@@ -1,11 +1,11 @@
 import { setTimeout } from "node:timers/promises";
-import type { ControlClient } from "../../api/drivers/control-client.js";
+import type { LabClient } from "../../api/lab-client.js";
 import { needsCommand, problemsOf } from "../problems.js";
 
 const lookMs = 250;
 
 /** What is not well with a lab after what passes by itself had `patienceMs` to pass. Rejects when `signal` aborts. */
-export async function lastingProblems(control: Pick<ControlClient, "status">, patienceMs: number, signal?: AbortSignal): Promise<string[]> {
+export async function lastingProblems(control: Pick<LabClient, "status">, patienceMs: number, signal?: AbortSignal): Promise<string[]> {
   const deadlineMs = performance.now() + patienceMs;
   for (;;) {
     const problems = problemsOf(await control.status());

@@ -7,7 +7,8 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { networkInterfaces } from "node:os";
-import { type Entrance, openTunnel } from "../../../api/drivers/tunnels.js";
+import { openTunnel } from "../../../api/drivers/tunnels.js";
+import type { ServiceProxy } from "../../../api/lab-client.js";
 import { ownProgram } from "../../../host/drivers/own-programs.js";
 import { tryRun } from "../../../host/drivers/run.js";
 import { addressPlan } from "../../../topology/addresses.js";
@@ -22,7 +23,7 @@ const secretHeader = "proxy-authorization";
 const proxyLog = "/tmp/proxy.log";
 
 /** Starts it, on the network of `containers`. */
-export async function openEntrance(containers: readonly Container[]): Promise<Entrance> {
+export async function openEntrance(containers: readonly Container[]): Promise<ServiceProxy> {
   const beside = containers.find((container) => serviceOf(container) === "apiserver");
   const credentials = beside?.Mounts.find(({ Destination }) => Destination === "/credentials")?.Name;
   const network = Object.keys(beside?.NetworkSettings.Networks ?? {})[0];
@@ -42,7 +43,7 @@ export async function openEntrance(containers: readonly Container[]): Promise<En
   const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
   const [host = "", port = ""] = (await firstLine(child, "Cannot reach the lab's Services")).split(":");
   return {
-    server: { host, port, headers: { [secretHeader]: secret } },
+    server: { host, port: Number(port), headers: { [secretHeader]: secret } },
     close: () => {
       child.stdin.end();
       return ended;

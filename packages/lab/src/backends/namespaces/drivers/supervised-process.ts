@@ -38,11 +38,22 @@ export class SupervisedProcess {
   #stopping = false;
   #restart: NodeJS.Timeout | undefined;
   #logOffset = 0;
+  #isPaused = false;
 
   constructor(readonly options: ProcessOptions) {}
 
   get record(): ProcessRecord {
     return this.#record;
+  }
+
+  /** Whether `pause` is in effect. Unlike `phase` it does not read /proc, where a signal shows only after a while. */
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** Whether a `kill` with `hold` is in effect, even if the process has not exited yet. */
+  get isKeptDown(): boolean {
+    return this.#record.held && !this.#isPaused;
   }
 
   /** As it is now; a process that somebody stopped is paused. */
@@ -67,7 +78,7 @@ export class SupervisedProcess {
     clearTimeout(this.#restart);
     this.#record = { ...this.#record, held: false };
     if (this.#isAlive()) {
-      if (this.phase !== "paused") return false;
+      if (!this.#isPaused && this.phase !== "paused") return false;
       this.resume();
       return true;
     }
@@ -102,6 +113,7 @@ export class SupervisedProcess {
     }
     this.#record = { ...this.#record, held: hold, killedAtMs: performance.now() };
     process.kill(pid, signal);
+    this.#isPaused = false;
     // One that is paused has to go on to hear of it.
     this.#trySignal("SIGCONT");
   }
@@ -110,6 +122,7 @@ export class SupervisedProcess {
     const pid = await this.#appeared();
     if (pid === undefined) throw this.#notRunning();
     process.kill(pid, "SIGSTOP");
+    this.#isPaused = true;
     this.#record = { ...this.#record, held: hold };
   }
 
@@ -117,6 +130,7 @@ export class SupervisedProcess {
     const pid = this.pid();
     if (pid === undefined) throw this.#notRunning();
     process.kill(pid, "SIGCONT");
+    this.#isPaused = false;
     this.#record = { ...this.#record, held: false };
   }
 
@@ -169,6 +183,7 @@ export class SupervisedProcess {
   }
 
   #onExit(exit: string): void {
+    this.#isPaused = false;
     const nowMs = performance.now();
     const isAsked = this.#stopping || isKilledByUser(this.#record, nowMs);
     const reason = isAsked ? undefined : this.#lastWords();

@@ -11,6 +11,7 @@ import { programFile } from "@lenj/base/programs";
 import type { LinkQuality } from "@lenj/faults";
 import { sizeOf } from "@lenj/node-autoscaler/groups";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../../../api/control.js";
+import { LabError } from "../../../api/errors.js";
 import type { EventLog } from "../../../events/drivers/event-log.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
 import { run } from "../../../host/drivers/run.js";
@@ -101,6 +102,22 @@ export class Supervisor {
     return [...this.#topology.hosts, ...this.#machines.values()];
   }
 
+  get processNames(): string[] {
+    return [...this.#processes.keys()];
+  }
+
+  get cuts(): LabStatus["cuts"] {
+    return [...this.#cuts.values()];
+  }
+
+  linkOf(host: string): LinkQuality | undefined {
+    return this.#fabric?.links.get(host);
+  }
+
+  isPoweredOn(node: string): boolean {
+    return this.#capsules.has(node);
+  }
+
   /** Makes the network, starts the control plane and powers the nodes on. */
   async buildWorld(): Promise<void> {
     // A private /run: the namespaces named in /run/netns are this lab's alone and go with it.
@@ -156,7 +173,7 @@ export class Supervisor {
   process(name: string): SupervisedProcess {
     const process = this.#processes.get(name);
     if (process === undefined)
-      throw new UnknownNameError(`Unknown process ${JSON.stringify(name)}: must be one of ${[...this.#processes.keys()].join(", ")}`);
+      throw new LabError("NOT_FOUND", `Unknown process ${JSON.stringify(name)}: must be one of ${[...this.#processes.keys()].join(", ")}`);
     return process;
   }
 
@@ -180,7 +197,7 @@ export class Supervisor {
   /** `isGraceful`: its pods end in their own time first. */
   powerOff(node: string, isGraceful = false): Promise<void> {
     return this.#inTurn(async () => {
-      if (isGraceful && this.#capsules.has(this.#node(node).name))
+      if (isGraceful && this.#capsules.has(this.node(node).name))
         await this.process(`${node}/kubelet`).stop(shutdownSeconds.total * 1_000 + stopGraceMs, "SIGPWR");
       await this.#powerOff(node);
     });
@@ -216,7 +233,7 @@ export class Supervisor {
   }
 
   async #powerOff(node: string): Promise<void> {
-    const capsule = this.#capsules.get(this.#node(node).name);
+    const capsule = this.#capsules.get(this.node(node).name);
     if (capsule === undefined) throw new Error(`${node} is already powered off`);
     this.#capsules.delete(node);
     // First: the kernel would answer for programs that have ended, which no machine without power does.
@@ -228,7 +245,7 @@ export class Supervisor {
   }
 
   async #powerOn(node: string): Promise<void> {
-    const host = this.#node(node);
+    const host = this.node(node);
     if (this.#capsules.has(node)) throw new Error(`${node} is already powered on`);
     // A power on that failed half-way may have left its network.
     await this.#fabric?.detach(node);
@@ -269,13 +286,14 @@ export class Supervisor {
     }
   }
 
-  /** Starts a process anew with a clock that is so far ahead; 0: with the right one. */
-  async skew(name: string, skewMs: number): Promise<void> {
-    this.process(name);
+  checkHasClock(name: string): void {
     const isTimeless = this.#topology.processes.some((spec) => spec.name === name && (spec.kind === "store" || spec.program !== undefined));
     if (isTimeless) throw new Error(`${name} has no clock of its own that could be wrong`);
-    if (skewMs === 0) this.hardships.skewsMs.delete(name);
-    else this.hardships.skewsMs.set(name, skewMs);
+  }
+
+  /** Restarts a process with a clock that is this far ahead. */
+  async skew(name: string, skewMs: number): Promise<void> {
+    this.hardships.skewsMs.set(name, skewMs);
     await this.restart(name);
   }
 
@@ -322,7 +340,7 @@ export class Supervisor {
       );
     const links = [...(this.#fabric?.links ?? [])].map(([host, quality]) => ({ host, ...quality }));
     const found = { id: this.config.id, phase, processes, nodes, apiAnswers: readyNodes !== undefined };
-    return { ...found, cuts: [...this.#cuts.values()], links, ...(isDiskFull(this.paths) && { isDiskFull: true }) };
+    return { ...found, cuts: this.cuts, links, ...(isDiskFull(this.paths) && { isDiskFull: true }) };
   }
 
   /** Ends everything in order: nodes' agents and controllers first, the stores last. */
@@ -413,7 +431,7 @@ export class Supervisor {
   }
 
   #capsuleOf(node: string): Capsule {
-    const capsule = this.#capsules.get(this.#node(node).name);
+    const capsule = this.#capsules.get(this.node(node).name);
     if (capsule === undefined) throw new Error(`Cannot start anything on ${node}: it is powered off`);
     return capsule;
   }
@@ -425,16 +443,18 @@ export class Supervisor {
   #host(name: string): Host {
     const host = this.hosts.find((candidate) => candidate.name === name);
     if (host === undefined)
-      throw new UnknownNameError(
+      throw new LabError(
+        "NOT_FOUND",
         `Unknown host ${JSON.stringify(name)}: must be one of ${this.hosts.map((candidate) => candidate.name).join(", ")}`,
       );
     return host;
   }
 
-  #node(name: string): Host {
+  /** Throws LabError unless this is a node on this host. */
+  node(name: string): Host {
     const host = this.#host(name);
-    if (host.kind === "machine") throw new UnknownNameError(`${name} is on another machine: \`lenj down\` and \`lenj join\` there`);
-    if (host.kind !== "node") throw new UnknownNameError(`${name} is not a node`);
+    if (host.kind === "machine") throw new LabError("NOT_FOUND", `${name} is on another machine: \`lenj down\` and \`lenj join\` there`);
+    if (host.kind !== "node") throw new LabError("NOT_FOUND", `${name} is not a node`);
     return host;
   }
 
@@ -452,10 +472,6 @@ const pairOf = (a: string, b: string): string => [a, b].sort().join(" ");
 function processEnvironment(): NodeJS.ProcessEnv {
   const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin", TZ = "UTC", LENJ_GRPC_DRIVER } = process.env;
   return { PATH, HOME: "/root", TZ, LENJ_GRPC_DRIVER };
-}
-
-export class UnknownNameError extends Error {
-  override readonly name = "UnknownNameError";
 }
 
 export function logFileOf(paths: LabPaths, processName: string): string {

@@ -1,21 +1,15 @@
 // A process whose disk is slow, full or broken: strace holds up or refuses what it asks of the disk. Pure.
-import type { DiskQuality } from "@lenj/faults";
+import type { FaultParameters } from "@lenj/faults";
 
 /** What has to be on the disk is what these wait for; logs and connections have nothing to do with them. */
 const calls = "fsync,fdatasync";
 const errors = { full: "ENOSPC", broken: "EIO" } as const;
 
 /** Arguments of strace for all threads of a process that runs. */
-export function planDiskFault(pid: number, { delayMs, error }: DiskQuality): string[] {
+export function planDiskFault(pid: number, { delayMs, error }: FaultParameters<"io-fault">): string[] {
   const how = [
     ...(delayMs === undefined ? [] : [`delay_enter=${delayMs * 1_000}`]),
     ...(error === undefined ? [] : [`error=${errors[error]}`]),
   ];
   return ["-f", "-qq", "-o", "/dev/null", `--attach=${pid}`, `--trace=${calls}`, `--inject=${calls}:${how.join(":")}`];
-}
-
-/** "a disk that is full, and takes 200 ms longer" */
-export function describeDisk({ delayMs, error }: DiskQuality): string {
-  const parts = [...(error === undefined ? [] : [`is ${error}`]), ...(delayMs === undefined ? [] : [`takes ${delayMs} ms longer`])];
-  return `a disk that ${parts.join(" and ")}`;
 }

@@ -1,6 +1,7 @@
 import { FastClock, parseClockSpeed } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
-import { describeDisk, planDiskFault } from "./disk-plan.js";
+import { describeFault } from "@lenj/faults";
+import { planDiskFault } from "./disk-plan.js";
 import { withSkew } from "./skewed-clock.js";
 
 it("makes a disk slow and broken by what is asked of it, for all threads of the process", () => {
@@ -8,7 +9,7 @@ it("makes a disk slow and broken by what is asked of it, for all threads of the 
   expect(planDiskFault(7, disk)).toEqual(
     expect.arrayContaining(["-f", "--attach=7", "--inject=fsync,fdatasync:delay_enter=200000:error=ENOSPC"]),
   );
-  expect(describeDisk(disk)).toBe("a disk that is full and takes 200 ms longer");
+  expect(describeFault({ type: "io-fault", target: "store-1", ...disk })).toBe("has a disk that is full and takes 200 ms longer");
 });
 
 it("sets a clock ahead or behind, also one that goes fast", () => {

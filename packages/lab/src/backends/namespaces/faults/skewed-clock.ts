@@ -1,8 +1,5 @@
 import { formatClockSpeed, parseClockSpeed } from "@lenj/base";
 
-/** "a clock that is 300 s ahead" */
-export const describeSkew = (skewMs: number): string => `a clock that is ${Math.abs(skewMs) / 1_000} s ${skewMs > 0 ? "ahead" : "behind"}`;
-
 const flag = "--clock-speed=";
 
 /** A component's flags for a clock that is so far ahead of the one that it had. */

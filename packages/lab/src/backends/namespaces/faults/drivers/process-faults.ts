@@ -4,11 +4,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { findProgram, programFile } from "@lenj/base/programs";
-import type { DiskQuality, Pressure } from "@lenj/faults";
+import type { FaultParameters } from "@lenj/faults";
 import { run } from "../../../../host/drivers/run.js";
 import { type ProcessOptions, SupervisedProcess } from "../../drivers/supervised-process.js";
-import { describeDisk, planDiskFault } from "../disk-plan.js";
-import { describeSkew } from "../skewed-clock.js";
+import { planDiskFault } from "../disk-plan.js";
 
 /** A program appears some time after the shell that starts it. */
 const appearMsMax = 5_000;
@@ -42,8 +41,8 @@ export interface HardshipPorts {
 }
 
 export class Hardships {
-  readonly #disks = new Map<string, { readonly quality: DiskQuality; tracer?: ChildProcess }>();
-  readonly #presses = new Map<string, { readonly program: SupervisedProcess; readonly text: string }>();
+  readonly #disks = new Map<string, { readonly quality: FaultParameters<"io-fault">; tracer?: ChildProcess }>();
+  readonly #presses = new Map<string, SupervisedProcess>();
   /** Node → processes that were stopped, by the numbers that they have inside. */
   readonly #frozen = new Map<string, readonly string[]>();
   /** How far clocks are ahead. */
@@ -51,27 +50,20 @@ export class Hardships {
 
   constructor(readonly ports: HardshipPorts) {}
 
-  /** Who has which. */
-  list(): [string, string][] {
-    return [
-      ...[...this.#disks].map(([name, { quality }]): [string, string] => [name, `has ${describeDisk(quality)}`]),
-      ...[...this.#presses].map(([node, { text }]): [string, string] => [node, text]),
-      ...[...this.#frozen.keys()].map((node): [string, string] => [node, "is frozen"]),
-      ...[...this.skewsMs].map(([name, skewMs]): [string, string] => [name, `has ${describeSkew(skewMs)}`]),
-    ];
+  isFrozen(node: string): boolean {
+    return this.#frozen.has(node);
   }
 
-  /** Undefined: as good as it was. Says what it did. */
-  async setDisk(name: string, quality: DiskQuality | undefined): Promise<string> {
+  /** Undefined clears the fault. */
+  async setDisk(name: string, quality: FaultParameters<"io-fault"> | undefined): Promise<void> {
     await endOf(this.#disks.get(name)?.tracer);
     this.#disks.delete(name);
-    if (quality === undefined) return "has its whole disk again";
+    if (quality === undefined) return;
     if (findProgram("strace") === undefined)
       throw new Error("Bad disks are made with the program strace, which is missing (Debian package strace)");
     this.#disks.set(name, { quality });
     await this.onStarted(name);
     await this.#confirmAttached(name);
-    return `has ${describeDisk(quality)}`;
   }
 
   /** Throws Error, and forgets the fault, if strace cannot attach to a running process: the host may forbid ptrace. */
@@ -104,10 +96,10 @@ export class Hardships {
     disk.tracer.on("error", () => {}); // It was there a moment ago.
   }
 
-  async press(node: string, pressure: Pressure | undefined): Promise<string> {
-    await this.#presses.get(node)?.program.stop(0);
+  async stress(node: string, pressure: FaultParameters<"stress"> | undefined): Promise<void> {
+    await this.#presses.get(node)?.stop(0);
     this.#presses.delete(node);
-    if (pressure === undefined) return "has its whole room again";
+    if (pressure === undefined) return;
     const { cpus = 0, memoryBytes = 0, diskBytes = 0 } = pressure;
     const name = `${node}/pressure`;
     const args = [programFile("lab/dist/bin/stress.js"), String(cpus), String(memoryBytes), String(diskBytes)];
@@ -118,14 +110,7 @@ export class Hardships {
       command: () => this.ports.commandOn(node, process.execPath, args),
     });
     program.start();
-    const parts = [
-      ...(cpus === 0 ? [] : [`${cpus} busy processors`]),
-      ...(memoryBytes === 0 ? [] : [`${Math.round(memoryBytes / 2 ** 20)} MiB less memory`]),
-      ...(diskBytes === 0 ? [] : [`${Math.round(diskBytes / 2 ** 20)} MiB less disk`]),
-    ];
-    const text = `is short of room: ${parts.join(" and ")}`;
-    this.#presses.set(node, { program, text });
-    return text;
+    this.#presses.set(node, program);
   }
 
   /** Its kernel goes on: connections are accepted and packets forwarded, and nobody reads them. */
@@ -155,7 +140,7 @@ export class Hardships {
   async close(): Promise<void> {
     await Promise.allSettled([...this.#frozen.keys()].map((node) => this.thaw(node)));
     await Promise.all([...this.#disks.values()].map(({ tracer }) => endOf(tracer)));
-    await Promise.all([...this.#presses.values()].map(({ program }) => program.stop(0)));
+    await Promise.all([...this.#presses.values()].map((program) => program.stop(0)));
   }
 }
 

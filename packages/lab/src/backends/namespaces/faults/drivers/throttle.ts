@@ -1,9 +1,8 @@
 // Processes whom the api-server answers "too many requests" on purpose, by a flow of their own that has no seat.
 //
 // Owns:  these flows. They are objects of the cluster, which outlive the lab's processes: `clear` removes those of another start.
-import { KeyedLock } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject } from "@lenj/client";
-import { PartialChangeError } from "../../../fault-keeper.js";
+import { PartialChangeError } from "../../../backend.js";
 
 const group = "flowcontrol.apiserver.k8s.io";
 const schemas: GroupVersionResource = { group, version: "v1", resource: "flowschemas" };
@@ -23,41 +22,21 @@ function subjectsOf(process: string): object[] | undefined {
   return undefined;
 }
 
-export class Refusals {
-  readonly #refused = new Set<string>();
-  readonly #lock = new KeyedLock();
+export const canThrottle = (process: string): boolean => subjectsOf(process) !== undefined;
 
+export class Throttles {
   constructor(readonly client: ApiClient) {}
 
-  /** Who is refused. */
-  list(): [string, string][] {
-    return [...this.#refused].map((process) => [process, said]);
-  }
-
   /** Throws PartialChangeError if it failed after it may have created an object. */
-  async refuse(process: string): Promise<string> {
-    const subjects = subjectsOf(process);
-    if (subjects === undefined)
-      throw new Error(`Cannot refuse ${JSON.stringify(process)}: must be the scheduler, the controller-manager or a node's kubelet`);
-    return await this.#lock.run(process, async () => {
-      await this.#remove(nameOf(process));
-      this.#refused.delete(process);
-      try {
-        await this.#create(nameOf(process), subjects);
-      } catch (error) {
-        throw new PartialChangeError({ subject: process, text: "was only partly throttled", undo: () => this.#rollBack(process) }, error);
-      }
-      this.#refused.add(process);
-      return said;
+  async add(process: string): Promise<void> {
+    await this.remove(process);
+    await this.#create(nameOf(process), subjectsOf(process) ?? []).catch((error: unknown) => {
+      throw new PartialChangeError(error);
     });
   }
 
-  accept(process: string): Promise<string> {
-    return this.#lock.run(process, async () => {
-      await this.#remove(nameOf(process));
-      this.#refused.delete(process);
-      return "is answered by the api-server again";
-    });
+  remove(process: string): Promise<void> {
+    return this.#remove(nameOf(process));
   }
 
   async clear(): Promise<void> {
@@ -65,14 +44,6 @@ export class Refusals {
       const { items } = await this.client.list<KubeObject>(resource, { labelSelector: label });
       for (const { metadata } of items) await this.#remove(metadata?.name ?? "");
     }
-  }
-
-  /** Leaves the objects alone if a later `refuse` has succeeded meanwhile. */
-  #rollBack(process: string): Promise<string> {
-    return this.#lock.run(process, async () => {
-      if (!this.#refused.has(process)) await this.#remove(nameOf(process));
-      return "has no objects left from a failed `lenj refuse`";
-    });
   }
 
   async #create(name: string, subjects: readonly object[]): Promise<void> {
@@ -103,5 +74,4 @@ export class Refusals {
   }
 }
 
-const said = "is refused by the api-server";
 const nameOf = (process: string): string => `lenj-refuses-${process.replaceAll("/", "-")}`;

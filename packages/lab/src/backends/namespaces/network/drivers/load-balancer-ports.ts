@@ -1,7 +1,6 @@
 // Tells the helper on the machine's side for which Services to listen there.
 //
 // Owns:  the way into Services, from the first of type LoadBalancer on.
-import type { ServerResponse } from "node:http";
 import type { Clock, Random } from "@lenj/base";
 import { type ApiClient, InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -11,7 +10,7 @@ import type { Gateway } from "./gateway.js";
 export class LoadBalancerPorts {
   readonly #wanted = new Map<string, ServicePort>();
   readonly #informers: InformerFactory;
-  #helper: ServerResponse | undefined;
+  #send: ((port: ServicePort) => void) | undefined;
   #entered: Promise<void> | undefined;
 
   constructor(
@@ -34,11 +33,10 @@ export class LoadBalancerPorts {
     this.#informers.start();
   }
 
-  /** The helper reads ports from `response`, one a line, for as long as the lab lives. */
-  serve(response: ServerResponse): void {
-    this.#helper = response.writeHead(200, { "content-type": "application/json" });
-    response.flushHeaders();
-    for (const port of this.#wanted.values()) response.write(`${JSON.stringify(port)}\n`);
+  /** Sends the current ports to the helper, and then every change. */
+  attach(send: (port: ServicePort) => void): void {
+    this.#send = send;
+    for (const port of this.#wanted.values()) send(port);
   }
 
   async close(): Promise<void> {
@@ -51,7 +49,7 @@ export class LoadBalancerPorts {
     this.#entered ??= this.gateway.acquire();
     // One that is not ready in time is tried again with the next Service.
     this.#entered.then(
-      () => this.#helper?.write(`${JSON.stringify(port)}\n`),
+      () => this.#send?.(port),
       () => (this.#entered = undefined),
     );
   }

@@ -1,19 +1,17 @@
 // Listens on 127.0.0.1 for the lab's Services of type LoadBalancer, on the machine's side, and leads connections into the lab.
 import type { AddressInfo, Server, Socket } from "node:net";
-import { createInterface } from "node:readline";
-import type { ControlClient } from "../../../../api/drivers/control-client.js";
+import { type LabChannel, supervisorMethods } from "../../../../api/drivers/lab-channel.js";
 import { connectInside } from "../../../../api/drivers/tunnels.js";
+import { tunnelSocketOf } from "../../../../topology/config.js";
 import { listenLocally } from "../../drivers/lab-namespaces.js";
-import type { ServicePort } from "../load-balancer-ports.js";
 import { join } from "./relay.js";
 
 const connectMsMax = 10_000;
 
 /** Resolves when the supervisor has ended. */
-export async function listenForServices(control: ControlClient): Promise<void> {
+export async function listenForServices(channel: LabChannel): Promise<void> {
   const listening = new Map<string, { readonly server: Server; to: string }>();
-  for await (const line of createInterface({ input: await control.wanted("ports") })) {
-    const { name, port, to } = JSON.parse(line) as ServicePort;
+  for await (const { name, port, to } of channel.stream(supervisorMethods.watchPorts, {})) {
     const known = listening.get(name);
     if (to === undefined) {
       known?.server.close();
@@ -27,11 +25,11 @@ export async function listenForServices(control: ControlClient): Promise<void> {
     listening.set(name, target);
     server.on("connection", (socket: Socket) => {
       socket.on("error", () => socket.destroy());
-      connectInside(control.server, target.to, AbortSignal.timeout(connectMsMax)).then(
+      connectInside({ socketPath: tunnelSocketOf(channel.paths) }, target.to, AbortSignal.timeout(connectMsMax)).then(
         (inside) => join(socket, inside),
         () => socket.destroy(),
       );
     });
-    await control.post("/listening", { name, address: `127.0.0.1:${(server.address() as AddressInfo).port}` });
+    await channel.call(supervisorMethods.reportListener, { name, address: `127.0.0.1:${(server.address() as AddressInfo).port}` });
   }
 }

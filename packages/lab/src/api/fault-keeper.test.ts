@@ -1,5 +1,6 @@
 import { ManualClock } from "@lenj/base/testing";
-import { FaultKeeper, type LabChange, PartialChangeError } from "./fault-keeper.js";
+import { PartialChangeError } from "../backends/backend.js";
+import { FaultKeeper, type Lifetime } from "./fault-keeper.js";
 
 describe("FaultKeeper", () => {
   let clock: ManualClock;
@@ -9,25 +10,23 @@ describe("FaultKeeper", () => {
 
   beforeEach(() => {
     clock = new ManualClock();
-    keeper = new FaultKeeper({ clock, log: () => {} });
+    keeper = new FaultKeeper(clock, () => {});
     active = new Set();
     isUndoBroken = false;
   });
 
-  const pause = async (subject: string): Promise<LabChange> => {
-    active.add(subject);
-    const undo = async (): Promise<string> => {
+  const pause = async (subject: string): Promise<void> => void active.add(subject);
+  const apply = (subject: string, lifetime: Lifetime, execute = () => pause(subject)): Promise<string> => {
+    const clear = async (): Promise<void> => {
       if (isUndoBroken) throw new Error("no response");
       active.delete(subject);
-      return "resumed";
     };
-    return { subject, text: "paused", undo };
+    const fault = { type: "pause", target: subject } as const;
+    return keeper.apply({ fault, subject, text: "paused", clearedText: "resumed", setting: subject, apply: execute, clear }, lifetime);
   };
-  const apply = (subject: string, parameters: Record<string, string>, execute = () => pause(subject)): Promise<string> =>
-    keeper.apply("/process", (name) => parameters[name], execute);
 
   it("undoes a fault after its duration, and leaves one without a duration alone", async () => {
-    expect(await apply("a", { forMs: "5000" })).toBe("a paused (for 5 s)");
+    expect(await apply("a", { durationMs: 5_000 })).toBe("1");
     await apply("b", {});
     await clock.advance(4_999);
     expect([...active]).toEqual(["a", "b"]);
@@ -38,7 +37,7 @@ describe("FaultKeeper", () => {
   it("undoes the faults of a session when it ends, and only those", async () => {
     const [session, other] = [keeper.openSession(), keeper.openSession()];
     await apply("a", { session });
-    await apply("b", { session, forMs: "5000" });
+    await apply("b", { session, durationMs: 5_000 });
     await apply("c", { session: other });
     await keeper.endSession(session);
     expect([...active]).toEqual(["c"]);
@@ -47,13 +46,14 @@ describe("FaultKeeper", () => {
   it("undoes a fault whose session ended while it was being injected", async () => {
     const session = keeper.openSession();
     await apply("a", { session }, () => keeper.endSession(session).then(() => pause("a")));
+    await clock.advance(0);
     expect([...active]).toEqual([]);
   });
 
   it("keeps overlapping faults of a session until the last one ends", async () => {
     const session = keeper.openSession();
-    await apply("a", { session, forMs: "5000" });
-    await apply("a", { session, forMs: "1000" });
+    await apply("a", { session, durationMs: 5_000 });
+    await apply("a", { session, durationMs: 1_000 });
     await clock.advance(4_000);
     expect([...active]).toEqual(["a"]);
     await clock.advance(1_000);
@@ -61,7 +61,7 @@ describe("FaultKeeper", () => {
   });
 
   it("retries a failed undo until it succeeds, and reports it meanwhile", async () => {
-    await apply("a", { forMs: "1000" });
+    await apply("a", { durationMs: 1_000 });
     isUndoBroken = true;
     await clock.advance(60_000);
     expect(keeper.failures).toEqual(['cannot undo "a paused" yet, retrying: no response']);
@@ -71,8 +71,9 @@ describe("FaultKeeper", () => {
   });
 
   it("removes what a change that failed halfway left behind", async () => {
-    const failing = async (): Promise<LabChange> => Promise.reject(new PartialChangeError(await pause("a"), new Error("refused")));
+    const failing = (): Promise<void> => pause("a").then(() => Promise.reject(new PartialChangeError(new Error("refused"))));
     await expect(apply("a", {}, failing)).rejects.toThrow("refused");
+    await clock.advance(0);
     expect([...active]).toEqual([]);
   });
 });

@@ -1,0 +1,136 @@
+// The lab API of a namespaces lab: the contract of every backend, who may call it, and the commands that are its clients.
+import { readFileSync } from "node:fs";
+import { Client, credentials, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
+import { connectLab } from "@lenj/lab/api/drivers/connect";
+import type { LabClient } from "@lenj/lab/api/lab-client";
+import { contract, type Probe } from "@lenj/lab/backends/testing/contract";
+import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
+import { readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
+import { storeAddress, storePorts } from "@lenj/lab/topology/addresses";
+import { LabServiceService as methods } from "@lenj/proto/lab";
+import { describeLab, eventually, Lab, run } from "./lab.js";
+
+describeLab("the lab API", () => {
+  let lab: Lab;
+  let client: LabClient;
+  const node = "node-1";
+  const kubelet = `${node}/kubelet`;
+
+  beforeAll(async () => {
+    lab = await Lab.own("--compact", "--nodes", "1");
+    client = await connectLab(readLab(lab.state));
+  }, 240_000);
+
+  afterAll(async () => {
+    client?.close();
+    await lab?.down();
+  }, 120_000);
+
+  const pidOf = (name: string): Promise<number> => eventually(`${name} to run`, async () => (await lab.process(name)).pid ?? undefined);
+  const onNode = async (...command: string[]): Promise<string> => {
+    const { code, stdout, stderr } = await run("nsenter", [`--target=${await pidOf(kubelet)}`, "--net", "--", ...command]);
+    if (code !== 0) throw new Error(stderr);
+    return stdout;
+  };
+  /** Of a TCP connection from the node to the store; Infinity if there is none within 2 s. */
+  const connectMs = async (): Promise<number> => {
+    const script = `const start = performance.now(), end = (ms) => { console.log(ms); process.exit(); };
+        require("net").connect(${storePorts.client}, "${storeAddress(1)}", () => end(performance.now() - start)).on("error", () => end(Infinity));
+        setTimeout(end, 2000, Infinity);`;
+    return Number(await onNode(process.execPath, "-e", script));
+  };
+  const isUnreachable = async (): Promise<boolean> => (await connectMs()) === Number.POSITIVE_INFINITY;
+  const procFile = (pid: number, name: string): string => readFileSync(`/proc/${pid}/${name}`, "utf8");
+  const runs = async (text: string): Promise<boolean> =>
+    descendantsOf(readLabPid(readLab(lab.state)) as number).some(({ pid }) => procFile(pid, "cmdline").includes(text));
+  const probes: Probe[] = [
+    { fault: { type: "partition", target: node, from: "store-1" }, isInEffect: isUnreachable },
+    { fault: { type: "loss", target: node, lossPercent: 100 }, isInEffect: isUnreachable },
+    { fault: { type: "delay", target: node, delayMs: 200 }, isInEffect: async () => (await connectMs()) >= 400 },
+    {
+      fault: { type: "bandwidth", target: node, rateBits: 1e6 },
+      isInEffect: async () => (await onNode("tc", "qdisc", "show")).includes("rate 1Mbit"),
+    },
+    { fault: { type: "stress", target: node, memoryBytes: 2 ** 24 }, isInEffect: () => runs("/stress.") },
+    { fault: { type: "clock-skew", target: kubelet, skewMs: -5_000 }, isInEffect: () => runs("--clock-speed=") },
+    {
+      fault: { type: "io-fault", target: "store-1", delayMs: 5 },
+      isInEffect: async () => !procFile(await pidOf("store-1"), "status").includes("TracerPid:\t0\n"),
+    },
+    {
+      fault: { type: "throttle", target: kubelet },
+      isInEffect: async () => (await lab.must(["get", "flowschemas", "-l", "lenj.dev/fault", "-o", "name"])) !== "",
+    },
+  ];
+
+  /** Calls the address of `lenj env` with the certificate of `user`, or with none. */
+  async function call<Request, Response>(
+    user: string | undefined,
+    { path, requestSerialize, responseDeserialize }: MethodDefinition<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const read = (file: string): Buffer => readFileSync(`${lab.state}/pki/${file}`);
+    const tls = credentials.createSsl(read("ca.crt"), ...(user === undefined ? [] : [read(`${user}.key`), read(`${user}.crt`)]));
+    const address = (await lab.shell('printf %s "$LENJ_LAB_GRPC"')).stdout;
+    expect(address).toMatch(/^127\.0\.0\.1:\d+$/);
+    const options = { "grpc.enable_http_proxy": 0, "grpc.ssl_target_name_override": "localhost" };
+    const caller = new Client(address, tls, options);
+    return await new Promise<Response>((resolve, reject) =>
+      caller.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, (error: ServiceError | null, response) =>
+        error === null ? resolve(response as Response) : reject(error),
+      ),
+    ).finally(() => caller.close());
+  }
+
+  it("saves, lists and deletes a snapshot", async () => {
+    const saved = await client.saveSnapshot("first");
+    expect(await client.listSnapshots()).toEqual([saved]);
+    expect(await lab.mustLenj("snapshot", "list")).toContain("first");
+    await client.deleteSnapshot("first");
+    expect(await client.listSnapshots()).toEqual([]);
+  }, 120_000);
+
+  it.each(contract)("$name", ({ run }) => run({ lab: client, process: kubelet, node, probes }), 180_000);
+
+  it("has commands that inject, list and clear faults, and streams their events", async () => {
+    const events = client.events({ follow: true });
+    expect(await lab.mustLenj("delay", node, "5ms", "--for", "1h")).toBe("node-1 has 5 ms of network delay (for 3600 s)\n");
+    for await (const { text } of events) if (text.startsWith("has 5 ms")) break;
+    await lab.mustLenj("partition", node, "store-1", "--one-way");
+    await lab.mustLenj("clock-skew", kubelet, "-2s");
+    const [, id = ""] = /^(\d+) +delay +node-1 /m.exec(await lab.mustLenj("faults")) ?? [];
+    expect(await lab.mustLenj("clear", id)).toBe("node-1 has no network delay any more\n");
+    expect(JSON.parse(await lab.mustLenj("status", "-o", "json"))).toMatchObject({
+      cuts: [[node, "store-1", "one-way"]],
+      links: [],
+      hardships: [[kubelet, "has a clock that is 2 s behind"]],
+    });
+    await lab.mustLenj("clear", "--all");
+    expect(await lab.mustLenj("faults")).toBe("No faults\n");
+    expect(await lab.lenj("loss", node, "120%")).toMatchObject({ code: 1, stderr: expect.stringContaining("from 0 to 100") });
+  }, 120_000);
+
+  it("keeps the commands of earlier releases, each of which replaces what it set before", async () => {
+    expect(await lab.mustLenj("link", node, "--delay", "5ms", "--loss", "1%")).toBe("node-1 has a link 5 ms slower, losing 1 %\n");
+    await lab.mustLenj("link", node, "--rate", "10mbit");
+    expect((await client.status()).links).toEqual([{ host: node, rateBits: 1e7 }]);
+    expect(await lab.mustLenj("link", node)).toBe("node-1 has its whole link again\n");
+    expect(await lab.mustLenj("refuse", kubelet)).toBe(`${kubelet} is refused by the api-server\n`);
+    await lab.mustLenj("refuse", kubelet, "--end");
+    expect(await client.faults()).toEqual([]);
+    expect(await lab.mustLenj("--help")).not.toMatch(/^ +(link|disk|press|skew|refuse|heal) /m);
+  }, 120_000);
+
+  it("serves administrators on 127.0.0.1 while the api-server is down, and nobody else", async () => {
+    const kill = { fault: { target: "apiserver-1", type: { $case: "kill", value: { hold: true } } }, dryRun: false } as const;
+    await expect(call(undefined, methods.injectFault, kill)).rejects.toMatchObject({ code: status.UNAVAILABLE });
+    await expect(call("scheduler", methods.injectFault, kill)).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
+    await expect(call(node, methods.getStatus, {})).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
+    expect(await client.faults()).toEqual([]);
+
+    await call("admin", methods.injectFault, kill);
+    await eventually("the api-server to be down", async () => !(await call("admin", methods.getStatus, {})).apiAnswers);
+    const { changes } = await call("admin", methods.clearFaults, { ids: [], types: ["kill"], all: false });
+    expect(changes).toMatchObject([{ subject: "apiserver-1" }]);
+  }, 120_000);
+}, ["strace"]);

@@ -1,0 +1,91 @@
+// LabClient over lenj.lab.v1.
+import { type Fault, toFault } from "@lenj/faults";
+import { LabServiceService as methods } from "@lenj/proto/lab";
+import { LabDownError, LabError, messageOf } from "../errors.js";
+import type { Capabilities, Injected, InjectOptions, LabClient, LabSession } from "../lab-client.js";
+import { decodeActiveFault, decodeStatus, defined, encodeFault } from "../messages.js";
+import { type LabChannel, supervisorMethods } from "./lab-channel.js";
+
+export function createLabClient(channel: LabChannel): LabClient {
+  const closed = new AbortController();
+  const inject = async (fault: Fault, options: InjectOptions = {}, session?: string): Promise<Injected> =>
+    defined(
+      await channel.call(methods.injectFault, { ...options, dryRun: options.dryRun === true, session, fault: encodeFault(valid(fault)) }),
+    );
+
+  const openSession = async (): Promise<LabSession> => {
+    const { first, release } = await hold(channel.stream(methods.openSession, {}, closed.signal));
+    const { id } = first;
+    let closing: Promise<void> | undefined;
+    return {
+      id,
+      inject: (fault, options) => inject(fault, options, id),
+      own: async (object) => void (await channel.call(methods.ownObject, { ...object, session: id })),
+      close: () => {
+        // The faults of a lab that is down have ended with it.
+        closing ??= channel
+          .call(methods.closeSession, { id })
+          .catch(unlessDown)
+          .finally(release)
+          .then(() => {});
+        return closing;
+      },
+    };
+  };
+
+  return {
+    status: async () => decodeStatus(await channel.call(methods.getStatus, {})),
+    capabilities: async () => {
+      const { faults, ...rest } = await channel.call(methods.getCapabilities, {});
+      return { ...rest, faults: Object.fromEntries(faults.map(({ type, targets }) => [type, targets])) } as Capabilities;
+    },
+    events: ({ sinceMs, follow = false, signal } = {}) => channel.stream(methods.watchEvents, { sinceMs, follow }, signal ?? closed.signal),
+    inject: (fault, options) => inject(fault, options),
+    faults: async () => (await channel.call(methods.listFaults, {})).faults.map(decodeActiveFault),
+    clear: async ({ ids, types, target }) => {
+      // On the wire, an empty list is the same as none.
+      if (ids?.length === 0 || types?.length === 0) return [];
+      return (await channel.call(methods.clearFaults, { ids: [...(ids ?? [])], types: [...(types ?? [])], target, all: true })).changes;
+    },
+    openSession,
+    resume: (target) => channel.call(methods.resume, { target }),
+    start: (target) => channel.call(methods.start, { target }),
+    replace: (target) => channel.call(methods.replace, { target }),
+    powerOn: (target) => channel.call(methods.powerOn, { target }),
+    heal: (host, other) => channel.call(methods.heal, { host, other }),
+    scale: (nodes) => channel.call(methods.scaleNodes, { nodes }),
+    saveSnapshot: (name) => channel.call(methods.saveSnapshot, { name }),
+    listSnapshots: async () => (await channel.call(methods.listSnapshots, {})).snapshots,
+    deleteSnapshot: async (name) => void (await channel.call(methods.deleteSnapshot, { name })),
+    flows: async () =>
+      (await channel.call(methods.listFlows, {})).flows.map(({ source, destination, bytes }) => ({ from: source, to: destination, bytes })),
+    openServiceProxy: async () => {
+      const { first, release } = await hold(channel.stream(supervisorMethods.openServiceProxy, {}, closed.signal));
+      return { server: defined(first), close: release };
+    },
+    close: () => {
+      closed.abort();
+      channel.close();
+    },
+  };
+}
+
+/** For a call that sends one message and stays open until it is released. */
+async function hold<T>(stream: AsyncGenerator<T, void>): Promise<{ first: T; release: () => Promise<void> }> {
+  const next = await stream.next();
+  if (next.done === true) throw new LabDownError("The lab closed the connection");
+  return { first: next.value, release: async () => void (await stream.return()) };
+}
+
+/** Encoding would drop an unknown parameter, or fail on a value of the wrong type. */
+function valid(fault: Fault): Fault {
+  try {
+    return toFault(fault);
+  } catch (error) {
+    throw new LabError("INVALID_ARGUMENT", messageOf(error));
+  }
+}
+
+function unlessDown(error: unknown): void {
+  if (!(error instanceof LabDownError)) throw error;
+}

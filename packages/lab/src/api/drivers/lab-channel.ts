@@ -1,0 +1,67 @@
+// Calls to the gRPC services on a lab's Unix socket.
+import { on } from "node:events";
+import { Client, credentials, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
+import { apiSocketOf, type LabPaths } from "../../topology/config.js";
+import { LabDownError, LabError, type LabErrorCode } from "../errors.js";
+
+export { SupervisorServiceService as supervisorMethods } from "@lenj/proto/supervisor";
+
+/** The transport reports these when the lab's process is gone. */
+const lostCodes: readonly status[] = [status.UNAVAILABLE, status.CANCELLED, status.INTERNAL];
+
+export class LabChannel {
+  readonly #client: Client;
+
+  constructor(readonly paths: LabPaths) {
+    this.#client = new Client(`unix:${apiSocketOf(paths)}`, credentials.createInsecure(), {
+      "grpc.enable_channelz": 0,
+      "grpc.enable_http_proxy": 0,
+      "grpc.enable_retries": 0,
+      "grpc.max_reconnect_backoff_ms": 1_000,
+    });
+  }
+
+  call<Request, Response>(method: MethodDefinition<Request, Response>, request: NoInfer<Request>): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      this.#client.makeUnaryRequest(method.path, method.requestSerialize, method.responseDeserialize, request, (error, response) =>
+        error === null ? resolve(response as Response) : reject(this.#errorOf(error)),
+      );
+    });
+  }
+
+  /** Starts the call at once. It ends, without an error, when `signal` aborts or the iteration is left. */
+  stream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: NoInfer<Request>,
+    signal?: AbortSignal,
+  ): AsyncGenerator<Response, void> {
+    const call = this.#client.makeServerStreamRequest(method.path, method.requestSerialize, method.responseDeserialize, request);
+    const cancel = (): void => call.cancel();
+    // Cancelling emits an error after the iteration has stopped listening.
+    call.on("error", () => {});
+    const messages = on(call, "data", { close: ["end"] } as object) as AsyncIterable<[Response]>;
+    if (signal?.aborted === true) cancel();
+    signal?.addEventListener("abort", cancel);
+    return this.#read(messages, signal, cancel);
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  async *#read<T>(messages: AsyncIterable<[T]>, signal: AbortSignal | undefined, cancel: () => void): AsyncGenerator<T, void> {
+    try {
+      for await (const [message] of messages) yield message;
+    } catch (error) {
+      if (signal?.aborted !== true) throw this.#errorOf(error as ServiceError);
+    } finally {
+      signal?.removeEventListener("abort", cancel);
+      cancel();
+    }
+  }
+
+  #errorOf(error: ServiceError): Error {
+    if (!lostCodes.includes(error.code)) return new LabError(status[error.code] as LabErrorCode, error.details);
+    return new LabDownError(`The lab in ${this.paths.state} is not running: start it with \`lenj up\``, { cause: error });
+  }
+}

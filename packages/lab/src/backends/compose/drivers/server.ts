@@ -1,0 +1,61 @@
+// A Compose lab has no supervisor, so its first client starts a detached process that serves the lab API and keeps the faults.
+//
+// Owns:  that process. It exits when it has neither clients nor faults, or when the lab's containers or state directory are gone.
+import { existsSync, rmdirSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { SystemClock } from "@lenj/base";
+import { createApiClient, loadKubeconfig } from "@lenj/client";
+import { deprecatedSpellings, faultsOf } from "@lenj/faults";
+import { isListening } from "../../../api/drivers/connect.js";
+import { serveLab } from "../../../api/drivers/lab-server.js";
+import { LabService } from "../../../api/lab-service.js";
+import { EventLog } from "../../../events/drivers/event-log.js";
+import { recordAnswers } from "../../../events/drivers/record-reactions.js";
+import type { Lab } from "../../../state/drivers/lab-state.js";
+import { apiSocketOf } from "../../../topology/config.js";
+import { ComposeBackend } from "./backend.js";
+
+const checkMs = 2_000;
+/** A client that has just found the socket needs a moment to connect. */
+const idleChecksMax = 3;
+
+/** Resolves when the process should exit. */
+export async function serveCompose(lab: Lab): Promise<void> {
+  const { paths } = lab;
+  const clock = new SystemClock();
+  const client = await createApiClient(await loadKubeconfig(`${paths.state}/kubeconfig`), { clock });
+  const backend = new ComposeBackend(lab, client);
+  const events = new EventLog(paths, clock);
+  const service = new LabService(backend, { clock, events });
+  if (await isListening(apiSocketOf(paths))) return;
+  await adoptLinks(service, backend);
+  const server = await serveLab(paths, service);
+  let idleChecks = 0;
+  server.listener.on("connection", () => {
+    idleChecks = 0;
+  });
+  recordAnswers({ status: backend.status, client, clock, events });
+  const hasWork = async (): Promise<boolean> =>
+    ((await service.faults()).length > 0 || service.isClearing) && (await backend.hasContainers().catch(() => true));
+  while (idleChecks < idleChecksMax && existsSync(`${paths.state}/lab.json`)) {
+    await setTimeout(checkMs);
+    idleChecks = server.connections > 0 || (await hasWork()) ? 0 : idleChecks + 1;
+  }
+  server.close();
+  try {
+    rmdirSync(paths.sockets);
+  } catch {
+    // The next server is already using it.
+  }
+}
+
+/** Link faults outlive a server that was killed, and must stay clearable. */
+async function adoptLinks(service: LabService, { network }: ComposeBackend): Promise<void> {
+  for (const { host, ...quality } of network.faults.links)
+    for (const spelling of deprecatedSpellings.filter(({ name }) => name === "slow"))
+      try {
+        for (const fault of faultsOf(spelling, host, quality)) await service.inject(fault);
+      } catch {
+        // Its container is gone.
+      }
+}

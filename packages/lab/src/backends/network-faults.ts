@@ -1,0 +1,34 @@
+// What the namespaces and Compose backends share about network faults. Pure.
+import { KeyedLock } from "@lenj/base";
+import type { Fault, LinkQuality } from "@lenj/faults";
+import type { Change } from "../api/lab-client.js";
+import type { FaultHandler, FaultHandlers } from "./backend.js";
+
+type LinkFault = "delay" | "loss" | "bandwidth";
+
+export interface Links {
+  readonly targets: FaultHandler<LinkFault>["targets"];
+  readonly get: (host: string) => LinkQuality | undefined;
+  /** Undefined restores the link. */
+  readonly set: (host: string, quality: LinkQuality | undefined) => Promise<void>;
+}
+
+/** Delay, loss and bandwidth, for a backend that sets all three of a host at once. */
+export function linkHandlers({ targets, get, set }: Links): FaultHandlers {
+  const lock = new KeyedLock();
+  const update = (host: string, field: keyof LinkQuality, value: number | undefined): Promise<void> =>
+    lock.run(host, () => {
+      const fields = Object.entries({ ...get(host), [field]: value }).filter(([, one]) => one !== undefined);
+      return set(host, fields.length === 0 ? undefined : Object.fromEntries(fields));
+    });
+  const handler = (field: keyof LinkQuality): FaultHandler<LinkFault> => ({
+    targets,
+    inject: (fault: Fault<LinkFault> & LinkQuality) => update(fault.target, field, fault[field]),
+    clear: ({ target }) => update(target, field, undefined),
+    isActive: ({ target }) => get(target)?.[field] !== undefined,
+  });
+  return { delay: handler("delayMs"), loss: handler("lossPercent"), bandwidth: handler("rateBits") };
+}
+
+export const describeHeal = (host: string | undefined, other = "all others"): Change =>
+  host === undefined ? { subject: "lab", text: "all cuts healed" } : { subject: host, text: `connected to ${other} again` };
