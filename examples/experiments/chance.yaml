@@ -10,7 +10,7 @@ random:
     - kill: store/random
     - kill: apiserver-1
     - { pause: store/leader, for: 3s }
-    - { cut: store/follower, for: 4s }
+    - { partition: store/follower, for: 4s }
     - kill: node/random/kubelet
     - kill: node/random/runtime
 expect:

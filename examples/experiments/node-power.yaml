@@ -9,7 +9,7 @@ load:
 duration: 40s
 faults:
   - at: 5s
-    powerOff: node-2
+    power-off: node-2
     for: 25s
 expect:
   failedRequests: 40%

@@ -7,15 +7,15 @@ load:
 duration: 40s
 faults:
   - at: 3s
-    disk: store/follower
-    delay: 300ms
+    io-fault: store/follower
+    latency: 300ms
     for: 8s
   - at: 14s
-    disk: store/leader
-    delay: 300ms
+    io-fault: store/leader
+    latency: 300ms
     for: 8s
   - at: 25s
-    disk: store/follower
+    io-fault: store/follower
     error: full
     for: 8s
 expect:

@@ -6,16 +6,10 @@ load:
   writes: { clients: 4 }
 duration: 40s
 faults:
-  - at: 5s
-    slow: store/follower
-    loss: 20%
-    rate: 1mbit
-    for: 10s
-  - at: 20s
-    slow: store/leader
-    delay: 30ms
-    loss: 10%
-    for: 10s
+  - { at: 5s, loss: store/follower, percent: 20%, for: 5s }
+  - { at: 10s, bandwidth: store/follower, rate: 1mbit, for: 5s }
+  - { at: 20s, delay: store/leader, latency: 30ms, for: 10s }
+  - { at: 20s, loss: store/leader, percent: 10%, for: 10s }
 expect:
   writeGap: 10s
   healedWithin: 30s

@@ -11,10 +11,10 @@ load:
 duration: 50s
 faults:
   - at: 5s
-    cut: store/leader
+    partition: store/leader
     for: 10s
   - at: 20s
-    cut: node-2
+    partition: node-2
     for: 25s
 expect:
   failedRequests: 40%

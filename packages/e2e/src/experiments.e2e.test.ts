@@ -53,6 +53,11 @@ describeLab("experiments", () => {
     expect(await namespacesAreEnding()).toBe(true);
   }, 300_000);
 
+  it("run the example for every backend", async () => {
+    const outcome = await lab.lenj("experiment", "run", `${repository}examples/experiments/control-plane.yaml`, "--backend", "namespaces");
+    expect(outcome).toMatchObject({ code: 0, stdout: expect.stringContaining("faults injected: 4") });
+  }, 300_000);
+
   it("fail, with the fault that did it, when something did not hold", async () => {
     const outcome = await run(
       "broken",
@@ -138,7 +143,7 @@ describeLab("experiments", () => {
       await lab.mustLenj("kill", "apiserver-1", "--hold");
       await stop(command, "SIGKILL");
       await eventually("the partition to end", async () => (await status()).cuts.length === 0);
-      await eventually("the failed undo to show", async () => /cannot undo "scheduler-1 is refused/.test(await lab.mustLenj("status")));
+      await eventually("the failed undo to show", async () => /cannot undo "scheduler-1 is throttled/.test(await lab.mustLenj("status")));
     } finally {
       await stop(command, "SIGKILL");
       await lab.mustLenj("start", "apiserver-1");

@@ -1,90 +1,96 @@
-// Checks before a run that the lab has every target that the experiment names, and supports its faults. Pure.
-
+// Checks before a run that the lab supports the experiment's faults and load, and has every target that it names.
+import { parametersOf } from "@lenj/faults";
 import type { LabStatus } from "@lenj/lab/api/control";
+import { LabError } from "@lenj/lab/api/errors";
+import type { Capabilities, LabClient } from "@lenj/lab/api/lab-client";
 import { suggest } from "@lenj/lab/text/suggest";
-import type { LabConfig } from "@lenj/lab/topology/config";
-import type { Experiment, Fault, FaultVerb } from "./experiment.js";
+import type { Experiment, Step } from "./experiment.js";
 import type { FieldPath, FileProblem } from "./file-problems.js";
 
-type Lab = Pick<LabStatus, "processes" | "nodes" | "hosts"> & Pick<LabConfig, "containers" | "nodeDiskBytes">;
+export type LabFacts = Pick<LabStatus, "processes" | "nodes"> & Pick<Capabilities, "backend" | "faults" | "operations">;
+/** Each role that the lab can fill, with the names that it may resolve to. */
+type Roles = ReadonlyMap<string, readonly string[]>;
 
-const notInCompose: readonly FaultVerb[] = ["disk", "press", "skew", "refuse"];
-const nodeParts = ["kubelet", "runtime", "proxy"];
 const listedMax = 30;
 
-export function checkTargets({ faults, random }: Experiment, lab: Lab): FileProblem[] {
-  const roles = rolesOf(lab);
-  return [
-    ...faults.flatMap((fault, index) => checkFault(fault, ["faults", index], lab, roles)),
-    ...(random?.choices ?? []).flatMap((fault, index) => checkFault(fault, ["random", "choose", index], lab, roles)),
-  ];
+export async function readLabFacts(lab: Pick<LabClient, "status" | "capabilities">): Promise<LabFacts> {
+  const [{ processes, nodes }, capabilities] = await Promise.all([lab.status(), lab.capabilities()]);
+  return { processes, nodes, ...capabilities };
 }
 
-function checkFault(fault: Fault, path: FieldPath, lab: Lab, roles: ReadonlyMap<string, readonly string[]>): FileProblem[] {
-  const { verb, target, from } = fault;
-  const problem = (key: string, text: string): FileProblem[] => [{ path: [...path, key], text }];
-  if (lab.containers !== undefined && notInCompose.includes(verb)) return problem(verb, `a Compose lab does not support the fault ${verb}`);
-  if (fault.pressure?.diskBytes !== undefined && lab.nodeDiskBytes === undefined)
-    return problem("storage", "storage needs a lab that was started with `lenj up --node-disk`");
-  const names = namesFor(fault, lab);
-  const valid = [...names, ...[...roles].flatMap(([role, members]) => (members.every((name) => names.includes(name)) ? [role] : []))];
-  if (!valid.includes(target)) {
-    const exists = roles.has(target) || [...processesOf(lab), ...nodesOf(lab)].includes(target);
-    const text = exists ? `${verb} does not apply to ${JSON.stringify(target)}.` : `unknown target ${JSON.stringify(target)}.`;
-    return problem(verb, `${text}${(!exists && suggest(target, valid)) || listed(valid)}`);
+export function checkTargets(experiment: Experiment, lab: LabFacts): FileProblem[] {
+  const roles = rolesOf(lab);
+  const problems = stepsOf(experiment).flatMap(([step, path]) => checkStep(step, path, lab, roles));
+  if (experiment.requests.length > 0 && !lab.operations.includes("openServiceProxy"))
+    problems.push({
+      path: ["load", "requests"],
+      text: `the ${lab.backend} backend does not support load.requests: it cannot reach Services`,
+    });
+  return problems;
+}
+
+/** Asks the lab whether it would accept each fault with its parameters. The targets must have passed `checkTargets`. */
+export async function rehearseFaults(experiment: Experiment, facts: LabFacts, lab: Pick<LabClient, "inject">): Promise<FileProblem[]> {
+  const roles = rolesOf(facts);
+  const problems: FileProblem[] = [];
+  const asked = new Set<string>();
+  for (const [{ key, target, faults, forMs }, path] of stepsOf(experiment))
+    for (const fault of faults) {
+      const question = JSON.stringify([fault, forMs]);
+      if (asked.has(question)) continue;
+      asked.add(question);
+      const member = roles.get(target)?.find((name) => !Object.values(fault).includes(name)) ?? target;
+      await lab.inject({ ...fault, target: member }, { dryRun: true, ...(forMs !== undefined && { durationMs: forMs }) }).catch((error) => {
+        if (!(error instanceof LabError)) throw error;
+        problems.push({ path: [...path, key], text: error.message });
+      });
+    }
+  return problems;
+}
+
+const stepsOf = ({ faults, random }: Experiment): (readonly [Step, FieldPath])[] => [
+  ...faults.map((step, index) => [step, ["faults", index]] as const),
+  ...(random?.choices ?? []).map((step, index) => [step, ["random", "choose", index]] as const),
+];
+
+function checkStep({ key, target, faults }: Step, path: FieldPath, lab: LabFacts, roles: Roles): FileProblem[] {
+  const problem = (at: string, text: string): FileProblem[] => [{ path: [...path, at], text }];
+  for (const fault of faults) {
+    const names = lab.faults[fault.type];
+    if (names === undefined)
+      return problem(
+        key,
+        `the ${lab.backend} backend does not support the ${fault.type} fault. It supports ${Object.keys(lab.faults).join(", ")}.`,
+      );
+    const valid = [...names, ...[...roles].flatMap(([role, members]) => (members.every((name) => names.includes(name)) ? [role] : []))];
+    if (!valid.includes(target)) {
+      const exists = roles.has(target) || namesOf(lab).has(target);
+      const text = exists ? `${key} does not apply to ${JSON.stringify(target)}.` : `unknown target ${JSON.stringify(target)}.`;
+      return problem(key, `${text}${(!exists && suggest(target, valid)) || listed(valid)}`);
+    }
+    for (const { field, name, unit } of parametersOf(fault.type)) {
+      const host = (fault as Readonly<Record<string, unknown>>)[field];
+      if (unit === "host" && typeof host === "string" && !names.includes(host))
+        return problem(name, `unknown host ${JSON.stringify(host)}.${suggest(host, names) || listed(names)}`);
+    }
   }
-  if (from === target) return problem("from", `${target} cannot be cut off from itself`);
-  if (from !== undefined && !names.includes(from))
-    return problem("from", `unknown host ${JSON.stringify(from)}.${suggest(from, names) || listed(names)}`);
   return [];
 }
 
 const listed = (names: readonly string[]): string =>
   ` Choose from ${names.slice(0, listedMax).join(", ")}${names.length > listedMax ? ", ..." : "."}`;
 
-const nodesOf = ({ nodes }: Lab): string[] => nodes.map(({ name }) => name);
+/** The status of some backends does not list the processes inside a node. */
+const namesOf = ({ processes, nodes, faults }: LabFacts): ReadonlySet<string> =>
+  new Set([...[...processes, ...nodes].map(({ name }) => name), ...Object.values(faults).flat()]);
 
-/** The status of a Compose lab lists containers, and not the processes inside a node's. */
-function processesOf(lab: Lab): string[] {
-  const inNodes = lab.containers === undefined ? [] : nodesOf(lab).flatMap((node) => nodeParts.map((part) => `${node}/${part}`));
-  return [...lab.processes.map(({ name }) => name), ...inNodes];
-}
-
-/** The names that a fault accepts as its target. */
-function namesFor({ verb, forMs }: Fault, lab: Lab): readonly string[] {
-  const ofKinds = (accept: (kind: string) => boolean): string[] => lab.processes.filter(({ kind }) => accept(kind)).map(({ name }) => name);
-  const containers = [...ofKinds(() => true), ...nodesOf(lab)];
-  switch (verb) {
-    case "pause":
-      return [...processesOf(lab), ...nodesOf(lab)];
-    case "kill":
-    case "restart":
-      if (lab.containers === undefined) return processesOf(lab);
-      // A node's container restarts its processes at once.
-      return verb === "kill" && forMs === undefined ? [...processesOf(lab), ...nodesOf(lab)] : containers;
-    case "disk":
-      return processesOf(lab);
-    case "skew":
-      return ofKinds((kind) => kind !== "store");
-    case "refuse":
-      return ofKinds((kind) => ["scheduler", "controller-manager", "kubelet"].includes(kind));
-    case "powerOff":
-    case "press":
-      return nodesOf(lab);
-    case "cut":
-    case "slow":
-      return lab.hosts ?? containers;
-  }
-}
-
-/** Each role that the lab can fill, with the names that it may resolve to. */
-function rolesOf(lab: Lab): ReadonlyMap<string, readonly string[]> {
+function rolesOf(lab: LabFacts): Roles {
   const roles = new Map<string, string[]>();
   const add = (role: string, name: string): void => void roles.set(role, [...(roles.get(role) ?? []), name]);
   for (const { kind, name } of lab.processes) add(`${kind}/random`, name);
-  const nodes = nodesOf(lab);
+  const nodes = lab.nodes.map(({ name }) => name);
   for (const node of nodes) add("node/random", node);
-  for (const name of processesOf(lab)) {
+  for (const name of namesOf(lab)) {
     const [node = "", part] = name.split("/");
     if (part !== undefined && nodes.includes(node)) add(`node/random/${part}`, name);
   }

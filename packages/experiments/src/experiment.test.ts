@@ -1,7 +1,9 @@
+import { readdirSync, readFileSync } from "node:fs";
 import { SeededRandom } from "@lenj/base";
+import { faultTypes, parametersOf } from "@lenj/faults";
 import type { LabStatus } from "@lenj/lab/api/control";
-import { callOf } from "./calls.js";
-import { checkTargets } from "./check-targets.js";
+import { LabError } from "@lenj/lab/api/errors";
+import { checkTargets, type LabFacts, rehearseFaults } from "./check-targets.js";
 import type { Experiment } from "./experiment.js";
 import { refuseProblems } from "./file-problems.js";
 import { parseExperiment } from "./parse-experiment.js";
@@ -36,29 +38,63 @@ describe("an experiment's file", () => {
     expect(experiment.requests).toEqual([{ namespace: "shop", service: "web", port: 80, path: "/", perSecond: 5, timeoutMs: 2_000 }]);
     expect(experiment.faults[1]).toEqual({
       atMs: 5_000,
-      verb: "slow",
+      key: "slow",
       target: "node-1",
       forMs: 3_000,
-      link: { lossPercent: 5, rateBits: 1e6 },
+      faults: [
+        { type: "loss", target: "node-1", lossPercent: 5 },
+        { type: "bandwidth", target: "node-1", rateBits: 1e6 },
+      ],
     });
     expect(experiment.expect).toEqual({ failedRequestsPercentMax: 1, writeGapMsMax: 5_000, healedWithinMs: 60_000 });
   });
 
-  test("turns each fault into a request to the lab", () => {
+  test("keeps the meaning of the deprecated keys", () => {
     const { faults } = parse(
       withFaults(
         ...["disk: store-1, delay: 200ms, error: full", "press: node-1, cpu: 2, memory: 1Gi", "skew: scheduler-1, by: -5m"],
         ...["refuse: scheduler-1", "kill: store-1", "kill: store-1, for: 1s"],
+        ...["cut: a, from: b, oneWay: true", "powerOff: a, cut: , loss: ", "slow: a, delay: 1s, loss: 5 %"],
       ),
     );
-    expect(faults.map((fault) => callOf(fault, fault.target))).toEqual([
-      { path: "/disk", parameters: { name: "store-1", delayMs: "200", error: "full" } },
-      { path: "/press", parameters: { node: "node-1", cpus: "2", memoryBytes: String(2 ** 30) } },
-      { path: "/skew", parameters: { name: "scheduler-1", skewMs: "-300000" } },
-      { path: "/refuse", parameters: { name: "scheduler-1", to: "on" } },
-      { path: "/process", parameters: { name: "store-1", verb: "kill", hold: "false" } },
-      { path: "/process", parameters: { name: "store-1", verb: "kill", hold: "true" } },
+    expect(faults.flatMap((step) => step.faults)).toEqual([
+      { type: "io-fault", target: "store-1", delayMs: 200, error: "full" },
+      { type: "stress", target: "node-1", cpus: 2, memoryBytes: 2 ** 30 },
+      { type: "clock-skew", target: "scheduler-1", skewMs: -300_000 },
+      { type: "throttle", target: "scheduler-1" },
+      { type: "kill", target: "store-1" },
+      { type: "kill", target: "store-1", hold: true },
+      { type: "partition", target: "a", from: "b", oneWay: true },
+      { type: "power-off", target: "a" },
+      { type: "delay", target: "a", delayMs: 1_000 },
+      { type: "loss", target: "a", lossPercent: 5 },
     ]);
+  });
+
+  test.each(faultTypes)("names the %s fault as the model does", (type) => {
+    const given = parametersOf(type).filter(({ example }) => example !== undefined);
+    const [step] = parse(withFaults([`${type}: a`, ...given.map(({ name, example }) => `${name}: ${example}`)].join(", "))).faults;
+    expect(step?.faults).toEqual([{ type, target: "a", ...Object.fromEntries(given.map(({ field }) => [field, expect.anything()])) }]);
+  });
+
+  test("of the previous release has the faults of today's example", () => {
+    const read = (path: string): Experiment => parse(readFileSync(new URL(path, import.meta.url), "utf8"));
+    const meaning = ({ faults, random, ...rest }: Experiment): unknown => [
+      rest,
+      [...faults, ...(random?.choices ?? [])].map(({ key: _, ...step }) => step),
+    ];
+    const names = readdirSync(new URL("../testdata/released", import.meta.url));
+    expect(names).toHaveLength(7);
+    for (const name of names.filter((one) => one !== "slow-network.yaml"))
+      expect(meaning(read(`../testdata/released/${name}`))).toEqual(meaning(read(`../../../examples/experiments/${name}`)));
+    // Only `slow` can give one randomly chosen host two faults.
+    expect(read("../testdata/released/slow-network.yaml").faults.flatMap(({ faults }) => faults)).toEqual([
+      { type: "loss", target: "store/follower", lossPercent: 20 },
+      { type: "bandwidth", target: "store/follower", rateBits: 1e6 },
+      { type: "delay", target: "store/leader", delayMs: 30 },
+      { type: "loss", target: "store/leader", lossPercent: 10 },
+    ]);
+    expect(read("../../../examples/experiments/slow-network.yaml").faults).toHaveLength(4);
   });
 
   test("takes Kubernetes' durations and quantities, and keys whose entries are commented out", () => {
@@ -78,18 +114,18 @@ expect:
 `);
     expect(experiment).toMatchObject({ durationMs: 90_000, manifests: [], requests: [{ statuses: [200, 404], port: 81 }] });
     expect(experiment.faults).toMatchObject([
-      { atMs: 0, forMs: 90_000, pressure: { memoryBytes: 1_610_612_736, diskBytes: 500_000_000 } },
-      { link: { rateBits: 1_500_000 } },
+      { atMs: 0, forMs: 90_000, faults: [{ memoryBytes: 1_610_612_736, diskBytes: 500_000_000 }] },
+      { faults: [{ rateBits: 1_500_000 }] },
     ]);
   });
 
   test("is refused with all its problems at once, each with its line", () => {
-    const wrong = "name: x\nduration: 10\nfaults:\n  - at: 1s\n    kil: a\n  - { at: 1s, kill: a, loss: 5% }\nrandom: { every: 1s }\n";
+    const wrong = "name: x\nduration: 10\nfaults:\n  - at: 1s\n    kil: a\n  - { at: 1s, kill: a, percent: 5% }\nrandom: { every: 1s }\n";
     const message = [
       "x.yaml:2: duration must be a duration from 1ms to 24h, such as 500ms, 10s or 1m30s, is 10",
-      "x.yaml:4: faults[0] must have one of kill, pause, restart, powerOff, cut, slow, disk, press, skew, refuse, has 0",
+      "x.yaml:4: faults[0] must have one of kill, pause, restart, power-off, partition, delay, loss, bandwidth, stress, io-fault, clock-skew, throttle, has 0",
       'x.yaml:5: faults[0].kil is unknown. Did you mean "kill"?',
-      "x.yaml:6: faults[1].loss belongs to slow, not to kill",
+      "x.yaml:6: faults[1].percent belongs to loss, not to kill",
       "x.yaml:7: random.choose must name at least one fault",
     ].join("\n");
     for (const end of ["\n", "\r\n", "\r"]) expect(() => parse(wrong.replaceAll("\n", end))).toThrow(message);
@@ -112,6 +148,10 @@ expect: { writeGap: 1ms, failedRequests: 0 }`;
     ["name: x\nduration: 3s", "has neither load nor faults"],
     ["name: x\nduration: 9s\nfaults: [{ at: 10s, kill: a }]", "faults[0].at must lie within the run's duration"],
     [withFaults("disk: store-1, error: odd"), 'faults[0].error must be one of full, broken, is "odd"'],
+    [withFaults("delay: a"), "faults[0].latency is required"],
+    [withFaults("kill: a, delay: b"), "has 2"],
+    [withFaults("restart: a, for: 1s"), "a restart ends by itself"],
+    [withFaults("partition: a, from: a"), "from must not be a itself"],
     [withFaults("disk: store-1"), "faults[0] needs at least one of delay, error"],
     [withFaults("pause: a, for: 0s"), "faults[0].for must be a duration from 1ms"],
     [withFaults("slow: a, loss: 0%"), "faults[0].loss must be a percentage above 0"],
@@ -152,8 +192,18 @@ describe("targets", () => {
     restarts: 0,
   }));
   const nodes: LabStatus["nodes"] = [{ name: "node-1", power: "on", ready: true, address: "" }];
-  const check = (text: string, lab: Parameters<typeof checkTargets>[1] = { processes, nodes, hosts: ["store-1", "node-1"] }): void =>
-    refuseProblems({ name: "x.yaml", text }, checkTargets(parse(text), lab));
+  const names = processes.map(({ name }) => name);
+  const faults = {
+    kill: names,
+    pause: [...names, "node-1"],
+    "power-off": ["node-1"],
+    stress: ["node-1"],
+    partition: ["store-1", "node-1"],
+    "clock-skew": names.slice(1),
+    throttle: names.slice(1),
+  };
+  const facts: LabFacts = { processes, nodes, backend: "namespaces", faults, operations: [] };
+  const check = (text: string, lab = facts): void => refuseProblems({ name: "x.yaml", text }, checkTargets(parse(text), lab));
 
   test("are accepted by name and by role", () => {
     const faults = ["kill: store/leader", "kill: node/random/kubelet", "pause: node-1", "powerOff: node/random", "refuse: kubelet/random"];
@@ -168,7 +218,7 @@ describe("targets", () => {
     ["powerOff: store-1", 'powerOff does not apply to "store-1". Choose from node-1, node/random.'],
     ["skew: store/leader, by: 1s", 'skew does not apply to "store/leader".'],
     ["cut: node-1, from: stor-1", 'unknown host "stor-1". Did you mean "store-1"?'],
-    ["press: node-1, storage: 1Gi", "--node-disk"],
+    ["slow: node-1, loss: 1%", "the namespaces backend does not support the loss fault. It supports kill, pause,"],
   ])("%s is refused", (fault, problem) => {
     expect(() => check(withFaults(fault))).toThrow(problem);
   });
@@ -177,10 +227,29 @@ describe("targets", () => {
     expect(() => check("name: x\nduration: 9s\nrandom:\n  every: 1s\n  choose:\n    - kill: stor-1")).toThrow("x.yaml:6: unknown target");
   });
 
-  test("in a Compose lab are containers and the processes of nodes", () => {
-    const lab = { processes: processes.slice(0, 2), nodes, containers: true as const };
-    expect(() => check(withFaults("kill: node-1/kubelet", "kill: node-1", "cut: scheduler-1"), lab)).not.toThrow();
-    expect(() => check(withFaults("refuse: scheduler-1"), lab)).toThrow("a Compose lab does not support the fault refuse");
+  test("include the processes of nodes that only the faults list", () => {
+    const lab = { ...facts, processes: processes.slice(0, 2) };
+    expect(() => check(withFaults("kill: node-1/kubelet", "kill: node/random/kubelet"), lab)).not.toThrow();
+  });
+
+  test("of requests need a backend that reaches Services", () => {
+    expect(() => check("name: x\nduration: 1s\nload: { requests: [{ service: web }] }")).toThrow("does not support load.requests");
+  });
+
+  test("are tried in a dry run, with a member of each role", async () => {
+    const asked: unknown[] = [];
+    const inject = (...args: unknown[]): Promise<never> => {
+      asked.push(args);
+      return Promise.reject(new LabError("FAILED_PRECONDITION", "needs --node-disk"));
+    };
+    const problems = await rehearseFaults(parse(withFaults("stress: node/random, storage: 1Gi, for: 1s")), facts, { inject });
+    expect(problems).toEqual([{ path: ["faults", 0, "stress"], text: "needs --node-disk" }]);
+    expect(asked).toEqual([
+      [
+        { type: "stress", target: "node-1", diskBytes: 2 ** 30 },
+        { dryRun: true, durationMs: 1_000 },
+      ],
+    ]);
   });
 });
 

@@ -1,30 +1,19 @@
 // An experiment: load on a lab, faults at given times, and what must hold. As a file has it, with durations in milliseconds.
-import type { DiskQuality, LinkQuality, Pressure } from "@lenj/faults";
+import type { Fault } from "@lenj/faults";
 
-export const faultVerbs = ["kill", "pause", "restart", "powerOff", "cut", "slow", "disk", "press", "skew", "refuse"] as const;
-export type FaultVerb = (typeof faultVerbs)[number];
-
-export interface Fault {
-  readonly verb: FaultVerb;
+/** One entry of `faults` or `random.choose`. */
+export interface Step {
+  /** The key that names the fault in the file. */
+  readonly key: string;
   /** "store-1", "node-2/kubelet", or by role: "store/leader", "store/follower", "node/random". */
   readonly target: string;
-  /** Undone after this long; absent: at the end of the run, where the fault does not end by itself. */
+  /** Each has this `target`. Only the deprecated key `slow` means more than one. */
+  readonly faults: readonly Fault[];
+  /** Cleared after this long. Absent: at the end of the run, unless the fault ends by itself. */
   readonly forMs?: number;
-  /** `cut`: the other side; absent: all other hosts. */
-  readonly from?: string;
-  /** `cut`: what `target` sends is lost, what it is sent arrives. */
-  readonly oneWay?: boolean;
-  /** `slow` only. */
-  readonly link?: LinkQuality;
-  /** `disk` only. */
-  readonly disk?: DiskQuality;
-  /** `press` only. */
-  readonly pressure?: Pressure;
-  /** `skew` only: how far the process's clock is ahead; less than 0: behind. */
-  readonly skewMs?: number;
 }
 
-export interface ScheduledFault extends Fault {
+export interface ScheduledStep extends Step {
   /** Since the load began. */
   readonly atMs: number;
 }
@@ -34,7 +23,7 @@ export interface RandomFaults {
   readonly everyMs: number;
   readonly fromMs: number;
   readonly untilMs: number;
-  readonly choices: readonly Fault[];
+  readonly choices: readonly Step[];
 }
 
 export interface RequestLoad {
@@ -74,7 +63,7 @@ export interface Experiment {
   readonly manifests: readonly string[];
   readonly requests: readonly RequestLoad[];
   readonly writes?: WriteLoad;
-  readonly faults: readonly ScheduledFault[];
+  readonly faults: readonly ScheduledStep[];
   readonly random?: RandomFaults;
   readonly expect: Expectations;
 }

@@ -8,6 +8,7 @@ const quotedLengthMax = 60;
 
 export class FieldReader {
   readonly #seen = new Set<string>();
+  readonly #tolerated = new Set<string>();
   readonly #fields: Readonly<Record<string, unknown>>;
 
   constructor(
@@ -111,10 +112,16 @@ export class FieldReader {
     return value;
   }
 
+  /** Accepts keys that the caller checks itself. Only those of `suggested` appear in messages. */
+  allow(suggested: readonly string[], others: readonly string[]): void {
+    for (const name of suggested) this.#seen.add(name);
+    for (const name of others) this.#tolerated.add(name);
+  }
+
   /** Reports the keys that nothing has read, so that a misspelled key is never ignored. */
   finish(): void {
     const known = [...this.#seen].sort();
-    for (const name of Object.keys(this.#fields).filter((key) => !this.#seen.has(key)))
+    for (const name of Object.keys(this.#fields).filter((key) => !this.#seen.has(key) && !this.#tolerated.has(key)))
       this.report([name], `is unknown.${suggest(name, known) || ` The fields here are ${known.join(", ")}.`}`);
   }
 

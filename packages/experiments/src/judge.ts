@@ -120,13 +120,14 @@ function blindSpotsOf({ calls, watches, final }: History): string[] {
   return Object.entries(seen).flatMap(([text, isSeen]) => (isSeen ? [] : [text]));
 }
 
-function notCheckedOf({ history, requests, workloadsSkipped }: ExperimentRecord, expect: Expectations): string[] {
+function notCheckedOf({ history, requests, workloadsSkipped, limits = [] }: ExperimentRecord, expect: Expectations): string[] {
   const hasRequestBound = (expect.failedRequestsMax ?? expect.failedRequestsPercentMax) !== undefined;
   return [
     ...(history === undefined ? ["API consistency (no load.writes)"] : []),
     ...(history !== undefined && expect.writeGapMsMax === undefined ? ["the gap between writes (no expect.writeGap)"] : []),
     ...(requests.length > 0 && !hasRequestBound ? ["the number of failed requests (no expect.failedRequests)"] : []),
     ...(workloadsSkipped.length > 0 ? [`recovery of ${abridge(workloadsSkipped).join(", ")} (unhealthy before the run)`] : []),
+    ...limits,
   ];
 }
 

@@ -1,19 +1,10 @@
 // From the text of an experiment's file to what it asks for. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
 import { parseYAMLDocuments, type YAMLDocument } from "@lenj/apimachinery/yaml";
-import { type DiskQuality, diskErrors, type LinkQuality, type Pressure } from "@lenj/faults";
-import {
-  type Expectations,
-  type Experiment,
-  type Fault,
-  faultVerbs,
-  type RandomFaults,
-  type RequestLoad,
-  type ScheduledFault,
-  type WriteLoad,
-} from "./experiment.js";
+import type { Expectations, Experiment, RandomFaults, RequestLoad, ScheduledStep, WriteLoad } from "./experiment.js";
 import { FieldReader } from "./field-reader.js";
 import { ExperimentError, type ExperimentFile, type FileProblem, refuseProblems } from "./file-problems.js";
+import { readStep } from "./steps.js";
 
 export const experimentBytesMax = 2 ** 20;
 const faultsMax = 10_000;
@@ -126,74 +117,10 @@ function readWrites(reader: FieldReader): WriteLoad {
   };
 }
 
-function readScheduled(reader: FieldReader, durationMs: number): ScheduledFault {
+function readScheduled(reader: FieldReader, durationMs: number): ScheduledStep {
   const atMs = reader.required("at", reader.duration("at", 0)) ?? 0;
   if (atMs > durationMs) reader.report(["at"], "must lie within the run's duration");
-  return { atMs, ...readFault(reader) };
-}
-
-function readFault(reader: FieldReader): Fault {
-  const named = faultVerbs.flatMap((verb) => {
-    const target = reader.text(verb);
-    return target === undefined ? [] : [{ verb, target }];
-  });
-  const [fault = { verb: "kill" as const, target: "" }] = named;
-  if (named.length !== 1) reader.report([], `must have one of ${faultVerbs.join(", ")}, has ${named.length}`);
-  const forMs = reader.duration("for");
-  const from = reader.text("from");
-  const oneWay = reader.flag("oneWay");
-  const link = fault.verb === "disk" ? undefined : readLink(reader);
-  const disk = fault.verb === "disk" ? readDisk(reader) : undefined;
-  const pressure = fault.verb === "press" ? readPressure(reader) : undefined;
-  const skewMs = fault.verb === "skew" ? reader.required("by", reader.signedDuration("by")) : undefined;
-  const only = (name: string, verb: string, isGiven: boolean): void => {
-    if (isGiven && fault.verb !== verb) reader.report([name], `belongs to ${verb}, not to ${fault.verb}`);
-  };
-  only("from", "cut", from !== undefined);
-  only("oneWay", "cut", oneWay !== undefined);
-  for (const name of ["delay", "loss", "rate"]) if (name !== "delay" || fault.verb !== "disk") only(name, "slow", reader.has(name));
-  if (fault.verb === "slow") requireAny(reader, ["delay", "loss", "rate"]);
-  if (forMs !== undefined && fault.verb === "restart") reader.report(["for"], "does not apply: a restart ends by itself");
-  return {
-    ...fault,
-    ...(forMs === undefined ? {} : { forMs }),
-    ...(from === undefined ? {} : { from }),
-    ...(oneWay === undefined ? {} : { oneWay }),
-    ...(link === undefined ? {} : { link }),
-    ...(disk === undefined ? {} : { disk }),
-    ...(pressure === undefined ? {} : { pressure }),
-    ...(skewMs === undefined ? {} : { skewMs }),
-  };
-}
-
-function requireAny(reader: FieldReader, names: readonly string[]): void {
-  if (!names.some((name) => reader.has(name))) reader.report([], `needs at least one of ${names.join(", ")}`);
-}
-
-function readDisk(reader: FieldReader): DiskQuality {
-  const [delayMs, error] = [reader.duration("delay"), reader.oneOf("error", diskErrors)];
-  requireAny(reader, ["delay", "error"]);
-  return { ...(delayMs === undefined ? {} : { delayMs }), ...(error === undefined ? {} : { error }) };
-}
-
-function readPressure(reader: FieldReader): Pressure {
-  const [cpus, memoryBytes, diskBytes] = [reader.count("cpu", 1, 64), reader.bytes("memory"), reader.bytes("storage")];
-  requireAny(reader, ["cpu", "memory", "storage"]);
-  return {
-    ...(cpus === undefined ? {} : { cpus }),
-    ...(memoryBytes === undefined ? {} : { memoryBytes }),
-    ...(diskBytes === undefined ? {} : { diskBytes }),
-  };
-}
-
-function readLink(reader: FieldReader): LinkQuality | undefined {
-  const [delayMs, lossPercent, rateBits] = [reader.duration("delay"), reader.percent("loss"), reader.rate("rate")];
-  if (delayMs === undefined && lossPercent === undefined && rateBits === undefined) return undefined;
-  return {
-    ...(delayMs === undefined ? {} : { delayMs }),
-    ...(lossPercent === undefined ? {} : { lossPercent }),
-    ...(rateBits === undefined ? {} : { rateBits }),
-  };
+  return { atMs, ...readStep(reader) };
 }
 
 function readRandom(reader: FieldReader, durationMs: number): RandomFaults {
@@ -203,7 +130,7 @@ function readRandom(reader: FieldReader, durationMs: number): RandomFaults {
   if (fromMs >= untilMs || fromMs > durationMs)
     reader.report(["from"], "must lie before random.until and within the run's duration, or no fault is injected");
   if (Number.isFinite(untilMs) && (untilMs - fromMs) / everyMs > faultsMax) reader.report(["every"], `makes more than ${faultsMax} faults`);
-  const choices = reader.mappings("choose", listLengthMax, readFault);
+  const choices = reader.mappings("choose", listLengthMax, readStep);
   if (choices.length === 0) reader.report(["choose"], "must name at least one fault");
   return { everyMs, fromMs, untilMs, choices };
 }

@@ -85,6 +85,8 @@ export interface ExperimentRecord {
   readonly workloadsChecked: number;
   /** Workloads that were unhealthy before the run. */
   readonly workloadsSkipped: readonly string[];
+  /** What the backend cannot check. */
+  readonly limits?: readonly string[];
   readonly timeline: readonly TimelineEntry[];
   readonly endedMs: number;
   /** When the lab was well again, and stayed so; undefined: not within the time it was given. */

@@ -1,12 +1,12 @@
 // When which fault happens, and to whom. Pure: the same seed and the same lab give the same faults.
 import type { Random } from "@lenj/base";
+import { isLasting } from "@lenj/faults";
 import type { LabStatus } from "@lenj/lab/api/control";
-import { isLasting } from "./calls.js";
-import type { Experiment, ScheduledFault } from "./experiment.js";
+import type { Experiment, ScheduledStep } from "./experiment.js";
 
 /** All faults of a run in order of time; random ones are drawn here. */
-export function planFaults({ faults, random }: Experiment, chance: Random): ScheduledFault[] {
-  const drawn: ScheduledFault[] = [];
+export function planFaults({ faults, random }: Experiment, chance: Random): ScheduledStep[] {
+  const drawn: ScheduledStep[] = [];
   if (random !== undefined) {
     for (let atMs = random.fromMs; atMs < random.untilMs; atMs += random.everyMs) {
       const fault = random.choices[chance.below(random.choices.length)];
@@ -20,8 +20,11 @@ export function planFaults({ faults, random }: Experiment, chance: Random): Sche
 const lastingMsMin = 1_000;
 
 /** When the run ends: after its duration, or when its last fault does. */
-export function planEndMs(durationMs: number, faults: readonly ScheduledFault[]): number {
-  return faults.reduce((endMs, fault) => Math.max(endMs, fault.atMs + (fault.forMs ?? (isLasting(fault) ? lastingMsMin : 0))), durationMs);
+export function planEndMs(durationMs: number, faults: readonly ScheduledStep[]): number {
+  return faults.reduce(
+    (endMs, fault) => Math.max(endMs, fault.atMs + (fault.forMs ?? (fault.faults.some(isLasting) ? lastingMsMin : 0))),
+    durationMs,
+  );
 }
 
 /** A fault's target cannot be resolved now. */

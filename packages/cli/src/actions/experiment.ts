@@ -1,19 +1,23 @@
 // `lenj experiment run`: an experiment from its file to its verdict.
 import { dirname, resolve } from "node:path";
 import { SystemRandom } from "@lenj/base";
-import { checkTargets } from "@lenj/experiments/check-targets";
+import { checkTargets, readLabFacts, rehearseFaults } from "@lenj/experiments/check-targets";
+import { type Environment, openLabEnvironment, startInProcessEnvironment } from "@lenj/experiments/drivers/environment";
 import { checkReportFile, writeReportFile } from "@lenj/experiments/drivers/report-files";
-import { runExperiment } from "@lenj/experiments/drivers/run-experiment";
+import { awaitHealthyLab, runExperiment } from "@lenj/experiments/drivers/run-experiment";
 import { refuseProblems } from "@lenj/experiments/file-problems";
 import { judge, type Verdict } from "@lenj/experiments/judge";
 import { experimentBytesMax, parseExperiment } from "@lenj/experiments/parse-experiment";
 import { formatEntry, formatText } from "@lenj/experiments/report";
-import { controlOf } from "@lenj/lab/api/drivers/control-of";
+import type { BackendName } from "@lenj/lab/api/control";
+import { connectLab } from "@lenj/lab/api/drivers/connect";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 
 export interface ExperimentOptions {
   readonly state: string;
+  /** Absent: that of the lab in `state`. */
+  readonly backend?: BackendName;
   /** Draws random faults and targets; absent: the file's, else any. */
   readonly seed?: number;
   /** Report files. The extension selects the form. */
@@ -29,25 +33,38 @@ export async function runExperimentFile(name: string, options: ExperimentOptions
   const file = { name, text: readUserText(name, experimentBytesMax) };
   const parsed = parseExperiment(file);
   const experiment = { ...parsed, manifests: parsed.manifests.map((manifest) => resolve(dirname(name), manifest)) };
-  const lab = readOwnLab(options.state);
-  const control = await controlOf(lab);
-  refuseProblems(file, checkTargets(experiment, { ...lab.config, ...(await control.look()) }));
   const seed = options.seed ?? experiment.seed ?? new SystemRandom().below(2 ** 31);
+  const environment = await openEnvironment(options, seed);
   const say = (text: string): void => void process.stdout.write(`${text}\n`);
   const interrupted = new AbortController();
   const onSignal = (): void => interrupted.abort(new Error("Interrupted. The lab undoes the experiment's faults."));
   for (const signal of interruptions) process.once(signal, onSignal);
-  // A closed pipe ends the command at any moment, and that must not look like PASSED.
-  process.exitCode = exitCodes.INCONCLUSIVE;
-  say(`${experiment.name}: ${experiment.durationMs / 1_000} s, seed ${seed}`);
   try {
     const { signal } = interrupted;
-    const record = await runExperiment({ experiment, control, seed, onEntry: (entry) => say(formatEntry(entry)), signal });
+    const { lab } = environment;
+    const facts = await readLabFacts(lab);
+    refuseProblems(file, checkTargets(experiment, facts));
+    await awaitHealthyLab(lab, signal);
+    refuseProblems(file, await rehearseFaults(experiment, facts, lab));
+    // A closed pipe ends the command at any moment, and that must not look like PASSED.
+    process.exitCode = exitCodes.INCONCLUSIVE;
+    say(`${experiment.name}: ${experiment.durationMs / 1_000} s, seed ${seed}`);
+    const record = await runExperiment({ experiment, environment, seed, onEntry: (entry) => say(formatEntry(entry)), signal });
     const outcome = { experiment, record, verdict: judge(record, experiment.expect) };
     say(formatText(outcome).trimEnd());
     for (const report of options.report) writeReportFile(report, outcome);
     return exitCodes[outcome.verdict.result];
   } finally {
     for (const signal of interruptions) process.off(signal, onSignal);
+    await environment.close();
   }
+}
+
+async function openEnvironment({ state, backend }: ExperimentOptions, seed: number): Promise<Environment> {
+  if (backend === "in-process") return await startInProcessEnvironment(seed);
+  const stored = readOwnLab(state);
+  const actual = stored.config.containers === undefined ? "namespaces" : "compose";
+  if (backend !== undefined && backend !== actual)
+    throw new Error(`The lab in ${stored.paths.state} has the ${actual} backend, not ${backend}`);
+  return await openLabEnvironment(stored, await connectLab(stored));
 }

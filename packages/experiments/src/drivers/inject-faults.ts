@@ -2,9 +2,9 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Random, SeededRandom } from "@lenj/base";
-import type { ControlClient, Session } from "@lenj/lab/api/drivers/control-client";
-import { callOf, isLasting } from "../calls.js";
-import type { Experiment, ScheduledFault } from "../experiment.js";
+import { faultDescriptors, isLasting } from "@lenj/faults";
+import type { LabClient, LabSession } from "@lenj/lab/api/lab-client";
+import type { Experiment, ScheduledStep } from "../experiment.js";
 import { seconds } from "../judge.js";
 import type { TimelineEntry } from "../record.js";
 import { isRole, planEndMs, planFaults, resolveTarget } from "../schedule.js";
@@ -15,8 +15,8 @@ const retryMs = 250;
 
 export interface InjectOptions {
   readonly experiment: Experiment;
-  readonly control: Pick<ControlClient, "look">;
-  readonly session: Session;
+  readonly lab: Pick<LabClient, "status">;
+  readonly session: LabSession;
   readonly random: Random;
   readonly nowMs: () => number;
   readonly onEntry: (entry: TimelineEntry) => void;
@@ -44,32 +44,31 @@ export async function injectFaults(options: InjectOptions): Promise<{ faultsInje
 }
 
 /** Resolves with why the fault could not be injected, or undefined. Never rejects. */
-async function inject(fault: ScheduledFault, seed: number, endMs: number, options: InjectOptions): Promise<string | undefined> {
-  const { control, session, nowMs, onEntry, signal } = options;
+async function inject(step: ScheduledStep, seed: number, endMs: number, options: InjectOptions): Promise<string | undefined> {
+  const { lab, session, nowMs, onEntry, signal } = options;
   const pause = (ms: number): Promise<void> => sleep(ms, undefined, { signal }).catch(() => {}); // The caller reports the interruption.
-  const deadlineMs = Math.min(fault.atMs + targetWaitMsMax, endMs);
+  const deadlineMs = Math.min(step.atMs + targetWaitMsMax, endMs);
+  let { target } = step;
+  let injected = 0;
   for (;;) {
     try {
-      const target = isRole(fault.target) ? resolveTarget(fault.target, await control.look(), new SeededRandom(seed)) : fault.target;
-      const { path, parameters } = callOf(fault, target);
-      // A fault without `for` gets a duration too, in case this process is suspended.
-      const forMs = isLasting(fault) ? (fault.forMs ?? Math.max(1, Math.ceil((endMs - nowMs()) / 1_000)) * 1_000) : undefined;
-      const text = await session.post(path, { ...parameters, forMs: forMs?.toString() });
-      onEntry({
-        atMs: nowMs(),
-        subject: target,
-        text: text.startsWith(`${target} `) ? text.slice(target.length + 1) : text,
-        isFault: true,
-      });
-      if (["powerOff", "kill", "restart"].includes(fault.verb)) options.onKilled(target);
-      await pause(fault.forMs ?? 0);
+      if (isRole(step.target) && injected === 0) target = resolveTarget(step.target, await lab.status(), new SeededRandom(seed));
+      for (const fault of step.faults.slice(injected)) {
+        // A fault without `for` gets a duration too, in case this process is suspended.
+        const durationMs = step.forMs ?? Math.max(1, Math.ceil((endMs - nowMs()) / 1_000)) * 1_000;
+        const { text } = await session.inject({ ...fault, target }, isLasting(fault) ? { durationMs } : {});
+        injected++;
+        onEntry({ atMs: nowMs(), subject: target, text, isFault: true });
+        if (faultDescriptors[fault.type].terminates) options.onKilled(target);
+      }
+      await pause(step.forMs ?? 0);
       return undefined;
     } catch (error) {
       if (nowMs() < deadlineMs) await pause(retryMs);
       if (nowMs() < deadlineMs && !signal.aborted) continue;
       const reason = error instanceof Error ? error.message : String(error);
-      if (!signal.aborted) onEntry({ atMs: nowMs(), subject: fault.target, text: `${fault.verb} not injected: ${reason}`, isFault: false });
-      return `the fault "${fault.verb}: ${fault.target}" at ${seconds(fault.atMs)} was not injected: ${reason}`;
+      if (!signal.aborted) onEntry({ atMs: nowMs(), subject: step.target, text: `${step.key} not injected: ${reason}`, isFault: false });
+      return `the fault "${step.key}: ${step.target}" at ${seconds(step.atMs)} was not injected: ${reason}`;
     }
   }
 }

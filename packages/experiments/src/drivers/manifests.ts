@@ -1,15 +1,24 @@
 // Applies an experiment's manifests, and has the lab delete exactly those objects that did not exist before.
 import { parseAPIVersion } from "@lenj/apimachinery";
-import { type KubeObject, loadKubeconfig } from "@lenj/client";
-import type { Session } from "@lenj/lab/api/drivers/control-client";
-import { deleteWithSession } from "@lenj/lab/api/drivers/session-objects";
+import { type GroupVersionResource, type KubeObject, loadKubeconfig } from "@lenj/client";
+import type { LabSession } from "@lenj/lab/api/lab-client";
 import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
 import { tryRun } from "@lenj/lab/host/drivers/run";
 import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
 import type { Lab } from "@lenj/lab/state/drivers/lab-state";
 
+/** Has the lab delete the object when the session ends. */
+export function deleteWithSession(
+  session: LabSession,
+  { group, version, resource }: GroupVersionResource,
+  object: KubeObject,
+): Promise<void> {
+  const { namespace = "", name = "", uid = "" } = object.metadata ?? {};
+  return session.own({ group, version, resource, namespace, name, uid });
+}
+
 /** Returns the UIDs of all objects in the files. Those that it creates are deleted with `session`, even if others are refused. */
-export async function applyManifests(lab: Lab, files: readonly string[], session: Session): Promise<ReadonlySet<string>> {
+export async function applyManifests(lab: Lab, files: readonly string[], session: LabSession): Promise<ReadonlySet<string>> {
   if (files.length === 0) return new Set();
   const program = await resolveKubectl(lab.paths.state);
   const kubeconfig = `${lab.paths.state}/kubeconfig`;

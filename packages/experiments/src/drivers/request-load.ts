@@ -2,7 +2,8 @@
 import { request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ApiClient, resources } from "@lenj/client";
-import { connectInside, type Entrance } from "@lenj/lab/api/drivers/tunnels";
+import { connectInside } from "@lenj/lab/api/drivers/tunnels";
+import type { ServiceProxy } from "@lenj/lab/api/lab-client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { RequestLoad } from "../experiment.js";
 import type { RequestRecord } from "../record.js";
@@ -16,7 +17,7 @@ export interface RequestLoadOptions {
   readonly load: RequestLoad;
   /** The Service's cluster IP. */
   readonly address: string;
-  readonly entrance: Entrance;
+  readonly proxy: ServiceProxy;
 }
 
 export class Requests {
@@ -28,7 +29,7 @@ export class Requests {
   constructor(readonly options: RequestLoadOptions) {}
 
   /** Waits until the Service responds. A status of 500 or above that is not expected means that it is still starting. Throws Error. */
-  static async prepare(load: RequestLoad, client: ApiClient, entrance: Entrance, signal: AbortSignal): Promise<Requests> {
+  static async prepare(load: RequestLoad, client: ApiClient, proxy: ServiceProxy, signal: AbortSignal): Promise<Requests> {
     const about = `Service ${load.namespace}/${load.service}`;
     const { spec } = await client.get<corev1.Service>(resources.services, { namespace: load.namespace, name: load.service });
     const ports = (spec?.ports ?? []).map(({ port }) => port);
@@ -38,8 +39,8 @@ export class Requests {
     const deadlineMs = performance.now() + firstResponseMsMax;
     for (;;) {
       try {
-        const status = await requestOnce({ load, address, entrance });
-        if (status < 500 || isExpected(status, load)) return new Requests({ load, address, entrance });
+        const status = await requestOnce({ load, address, proxy });
+        if (status < 500 || isExpected(status, load)) return new Requests({ load, address, proxy });
         throw new Error(`status ${status}`);
       } catch (error) {
         if (performance.now() > deadlineMs)
@@ -90,10 +91,10 @@ export class Requests {
 const isExpected = (status: number, { statuses }: RequestLoad): boolean => statuses?.includes(status) ?? (status >= 200 && status < 400);
 
 /** Resolves with the status of a complete response. Rejects with what a user of the Service would see. */
-async function requestOnce({ load, address, entrance }: RequestLoadOptions): Promise<number> {
+async function requestOnce({ load, address, proxy }: RequestLoadOptions): Promise<number> {
   const late = AbortSignal.timeout(load.timeoutMs);
   try {
-    const socket = await connectInside(entrance.server, `${address}:${load.port}`, late);
+    const socket = await connectInside(proxy.server, `${address}:${load.port}`, late);
     return await new Promise<number>((resolve, reject) => {
       const call = request({
         createConnection: () => socket,

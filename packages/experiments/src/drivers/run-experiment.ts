@@ -3,13 +3,11 @@
 // Owns:  the load, and two sessions with the lab: one for the faults and one for the objects that the run creates.
 // X1. No fault and no object outlives its session, and a session does not outlive this process.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom, SystemClock } from "@lenj/base";
-import { type ApiClient, createApiClient, loadKubeconfig, resources } from "@lenj/client";
+import { SeededRandom } from "@lenj/base";
+import { type ApiClient, resources } from "@lenj/client";
 import type { LabStatus } from "@lenj/lab/api/control";
-import type { ControlClient, Session } from "@lenj/lab/api/drivers/control-client";
-import { deleteWithSession } from "@lenj/lab/api/drivers/session-objects";
+import type { LabClient, LabSession } from "@lenj/lab/api/lab-client";
 import { isClusterObject } from "@lenj/lab/events/cluster-events";
-import { readEvents } from "@lenj/lab/events/drivers/event-log";
 import { changesBetween } from "@lenj/lab/events/status-changes";
 import { lastingProblems } from "@lenj/lab/status/drivers/lasting-problems";
 import { problemsOf } from "@lenj/lab/status/problems";
@@ -17,8 +15,9 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment, WriteLoad } from "../experiment.js";
 import type { ExperimentRecord, TimelineEntry } from "../record.js";
 import { isHealthy, observeWorkloads, type WorkloadObjects, withoutDeadContainers, workloadProblems } from "../workloads.js";
+import type { Environment } from "./environment.js";
 import { injectFaults } from "./inject-faults.js";
-import { applyManifests } from "./manifests.js";
+import { deleteWithSession } from "./manifests.js";
 import { awaitRecovery, awaitWorkloads, listWorkloads, pollMs } from "./recovery.js";
 import { Requests } from "./request-load.js";
 import { Writers } from "./write-load.js";
@@ -29,14 +28,20 @@ const recoveryMsMax = 60_000;
 export interface RunOptions {
   /** The paths of its manifests are resolved. */
   readonly experiment: Experiment;
-  readonly control: ControlClient;
+  readonly environment: Environment;
   readonly seed: number;
   /** Called for each entry of the timeline as it happens. */
   readonly onEntry: (entry: TimelineEntry) => void;
   readonly signal: AbortSignal;
 }
 
-/** Resolves with what was seen. Throws Error if the lab is unhealthy before the run, and the reason of `signal` when it aborts. */
+/** Throws Error if the lab is unhealthy and does not recover by itself. */
+export async function awaitHealthyLab(lab: LabClient, signal: AbortSignal): Promise<void> {
+  const problems = await lastingProblems(lab, recoveryMsMax, signal).finally(() => signal.throwIfAborted());
+  if (problems.length > 0) throw new Error(`An experiment needs a healthy lab:${problems.map((text) => `\n  ${text}`).join("")}`);
+}
+
+/** Resolves with what was seen on a lab that was healthy (see `awaitHealthyLab`). Throws the reason of `signal` when it aborts. */
 export async function runExperiment(options: RunOptions): Promise<ExperimentRecord> {
   const run = new Run(options);
   try {
@@ -60,13 +65,13 @@ class Run {
   constructor(readonly options: RunOptions) {}
 
   async execute(): Promise<ExperimentRecord> {
-    const { experiment, control, signal, seed } = this.options;
+    const { experiment, environment, signal, seed } = this.options;
+    const { lab, limits } = environment;
     const nowMs = this.#nowMs;
     const subjects = await this.#prepare();
     const { requests, writers } = subjects;
     const workloads = observeWorkloads(subjects.before);
-    const session = this.#own(await control.openSession());
-    const recordedBytes = Buffer.byteLength(readEvents(control.lab.paths));
+    const session = this.#own(await lab.openSession());
     const startedAt = new Date();
     this.#startMs = performance.now();
     writers?.start();
@@ -74,7 +79,7 @@ class Run {
     const watching = this.#watchLab();
     const faults = await injectFaults({
       experiment,
-      control,
+      lab,
       session,
       random: new SeededRandom(seed),
       nowMs,
@@ -107,7 +112,8 @@ class Run {
       ...(history && { history }),
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
-      timeline: [...this.#timeline, ...labEntries(readEvents(control.lab.paths, recordedBytes), startedAt)].sort((a, b) => a.atMs - b.atMs),
+      limits,
+      timeline: [...this.#timeline, ...(await labEntries(lab, startedAt.getTime()))].sort((a, b) => a.atMs - b.atMs),
     };
   }
 
@@ -119,17 +125,14 @@ class Run {
   }
 
   async #prepare(): Promise<Subjects> {
-    const { experiment, control, signal } = this.options;
-    const problems = await lastingProblems(control, recoveryMsMax, signal);
-    if (problems.length > 0) throw new Error(`An experiment needs a healthy lab:${problems.map((text) => `\n  ${text}`).join("")}`);
-    const config = await loadKubeconfig(`${control.lab.paths.state}/kubeconfig`);
-    const client = this.#own(await createApiClient(config, { clock: new SystemClock() }));
-    const objects = this.#own(await control.openSession());
-    const applied = await applyManifests(control.lab, experiment.manifests, objects);
+    const { experiment, environment, signal } = this.options;
+    const { lab, client } = environment;
+    const objects = this.#own(await lab.openSession());
+    const applied = await environment.applyManifests(experiment.manifests, objects);
     const requests: Requests[] = [];
     if (experiment.requests.length > 0) {
-      const entrance = this.#own(await control.enter());
-      for (const load of experiment.requests) requests.push(await Requests.prepare(load, client, entrance, signal));
+      const proxy = this.#own(await lab.openServiceProxy());
+      for (const load of experiment.requests) requests.push(await Requests.prepare(load, client, proxy, signal));
       this.#closers.push(() => Promise.all(requests.map((load) => load.finish())));
     }
     const writers = experiment.writes && (await this.#prepareWriters(experiment.writes, client, objects));
@@ -137,7 +140,7 @@ class Run {
   }
 
   /** The namespace gets a generated name, because that of an earlier run with the same seed may still be terminating. */
-  async #prepareWriters(load: WriteLoad, client: ApiClient, objects: Session): Promise<Writers> {
+  async #prepareWriters(load: WriteLoad, client: ApiClient, objects: LabSession): Promise<Writers> {
     const metadata = { generateName: `lenj-experiment-${this.options.seed}-`, labels: { "lenj.dev/experiment": "" } };
     const namespace = await client.create<corev1.Namespace>(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata });
     await deleteWithSession(objects, resources.namespaces, namespace);
@@ -158,7 +161,7 @@ class Run {
       ...(isStalled(writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
       ...requests.flatMap(({ name, succeededMs }) => (isStalled(succeededMs) ? [`no request to ${name} has succeeded since the end`] : [])),
     ];
-    const ofLab = problemsOf(await this.options.control.look());
+    const ofLab = problemsOf(await this.options.environment.lab.status());
     const healthy = observeWorkloads(before).filter(isHealthy);
     const ofWorkloads = await listWorkloads(client).then(
       (now) => workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, this.#killed))),
@@ -173,7 +176,7 @@ class Run {
     let last: LabStatus | undefined;
     while (!signal.aborted) {
       const sinceMs = performance.now();
-      const status = await this.options.control.look().catch(() => undefined);
+      const status = await this.options.environment.lab.status().catch(() => undefined);
       if (status !== undefined && last !== undefined)
         for (const change of changesBetween(last, status)) this.#note({ atMs: this.#nowMs(), ...change, isFault: false });
       last = status ?? last;
@@ -196,12 +199,15 @@ interface Subjects {
   readonly before: WorkloadObjects;
 }
 
-/** From the lab's event log: the exits and starts of processes, and what happened to objects. */
-function labEntries(log: string, startedAt: Date): TimelineEntry[] {
-  return log.split("\n").flatMap((line): TimelineEntry[] => {
-    const [, at, subject, text] = /^(\S+) {2}(\S+) +(.*)$/.exec(line) ?? [];
-    if (at === undefined || subject === undefined || text === undefined) return [];
-    if (!/^(started|ended)/.test(text) && !isClusterObject(subject)) return [];
-    return [{ atMs: Date.parse(at) - startedAt.getTime(), subject, text, isFault: false }];
-  });
+/** From the lab's events: the exits and starts of processes, and what happened to objects. */
+async function labEntries(lab: LabClient, sinceMs: number): Promise<TimelineEntry[]> {
+  const entries: TimelineEntry[] = [];
+  try {
+    for await (const { timeMs, subject, text } of lab.events({ sinceMs }))
+      if (/^(started|ended)/.test(text) || isClusterObject(subject))
+        entries.push({ atMs: timeMs - sinceMs, subject, text, isFault: false });
+  } catch {
+    // The lab has stopped, which the verdict reports.
+  }
+  return entries;
 }

@@ -1,0 +1,53 @@
+// `lenj experiment run --backend in-process` needs no lab and no root.
+import { execFile } from "node:child_process";
+import { readdirSync, writeFileSync } from "node:fs";
+import { temporaryDirectory } from "@lenj/base/testing";
+import { lenjProgram, repository } from "./lab.js";
+
+describe("an experiment on the in-process backend", () => {
+  const files = temporaryDirectory("experiment-files");
+  const cwd = temporaryDirectory("experiment-cwd");
+  const examples = `${repository}examples`;
+  let count = 0;
+  const run = (file: string): Promise<{ code: unknown; stdout: string; stderr: string }> =>
+    new Promise((resolve) => {
+      const args = [lenjProgram, "experiment", "run", file, "--backend", "in-process"];
+      execFile(process.execPath, args, { cwd }, (error, stdout, stderr) =>
+        resolve({ code: error === null ? 0 : error.code, stdout, stderr }),
+      );
+    });
+  const runText = (text: string): ReturnType<typeof run> => {
+    const file = `${files}/${++count}.yaml`;
+    writeFileSync(file, `name: x\nduration: 1s\n${text}`);
+    return run(file);
+  };
+
+  it("passes the example for every backend, says what it did not check, and leaves no file", async () => {
+    const { code, stdout, stderr } = await run(`${examples}/experiments/control-plane.yaml`);
+    expect(stderr).toBe("");
+    expect(stdout).toMatch(/faults injected: 4\nwrites: [1-9].*the lab and 1 workload\nnot checked: containers.*PASSED/s);
+    expect(code).toBe(0);
+    expect(readdirSync(cwd)).toEqual([]);
+  }, 120_000);
+
+  it("fails when a bound does not hold, and sees pods recover from a power loss", async () => {
+    const faults = "[{ at: 0, pause: apiserver-1, for: 2s }, { at: 0, power-off: node-1, for: 1s }]";
+    const { code, stdout } = await runText(
+      `manifests: [${examples}/deployment.yaml]\nload: { writes: {} }\nfaults: ${faults}\nexpect: { writeGap: 1s }`,
+    );
+    expect(stdout).toMatch(/^healthy .*BROKEN: no write was acknowledged for/ms);
+    expect(code).toBe(1);
+  }, 120_000);
+
+  it.each([
+    ["faults: [{ at: 0, loss: node-1, percent: 5% }]", "the in-process backend does not support the loss fault"],
+    ["faults: [{ at: 0, power-off: node-1, graceful: true }]", "does not support a graceful power-off"],
+    ["load: { requests: [{ service: web }] }", "the in-process backend does not support load.requests"],
+  ])(
+    "refuses %s before any load",
+    async (text, message) => {
+      expect(await runText(text)).toEqual({ code: 1, stdout: "", stderr: expect.stringContaining(message) });
+    },
+    60_000,
+  );
+});

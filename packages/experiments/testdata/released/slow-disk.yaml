@@ -1,0 +1,23 @@
+name: A slow disk, and a full one
+description: >-
+  What the store acknowledges is on the disks of a majority. So a slow disk costs nothing while its replica follows, and everybody waits for the
+  leader's. A replica whose disk is full ends, and comes back when there is room.
+load:
+  writes: { clients: 4 }
+duration: 40s
+faults:
+  - at: 3s
+    disk: store/follower
+    delay: 300ms
+    for: 8s
+  - at: 14s
+    disk: store/leader
+    delay: 300ms
+    for: 8s
+  - at: 25s
+    disk: store/follower
+    error: full
+    for: 8s
+expect:
+  writeGap: 15s
+  healedWithin: 60s
