@@ -19,7 +19,7 @@ try {
     await see("#story", new RegExp(`${leader} killed with SIGKILL`));
     const next = await see(".store[data-leads] .name", /^store-\d/);
     await click(".node", "node-1");
-    await see("#panel code", /lenj power off node-1/);
+    await see("#panel code", /lenj power-off node-1/);
     await click("#panel button", "web-");
     await see("#panel .life", /the scheduler chose node-1/);
     if (browser.errors.length > 0) throw new Error(`The page has errors: ${browser.errors.join("; ")}`);

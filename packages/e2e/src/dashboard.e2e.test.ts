@@ -52,7 +52,7 @@ describeLab("the dashboard", () => {
         await eventually("the store to be paused", async () => (await text("#story")).includes("store-1 paused"));
         await eventually("the way back", async () => (await text("#panel .action code")).includes("lenj resume store-1"));
         await browser.press("1");
-        await eventually("the store to go on", async () => (await text("#story")).includes("store-1 goes on"));
+        await eventually("the store to go on", async () => (await text("#story")).includes("store-1 resumed"));
         const find =
           "[...document.querySelectorAll('.node')].forEach((node) => node.getAttribute('aria-label').match(/ [1-9]\\d* pods/) && node.click())";
         await eventually("a node with pods", async () => {

@@ -1,24 +1,23 @@
 // What the dashboard's pages are told: looks at the lab while somebody watches, and passes on what changes in the cluster.
 //
-// Owns:  the informers, the position in the lab's record, the last state, which a page that comes later gets first.
-import { closeSync, openSync, readSync, statSync } from "node:fs";
+// Owns:  the informers, the stream of the lab's events, the last state, which a page that comes later gets first.
+import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock, SystemRandom } from "@lenj/base";
 import { type ApiClient, InformerFactory, resources } from "@lenj/client";
-import type { ControlClient } from "@lenj/lab/api/drivers/control-client";
-import { isNodeReady } from "@lenj/lab/backends/namespaces/drivers/bring-up";
+import { LabError } from "@lenj/lab/api/errors";
+import type { LabClient } from "@lenj/lab/api/lab-client";
 import type { HostFlow } from "@lenj/lab/backends/namespaces/network/host-flows";
-import { eventFileOf } from "@lenj/lab/events/drivers/event-log";
 import { problemsOf } from "@lenj/lab/status/problems";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DashboardMessage, HostRate, NodeView, PodView } from "../model/messages.js";
 import { viewPod } from "../model/pod-view.js";
-import { parseHappenings } from "../model/story.js";
+import type { Happening } from "../model/story.js";
 
 const lookMs = 500;
 /** Changes of pods are gathered for so long. */
 const gatherMs = 100;
-/** As much of the record's end is told to a new page. */
-const storyBytesMax = 64 * 1024;
+/** A new page gets this many of the latest events. */
+const storyLengthMax = 1_000;
 
 type Listener = (message: DashboardMessage) => void;
 
@@ -30,16 +29,18 @@ export class DashboardFeed {
   readonly #informers: InformerFactory;
   #nodesChanged = false;
   #flows: { readonly atMs: number; readonly bytes: ReadonlyMap<string, number> } | undefined;
-  #recordOffset: number;
+  #story: Happening[] = [];
+  readonly #untold: Happening[] = [];
+  #following: Promise<void> | undefined;
+  readonly #closed = new AbortController();
   #timers: NodeJS.Timeout[] = [];
   #looking: Promise<void> | undefined;
 
   constructor(
-    readonly control: ControlClient,
+    readonly lab: LabClient,
     client: ApiClient,
   ) {
     this.#informers = new InformerFactory({ client, clock: new SystemClock(), random: new SystemRandom() });
-    this.#recordOffset = this.#recordSize();
   }
 
   start(): void {
@@ -66,6 +67,7 @@ export class DashboardFeed {
       },
     });
     this.#informers.start();
+    this.#following = this.#followEvents();
     this.#timers = [
       setInterval(() => this.#flush(), gatherMs),
       setInterval(() => {
@@ -79,8 +81,7 @@ export class DashboardFeed {
     this.#flush();
     listener({ type: "nodes", nodes: [...this.#nodes.values()] });
     listener({ type: "pods", changed: [...this.#pods.values()], gone: [] });
-    const size = this.#recordSize();
-    listener({ type: "story", happenings: parseHappenings(this.#readRecord(Math.max(0, size - storyBytesMax), this.#recordOffset)) });
+    listener({ type: "story", happenings: this.#story });
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -88,7 +89,8 @@ export class DashboardFeed {
   async close(): Promise<void> {
     for (const timer of this.#timers) clearInterval(timer);
     this.#listeners.clear();
-    await this.#looking;
+    this.#closed.abort();
+    await Promise.all([this.#looking, this.#following]);
     await this.#informers.close();
   }
 
@@ -99,7 +101,29 @@ export class DashboardFeed {
     this.#changed.set(id, view);
   }
 
+  /** Reconnects while the lab is down. */
+  async #followEvents(): Promise<void> {
+    const { signal } = this.#closed;
+    let sinceMs = 0;
+    while (!signal.aborted) {
+      try {
+        for await (const { timeMs, subject, text } of this.lab.events({ sinceMs, follow: true, signal })) {
+          sinceMs = timeMs + 1;
+          this.#untold.push({ atMs: timeMs, subject, text });
+        }
+      } catch {
+        // The status reports a lab that is down.
+      }
+      await sleep(lookMs, undefined, { signal }).catch(() => {}); // Closed.
+    }
+  }
+
   #flush(): void {
+    if (this.#untold.length > 0) {
+      const happenings = this.#untold.splice(0).slice(-storyLengthMax);
+      this.#story = [...this.#story, ...happenings].slice(-storyLengthMax);
+      this.#tell({ type: "story", happenings });
+    }
     if (this.#nodesChanged) this.#tell({ type: "nodes", nodes: [...this.#nodes.values()] });
     this.#nodesChanged = false;
     if (this.#changed.size === 0) return;
@@ -111,18 +135,11 @@ export class DashboardFeed {
 
   async #look(): Promise<void> {
     try {
-      const [status, flows] = await Promise.all([this.control.look(), this.control.flows()]);
+      const [status, flows] = await Promise.all([this.lab.status(), this.lab.flows().catch(noneIfUnsupported)]);
       this.#tell({ type: "look", atMs: Date.now(), status, problems: problemsOf(status), rates: this.#ratesOf(flows) });
     } catch (error) {
       this.#tell({ type: "look", atMs: Date.now(), problems: [error instanceof Error ? error.message : String(error)], rates: [] });
     }
-    const size = this.#recordSize();
-    // The record was put aside for a new one.
-    if (size < this.#recordOffset) this.#recordOffset = 0;
-    const text = this.#readRecord(this.#recordOffset, size);
-    const whole = text.slice(0, text.lastIndexOf("\n") + 1);
-    this.#recordOffset += Buffer.byteLength(whole);
-    if (whole !== "") this.#tell({ type: "story", happenings: parseHappenings(whole) });
   }
 
   #ratesOf(flows: readonly HostFlow[]): HostRate[] {
@@ -138,26 +155,16 @@ export class DashboardFeed {
   #tell(message: DashboardMessage): void {
     for (const listener of this.#listeners) listener(message);
   }
+}
 
-  #recordSize(): number {
-    return statSync(eventFileOf(this.control.lab.paths), { throwIfNoEntry: false })?.size ?? 0;
-  }
-
-  #readRecord(from: number, to: number): string {
-    if (to <= from) return "";
-    const bytes = Buffer.alloc(to - from);
-    const file = openSync(eventFileOf(this.control.lab.paths), "r");
-    try {
-      return bytes.subarray(0, readSync(file, bytes, 0, bytes.length, from)).toString("utf8");
-    } finally {
-      closeSync(file);
-    }
-  }
+function noneIfUnsupported(error: unknown): HostFlow[] {
+  if (error instanceof LabError && error.code === "UNIMPLEMENTED") return [];
+  throw error;
 }
 
 const viewNode = (node: corev1.Node): NodeView => ({
   name: node.metadata?.name ?? "",
-  isReady: isNodeReady(node),
+  isReady: node.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true,
   isCordoned: node.spec?.unschedulable === true,
   isPretend: node.metadata?.labels?.["lenj.dev/pretend"] === "true",
 });

@@ -7,11 +7,12 @@ import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import type { ApiClient } from "@lenj/client";
 import { requestURL } from "@lenj/component-base";
-import type { ControlClient } from "@lenj/lab/api/drivers/control-client";
+import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { Lab } from "@lenj/lab/state/drivers/lab-state";
 import { type AccessFacts, cookieName, decideAccess } from "../model/access.js";
-import { type ActionPath, actionPaths } from "../model/actions.js";
 import { demonstrate } from "./demonstrate.js";
 import type { DashboardFeed } from "./feed.js";
+import { changeLab } from "./lab-routes.js";
 import { traceWrite } from "./trace-write.js";
 
 /** What a page that does not keep up may have waiting; then it is cut off, and asks anew. */
@@ -32,7 +33,8 @@ const headers = {
 
 export interface DashboardParts {
   readonly feed: DashboardFeed;
-  readonly control: ControlClient;
+  readonly lab: LabClient;
+  readonly stored: Lab;
   readonly client: ApiClient;
 }
 
@@ -81,11 +83,9 @@ const factsOf = ({ method = "GET", headers: { host, origin, cookie } }: Incoming
 async function answer(parts: DashboardParts, request: IncomingMessage, response: ServerResponse, url: URL): Promise<void> {
   request.resume();
   if (request.method === "POST") {
-    if (url.pathname === "/write") sendJSON(response, 200, await traceWrite(parts.control, parts.client));
-    else if (actionPaths.includes(url.pathname as ActionPath))
-      sendJSON(response, 200, { text: await parts.control.post(url.pathname, Object.fromEntries(url.searchParams)) });
+    if (url.pathname === "/write") sendJSON(response, 200, await traceWrite(parts.stored, parts.lab, parts.client));
     else {
-      const done = await demonstrate(parts.client, url.pathname, url.searchParams);
+      const done = (await changeLab(parts.lab, url)) ?? (await demonstrate(parts.client, url.pathname, url.searchParams));
       sendJSON(response, done === undefined ? 404 : 200, done ?? { error: `Unknown request ${url.pathname}` });
     }
     return;

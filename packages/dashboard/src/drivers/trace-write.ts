@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import { type ApiClient, type KubeObject, resources } from "@lenj/client";
 import { createEtcdClient } from "@lenj/etcd-client";
-import type { ControlClient } from "@lenj/lab/api/drivers/control-client";
+import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { Lab } from "@lenj/lab/state/drivers/lab-state";
 import type { WriteTrace } from "../model/messages.js";
 
 const name = "life-of-a-write";
@@ -12,8 +13,7 @@ const key = `/registry/configmaps/${namespace}/${name}`;
 const waitMsMax = 3_000;
 
 /** Makes a ConfigMap, watches it arrive everywhere, and removes it. */
-export async function traceWrite(control: ControlClient, client: ApiClient): Promise<WriteTrace> {
-  const { config, paths } = control.lab;
+export async function traceWrite({ config, paths }: Lab, lab: LabClient, client: ApiClient): Promise<WriteTrace> {
   const pem = (file: string): Buffer => readFileSync(`${paths.pki}/etcd/${file}`);
   const end = new AbortController();
   const stores = config.ports.stores.map((port, position) => ({
@@ -24,7 +24,7 @@ export async function traceWrite(control: ControlClient, client: ApiClient): Pro
     }),
   }));
   try {
-    const { processes } = await control.look();
+    const { processes } = await lab.status();
     const leader = processes.find(({ role }) => role === "leader")?.name ?? "";
     await client.delete(resources.configMaps, { namespace, name }).catch(() => {}); // Of a trace that was cut short.
     const watches = stores.map((store) => arrivalAt(store.client, end.signal));

@@ -1,4 +1,5 @@
 // What one can do to a part of the lab: the command that does it, and what the dashboard's button asks for. Pure.
+import type { FaultType } from "@lenj/faults";
 import type { LabStatus } from "@lenj/lab/api/control";
 
 export interface Action {
@@ -9,66 +10,67 @@ export interface Action {
   readonly parameters: Readonly<Record<string, string>>;
 }
 
-/** Requests to the supervisor that a page may make. */
-export const actionPaths = ["/process", "/power", "/partition", "/heal", "/link"] as const;
-export type ActionPath = (typeof actionPaths)[number];
+/** The routes that change the lab. */
+export type ActionPath = "/inject" | "/clear" | "/start" | "/resume" | "/power-on" | "/heal";
+
+/** These have an opposite action of their own. */
+const endedByOperation: readonly FaultType[] = ["kill", "pause", "power-off", "partition"];
+
+/** `parameters` have the names and units of an experiment file; `words` are the same on the command line. */
+export const faultAction = (label: string, type: FaultType, target: string, parameters: Action["parameters"] = {}, words = ""): Action => ({
+  label,
+  command: `lenj ${type} ${target} ${words}`.trimEnd(),
+  path: "/inject",
+  parameters: { type, target, ...parameters },
+});
 
 /** `name`: a process or a host. */
 export function actionsOn(name: string, status: LabStatus): Action[] {
   const node = status.nodes.find((candidate) => candidate.name === name);
   const processes = status.processes.filter((process) => process.name === name || process.name.startsWith(`${name}/`));
-  if (node?.power === "off") return [power(name, "on")];
-  // A pretend node is no host of its own.
+  if (node?.power === "off")
+    return [{ label: "Power on", command: `lenj power on ${name}`, path: "/power-on", parameters: { target: name } }];
+  // A fake node is no host of its own.
   if (node === undefined && processes.length === 0) return [];
   return [
-    ...(node === undefined ? [] : [power(name, "off")]),
+    ...(node === undefined ? [] : [faultAction("Power off", "power-off", name)]),
     ...processes.flatMap((process) => onProcess(process.name, process.state, processes.length > 1)),
     ...onNetwork(name, status),
+    ...(status.faults ?? [])
+      .filter(({ fault: { type, target } }) => target.split("/")[0] === name && !endedByOperation.includes(type))
+      .map(({ id, fault }): Action => ({ label: `Clear ${fault.type}`, command: `lenj clear ${id}`, path: "/clear", parameters: { id } })),
   ];
 }
 
-const power = (node: string, to: "on" | "off"): Action => ({
-  label: to === "on" ? "Power on" : "Pull the plug",
-  command: `lenj power ${to} ${node}`,
-  path: "/power",
-  parameters: { node, to },
-});
-
-function onProcess(name: string, state: string, isOneOfMany: boolean): Action[] {
-  const what = isOneOfMany ? ` ${name.split("/")[1]}` : "";
-  const act = (label: string, verb: string, more: Record<string, string> = {}): Action => ({
-    label: `${label}${what}`,
-    command: `lenj ${verb} ${name}${more["hold"] === "true" ? " --hold" : ""}`,
-    path: "/process",
-    parameters: { name, verb, ...more },
+function onProcess(target: string, state: string, isOneOfMany: boolean): Action[] {
+  const what = isOneOfMany ? ` ${target.split("/")[1]}` : "";
+  const operate = (label: string, verb: "start" | "resume"): Action => ({
+    label: label + what,
+    command: `lenj ${verb} ${target}`,
+    path: `/${verb}`,
+    parameters: { target },
   });
-  if (state === "paused") return [act("Resume", "resume"), act("Kill", "kill")];
-  if (state !== "running") return [act("Start", "start")];
-  const all = [act("Kill", "kill"), act("Kill and hold down", "kill", { hold: "true" }), act("Pause", "pause"), act("Restart", "restart")];
-  return isOneOfMany ? all.slice(0, 1) : all;
+  const kill = faultAction(`Kill${what}`, "kill", target);
+  if (state === "paused") return [operate("Resume", "resume"), kill];
+  if (state !== "running") return [operate("Start", "start")];
+  if (isOneOfMany) return [kill];
+  return [
+    kill,
+    faultAction("Kill and hold down", "kill", target, { hold: "true" }, "--hold"),
+    faultAction("Pause", "pause", target),
+    faultAction("Restart", "restart", target),
+  ];
 }
 
 function onNetwork(host: string, { cuts, links, processes }: LabStatus): Action[] {
-  const isCut = cuts.some((cut) => cut.includes(host));
-  const isSlow = links.some((link) => link.host === host);
   const peers = processes.filter(({ kind, name }) => kind === "store" && name !== host && host.startsWith("store-"));
-  const cut = (other?: string): Action => ({
-    label: other === undefined ? "Cut off from all" : `Cut off from ${other}`,
-    command: `lenj partition ${host}${other === undefined ? "" : ` ${other}`}`,
-    path: "/partition",
-    parameters: { a: host, ...(other === undefined ? {} : { b: other }) },
-  });
+  const heal: Action = { label: "Heal the partition", command: `lenj heal ${host}`, path: "/heal", parameters: { a: host } };
+  const partitions = [
+    faultAction("Partition from all", "partition", host),
+    ...peers.map(({ name }) => faultAction(`Partition from ${name}`, "partition", host, { from: name }, name)),
+  ];
   return [
-    ...(isCut
-      ? [{ label: "Heal the network", command: `lenj heal ${host}`, path: "/heal" as const, parameters: { a: host } }]
-      : [cut(), ...peers.map(({ name }) => cut(name))]),
-    isSlow
-      ? { label: "Restore the link", command: `lenj link ${host}`, path: "/link", parameters: { host } }
-      : {
-          label: "Lose packets",
-          command: `lenj link ${host} --loss 20%`,
-          path: "/link",
-          parameters: { host, lossPercent: "20" },
-        },
+    ...(cuts.some((cut) => cut.includes(host)) ? [heal] : partitions),
+    ...(links.some((link) => link.host === host) ? [] : [faultAction("Add packet loss", "loss", host, { percent: "20%" }, "20%")]),
   ];
 }

@@ -68,8 +68,10 @@ describe("actions", () => {
       "lenj kill store-1",
       "lenj partition store-1",
       "lenj partition store-1 store-2",
-      "lenj link store-1 --loss 20%",
+      "lenj loss store-1 20%",
     ]);
+    const faults = [{ id: "4", fault: { type: "throttle", target: "node-1/kubelet" }, injectedAtMs: 0 }] as const;
+    expect(commands("node-1", { ...status, faults })).toContain("lenj clear 4");
   });
 });
 

@@ -1,5 +1,5 @@
 // What the dashboard offers to somebody who has chosen nothing yet. Pure.
-import type { Action } from "./actions.js";
+import { type Action, faultAction } from "./actions.js";
 import type { World } from "./world.js";
 
 /** The Deployment that the dashboard makes on request. */
@@ -25,18 +25,7 @@ export function demonstrations({ look, nodes, pods }: World): (Omit<Action, "pat
           path: "/deployment",
           parameters: { replicas },
         },
-    ...(leader === undefined
-      ? []
-      : [
-          {
-            label: "Kill the store's leader",
-            command: `lenj kill ${leader}`,
-            path: "/process",
-            parameters: { name: leader, verb: "kill" },
-          },
-        ]),
-    ...(on === undefined
-      ? []
-      : [{ label: "Pull a node's plug", command: `lenj power off ${on}`, path: "/power", parameters: { node: on, to: "off" } }]),
+    ...(leader === undefined ? [] : [faultAction("Kill the store's leader", "kill", leader)]),
+    ...(on === undefined ? [] : [faultAction("Power off a node", "power-off", on)]),
   ];
 }

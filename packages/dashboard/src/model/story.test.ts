@@ -1,4 +1,6 @@
-import { formatDistance, parseHappenings, tellStory } from "./story.js";
+import { describeCleared, describeFault, faultTypes, isLasting } from "@lenj/faults";
+import { exampleFault } from "@lenj/lab/backends/testing/contract";
+import { formatDistance, kindOf, tellStory } from "./story.js";
 
 const record = `2026-01-01T10:00:00.000Z  lab                   starts
 2026-01-01T10:00:01.000Z  store-1               started
@@ -11,11 +13,17 @@ const record = `2026-01-01T10:00:00.000Z  lab                   starts
 2026-01-01T10:02:00.000Z  node-2                powered off
 2026-01-01T10:02:01.000Z  store-2               paused until \`lenj resume store-2\`
 2026-01-01T10:02:16.000Z  node-2                is not Ready any more
-not a line of the record
 `;
+const happenings = record
+  .trimEnd()
+  .split("\n")
+  .map((line) => {
+    const [at = "", subject = "", text = ""] = line.split(/ {2,}/);
+    return { atMs: Date.parse(at), subject, text };
+  });
 
 describe("the story of a lab", () => {
-  const chapters = tellStory(parseHappenings(record)).map(({ begin, kind, answers }) => [
+  const chapters = tellStory(happenings).map(({ begin, kind, answers }) => [
     `${begin.subject} ${begin.text.split(/[ ;]/)[0]}`,
     kind,
     answers.map(({ subject, text, afterMs }) => `${afterMs} ${subject} ${text}`),
@@ -28,6 +36,12 @@ describe("the story of a lab", () => {
       ["node-2 powered", "fault", ["16000 node-2 is not Ready any more"]],
       ["store-2 paused", "fault", []],
     ]));
+
+  it.each(faultTypes)("recognizes the %s fault and its end", (type) => {
+    const fault = exampleFault(type, "node-1");
+    const kinds = [describeFault(fault), describeCleared(fault)].map((text) => kindOf({ atMs: 0, subject: "node-1", text }));
+    expect(kinds).toEqual(["fault", isLasting(fault) || type === "kill" ? "repair" : "fault"]);
+  });
 
   it("gives distances as people say them", () =>
     expect([412, 1_480, 16_400, 600_000].map(formatDistance)).toEqual(["412 ms", "1.5 s", "16 s", "10 min"]));

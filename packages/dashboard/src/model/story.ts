@@ -13,22 +13,15 @@ export interface Chapter {
   readonly answers: readonly (Happening & { readonly afterMs: number })[];
 }
 
-const faults = /^(killed|paused|powered off|cut off|is not heard|has a link|stopped in order|runs with)/;
-const repairs = /^(goes on|started by|powered on|connected to|all cuts healed|has its whole link|is a new member)/;
+// The texts of the fault descriptors, and those that earlier releases left in a lab's events.
+const faults =
+  /^(killed|paused|restarted|powered off|shut down|partitioned|has (a |\d)|is under stress|is throttled|cut off|is not heard|stopped in order|runs with)/;
+const repairs =
+  /^(resumed|started by|powered on|connected to|has no |is no longer|all \w+ healed|is a new member|goes on|has its whole link)/;
 /** An answer this long after anything else is a story of its own. */
 const silenceMsMax = 10 * 60_000;
 /** What a fault does may be on record a moment before the fault. */
 const earlyMsMax = 1_000;
-
-/** Lines of the lab's record. */
-export function parseHappenings(text: string): Happening[] {
-  return text.split("\n").flatMap((line): Happening[] => {
-    const [, at = "", subject, what] = /^(\S+) {2}(\S+) +(.*)$/.exec(line) ?? [];
-    return subject === undefined || what === undefined || Number.isNaN(Date.parse(at))
-      ? []
-      : [{ atMs: Date.parse(at), subject, text: what }];
-  });
-}
 
 export const kindOf = ({ text }: Happening): Chapter["kind"] => (faults.test(text) ? "fault" : repairs.test(text) ? "repair" : "other");
 
