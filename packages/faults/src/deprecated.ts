@@ -1,6 +1,6 @@
 // Names that earlier releases used. They keep working, and are left out of help and docs.
 import { parametersOf } from "./descriptors.js";
-import type { FaultParameters, FaultType } from "./fault.js";
+import type { FaultType } from "./fault.js";
 import { type Spelling, spellingOf } from "./spelling.js";
 
 /** `names`: the released name of each parameter that has another one now, by its field. */
@@ -26,8 +26,3 @@ export const deprecatedSpellings: readonly Spelling[] = [
   alias("skew", ["clock-skew"], { skewMs: "by" }),
   alias("refuse", ["throttle"]),
 ];
-
-/** @deprecated Use `FaultParameters<"io-fault">`. */
-export type DiskQuality = FaultParameters<"io-fault">;
-/** @deprecated Use `FaultParameters<"stress">`. */
-export type Pressure = FaultParameters<"stress">;

@@ -1,6 +1,6 @@
 // A lab in this process: @lenj/cluster in real time, with fake nodes. It needs no root, and has no store processes and no Service network.
 import { SystemClock } from "@lenj/base";
-import { isConflict, isNotFound, resources } from "@lenj/client";
+import { resources } from "@lenj/client";
 import { type Cluster, type ClusterOptions, startCluster } from "@lenj/cluster";
 import { describeCleared, type Fault, type FaultType, settingOf } from "@lenj/faults";
 import { LabError, messageOf, unknownName } from "../../../api/errors.js";
@@ -8,10 +8,10 @@ import type { Change, LabClient, LabOperations, ObjectReference } from "../../..
 import { LabService } from "../../../api/lab-service.js";
 import { EventFeed } from "../../../events/event-feed.js";
 import type { BackendStatus, FaultHandler, FaultHandlers, LabBackend } from "../../backend.js";
+import { deleteObject } from "../../drivers/delete-object.js";
 
 const apiServer = "apiserver-1";
 const statusTimeoutMs = 2_000;
-const deleteTimeoutMs = 10_000;
 
 export interface InProcessLab {
   readonly lab: LabClient;
@@ -70,13 +70,8 @@ class InProcessBackend implements LabBackend {
     };
   }
 
-  async deleteObject({ group, version, resource, namespace, name, uid }: ObjectReference): Promise<void> {
-    const options = { preconditions: { uid }, propagationPolicy: "Background", signal: AbortSignal.timeout(deleteTimeoutMs) } as const;
-    await this.cluster.client
-      .delete({ group, version, resource }, { name, ...(namespace !== "" && { namespace }) }, options)
-      .catch((error: unknown) => {
-        if (!isNotFound(error) && !isConflict(error)) throw error;
-      });
+  deleteObject(object: ObjectReference): Promise<void> {
+    return deleteObject(this.cluster.client, object);
   }
 
   #handlerOf(type: FaultType): FaultHandler<FaultType> {
