@@ -47,7 +47,7 @@ async function start(options: IngressOptions, { logger, clock, random, metrics, 
 
 await runComponent({
   name: "lenj-ingress",
-  description: "The Lenj ingress proxy leads requests for the hosts and paths of Ingresses, HTTPRoutes and GRPCRoutes to pods.",
+  description: "The Lenj ingress proxy routes requests for the hosts and paths of Ingresses, HTTPRoutes and GRPCRoutes to pods.",
   flags: ingressFlags,
   validate: validateIngressOptions,
   start,

@@ -110,7 +110,7 @@ const rcodeOf = (message: Buffer): string => rcodeNames[message.readUInt8(3) & 0
 
 export const component: ComponentDefinition<typeof dnsFlags> = {
   name: "lenj-dns",
-  description: "Lenj DNS answers the names of a cluster's Services and pods.",
+  description: "Lenj DNS resolves the names of a cluster's Services and pods.",
   flags: dnsFlags,
   validate: validateDNSOptions,
   start,
