@@ -181,6 +181,7 @@ expect "PASSED: Containers under faults" lenj experiment run "$work/experiment.y
 cat "$work/out"
 [ -z "$("$docker" ps --all --quiet --filter name=lenj-entrance)" ] || { echo "the experiment's entrance is left" >&2; failed; }
 say "an experiment passed"
+expect "PASSED: The control plane stumbles" lenj experiment run "$here/../examples/experiments/control-plane.yaml" --backend compose
 
 # A fault is undone even if its command is killed.
 printf 'name: Killed\nduration: 10m\nfaults: [{ at: 0, pause: scheduler-1 }]\n' > "$work/killed.yaml"

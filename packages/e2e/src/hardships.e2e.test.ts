@@ -102,7 +102,7 @@ describeLab("hardships", () => {
       const { capacityBytes } = await disk();
       expect(capacityBytes).toBeLessThanOrEqual(2 ** 30);
 
-      await own.mustLenj("press", "node-1", "--disk", "950Mi");
+      await own.mustLenj("stress", "node-1", "--storage", "950Mi");
       await eventually("the eviction", async () => (await statusOf("reason")) === "Evicted");
       expect(await statusOf("message")).toContain("The node was low on resource: ephemeral-storage");
       await own.must(["wait", "node/node-1", "--for=condition=DiskPressure"]);

@@ -120,44 +120,46 @@ describeLab("the manual", () => {
   it("breaks things, and mends them", async () => {
     expect(await reader.type("lenj kill store-1")).toBe("store-1 killed with SIGKILL; it is started again\n");
     expect(await reader.type("lenj pause apiserver-1")).toContain("apiserver-1 paused");
-    expect(await reader.type("lenj resume apiserver-1")).toBe("apiserver-1 goes on\n");
+    expect(await reader.type("lenj resume apiserver-1")).toBe("apiserver-1 resumed\n");
     await wellAgain();
     expect(await reader.type("lenj kill store-1 --hold")).toContain("it stays down until `lenj start store-1`");
     expect(await reader.type("lenj status")).toMatch(/Not well:\n {2}store-1 is down/);
     expect(await reader.type("lenj start store-1")).toBe("store-1 started by the user\n");
-    expect(await reader.type("lenj power off node-2")).toMatch(
-      /^node-2 powered off\nOther nodes get its pods when it stays away for 5 min/,
-    );
+    expect(await reader.type("lenj power-off node-2")).toMatch(/^node-2 powered off\nIts pods are evicted after 5 min/);
     expect(await reader.type("lenj power on node-2")).toBe("node-2 powered on\n");
-    expect(await reader.type("lenj partition store-1 store-2")).toBe("store-1 cut off from store-2\n");
-    expect(await reader.type("lenj link node-1 --delay 50ms --loss 10% --rate 1mbit")).toContain("50 ms slower, losing 10 %, at 1 Mbit/s");
-    expect(await reader.type("lenj status")).toMatch(/^store-1 +store-2$[\s\S]*^node-1 +50 ms slower, losing 10 %/m);
-    expect(await reader.type("lenj link node-1")).toBe("node-1 has its whole link again\n");
-    expect(await reader.type("lenj heal")).toBe("lab all cuts healed\n");
-    expect(await reader.type("lenj disk store-1 --delay 200ms")).toBe("store-1 has a disk that takes 200 ms longer\n");
+    expect(await reader.type("lenj restart scheduler-1")).toBe("scheduler-1 restarted\n");
+    expect(await reader.type("lenj partition store-1 store-2")).toBe("store-1 partitioned from store-2\n");
+    await reader.type("lenj delay node-1 50ms");
+    await reader.type("lenj loss node-1 10%");
+    await reader.type("lenj bandwidth node-1 1mbit");
+    expect(await reader.type("lenj status")).toMatch(/^store-1 +store-2$[\s\S]*^node-1 +50 ms slower, losing 10 %, at 1 Mbit\/s/m);
+    const [, id = ""] = /^(\d+) +loss +node-1 /m.exec(await reader.type("lenj faults")) ?? [];
+    expect(await reader.type("lenj clear ID", { ID: id })).toBe("node-1 has no packet loss any more\n");
+    expect(await reader.type("lenj clear --all")).toContain("store-1 connected to store-2 again\n");
+    expect(await reader.type("lenj io-fault store-1 --latency 200ms")).toBe("store-1 has a disk that takes 200 ms longer\n");
     await eventually(
       "the store to feel it",
       async () => Number(/^store-1 .* ([\d.]+) ms +-$/m.exec(await reader.type("lenj status"))?.[1]) > 200,
     );
-    expect(await reader.type("lenj disk store-1")).toBe("store-1 has its whole disk again\n");
-    expect(await reader.type("lenj press node-1 --cpu 2 --memory 512Mi")).toBe(
-      "node-1 is short of room: 2 busy processors and 512 MiB less memory\n",
+    expect(await reader.type("lenj clear --all")).toBe("store-1 has no I/O fault any more\n");
+    expect(await reader.type("lenj stress node-1 --cpu 2 --memory 512Mi")).toBe(
+      "node-1 is under stress: 2 busy CPUs and 512 MiB less memory\n",
     );
-    expect(await reader.type("lenj press node-1")).toBe("node-1 has its whole room again\n");
-    expect(await reader.type("lenj skew scheduler-1 5m")).toBe("scheduler-1 has a clock that is 300 s ahead\n");
+    expect(await reader.type("lenj clear --all")).toBe("node-1 is no longer under stress\n");
+    expect(await reader.type("lenj clock-skew scheduler-1 5m")).toBe("scheduler-1 has a clock that is 300 s ahead\n");
     await eventually("a lease of the future", async () => {
       const lease = await lab.get<{ spec: { renewTime: string } }>("lease", "-n", "kube-system", "kube-scheduler");
       return Date.parse(lease.spec.renewTime) > Date.now() + 200_000;
     });
-    expect(await reader.type("lenj skew scheduler-1 0s")).toBe("scheduler-1 has the right time again\n");
-    expect(await reader.type("lenj refuse scheduler-1")).toBe("scheduler-1 is refused by the api-server\n");
+    expect(await reader.type("lenj clear --all")).toBe("scheduler-1 has no clock skew any more\n");
+    expect(await reader.type("lenj throttle scheduler-1")).toBe("scheduler-1 is throttled by the api-server\n");
     const asScheduler = `curl -s --cacert $LENJ_CACERT --cert $LENJ_CERT --key $LENJ_KEY -H 'Impersonate-User: system:kube-scheduler' `;
     const { ports } = JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")) as { ports: { apiserver: number } };
-    expect(await reader.type("lenj status")).toMatch(/^scheduler-1 +is refused by the api-server$/m);
+    expect(await reader.type("lenj status")).toMatch(/^scheduler-1 +is throttled by the api-server$/m);
     await eventually("it to be refused", async () =>
       (await lab.shell(`${asScheduler} https://127.0.0.1:${ports.apiserver}/api/v1/nodes`)).stdout.includes("Too many requests"),
     );
-    expect(await reader.type("lenj refuse scheduler-1 --end")).toBe("scheduler-1 is answered by the api-server again\n");
+    expect(await reader.type("lenj clear --all")).toBe("scheduler-1 is no longer throttled\n");
     await wellAgain();
     expect(await reader.type("lenj events")).toMatch(/node-2 +powered off\n/);
   }, 300_000);

@@ -4,7 +4,7 @@ import protobuf from "protobufjs";
 import { code, prose, table } from "./markdown.js";
 
 /** Documented in full. The per-kind services all have the same methods, and are only listed. */
-const detailed: readonly string[] = ["lenj.api.v1"];
+const detailed: readonly string[] = ["lenj.lab.v1", "lenj.api.v1"];
 
 export function grpcReference(root: string): string[] {
   const all = new protobuf.Root();

@@ -16,7 +16,7 @@ export async function injectFault(context: ProgramContext, fault: Fault, forMs: 
   const { formatDistance } = await import("@lenj/dashboard/model/story");
   const { evictionAfterSeconds = evictionAfterSecondsDefault } = readLab(context.state()).config;
   process.stdout.write(
-    `Other nodes get its pods when it stays away for ${formatDistance(evictionAfterSeconds * 1_000)}: \`lenj up --eviction-after\` changes that\n`,
+    `Its pods are evicted after ${formatDistance(evictionAfterSeconds * 1_000)}. To change that, use \`lenj up --eviction-after\`.\n`,
   );
 }
 

@@ -65,7 +65,7 @@ export function formatStatus(found: LabStatus): string {
     formatTable(["NODE", "POWER", "STATUS", "ADDRESS"], nodes),
     ...(cuts.length === 0 ? [] : [formatTable(["PARTITIONED", "FROM"], cuts)]),
     ...(links.length === 0 ? [] : [formatTable(["HOST", "LINK"], links)]),
-    ...(hardships.length === 0 ? [] : [formatTable(["HARDSHIP", "ON PURPOSE"], hardships)]),
+    ...(hardships.length === 0 ? [] : [formatTable(["TARGET", "FAULT"], hardships)]),
     ...(problems.length === 0 ? [] : [`Not well:\n${problems.map((text) => `  ${text}\n`).join("")}`]),
   ].join("\n");
 }
