@@ -2,19 +2,20 @@
 import { KeyedLock } from "@lenj/base";
 import type { Fault, LinkQuality } from "@lenj/faults";
 import type { Change } from "../api/lab-client.js";
-import type { FaultHandler, FaultHandlers } from "./backend.js";
+import { type FaultHandler, type FaultHandlers, PartialChangeError } from "./backend.js";
 
 type LinkFault = "delay" | "loss" | "bandwidth";
 
 export interface Links {
   readonly targets: FaultHandler<LinkFault>["targets"];
+  readonly check?: (host: string) => void;
   readonly get: (host: string) => LinkQuality | undefined;
   /** Undefined restores the link. */
   readonly set: (host: string, quality: LinkQuality | undefined) => Promise<void>;
 }
 
 /** Delay, loss and bandwidth, for a backend that sets all three of a host at once. */
-export function linkHandlers({ targets, get, set }: Links): FaultHandlers {
+export function linkHandlers({ targets, check, get, set }: Links): FaultHandlers {
   const lock = new KeyedLock();
   const update = (host: string, field: keyof LinkQuality, value: number | undefined): Promise<void> =>
     lock.run(host, () => {
@@ -23,7 +24,11 @@ export function linkHandlers({ targets, get, set }: Links): FaultHandlers {
     });
   const handler = (field: keyof LinkQuality): FaultHandler<LinkFault> => ({
     targets,
-    inject: (fault: Fault<LinkFault> & LinkQuality) => update(fault.target, field, fault[field]),
+    check: ({ target }) => check?.(target),
+    inject: (fault: Fault<LinkFault> & LinkQuality) =>
+      update(fault.target, field, fault[field]).catch((error: unknown) => {
+        throw new PartialChangeError(error);
+      }),
     clear: ({ target }) => update(target, field, undefined),
     isActive: ({ target }) => get(target)?.[field] !== undefined,
   });

@@ -2,7 +2,7 @@
 
 import type { LinkQuality } from "@lenj/faults";
 import type { LabStatus } from "../../api/control.js";
-import { planShaping } from "../netem/link-plan.js";
+import { lossMatch, planShaping } from "../netem/link-plan.js";
 import type { Cut } from "./status.js";
 
 /** What is wrong with a lab's network on purpose. */
@@ -43,7 +43,7 @@ function cutRules([, other, oneWay]: Cut, addressOf: (name: string) => string | 
 
 function linkRules({ lossPercent, rateBits }: LinkQuality): string[] {
   const bad = [
-    ...(lossPercent === undefined ? [] : [`numgen random mod 10000 < ${Math.round(lossPercent * 100)}`]),
+    ...(lossPercent === undefined ? [] : [lossMatch(lossPercent)]),
     ...(rateBits === undefined ? [] : [`limit rate over ${Math.ceil(rateBits / 8)} bytes/second burst ${burstBytes} bytes`]),
   ];
   return bad.flatMap((rule) => [`arrives iifname "eth0" ${rule}`, `leaves oifname "eth0" ${rule}`]);

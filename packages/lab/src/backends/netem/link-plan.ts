@@ -1,12 +1,16 @@
 // Commands that make a host's link worse, and restore it. Pure.
 import type { LinkQuality } from "@lenj/faults";
 
+/** Matches this share of packets. nft refuses a bound that is outside the range of the random number. */
+export function lossMatch(percent: number): string {
+  const bound = Math.round(percent * 100);
+  return `numgen random mod 10000 ${bound < 10_000 ? `< ${bound}` : ">= 0"}`;
+}
+
 /** Loss that the bridge's rules make; in a chain of its own, written anew as a whole. */
 export function formatLossRules(lossPercentByInterface: ReadonlyMap<string, number>): string {
   const rules = [...lossPercentByInterface].flatMap(([name, percent]) =>
-    ["iifname", "oifname"].map(
-      (side) => `add rule bridge lenj loss ${side} "${name}" numgen random mod 10000 < ${Math.round(percent * 100)} drop`,
-    ),
+    ["iifname", "oifname"].map((side) => `add rule bridge lenj loss ${side} "${name}" ${lossMatch(percent)} drop`),
   );
   return ["flush chain bridge lenj loss", ...rules, ""].join("\n");
 }

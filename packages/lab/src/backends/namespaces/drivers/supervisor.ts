@@ -299,7 +299,6 @@ export class Supervisor {
 
   /** Makes a host's link worse; undefined: as good as it was. */
   async setLink(host: string, quality: LinkQuality | undefined): Promise<void> {
-    if (this.#machines.has(host)) throw new Error(`${host} is on another machine: \`lenj link ${host}\` there`);
     await this.#fabric?.setLink(this.#host(host).name, quality);
   }
 

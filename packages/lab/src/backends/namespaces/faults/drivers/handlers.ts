@@ -60,8 +60,11 @@ export function faultHandlersOf(supervisor: Supervisor, throttles: Throttles | u
     },
     ...linkHandlers({
       targets: hosts,
+      check: (host) => {
+        if (supervisor.hosts.some(({ name, kind }) => name === host && kind === "machine"))
+          throw new Error(`${host} is on another machine: inject the fault there`);
+      },
       get: (host) => supervisor.linkOf(host),
-      // The fault of a host that is on another machine is refused, so only clearing can meet a missing host.
       set: (host, quality) => unlessGone(() => supervisor.setLink(host, quality)),
     }),
     stress: {
