@@ -95,7 +95,7 @@ describeLab("the manual", () => {
     expect(merged()).toMatch(/current-context"?: "?lenj-/);
     await reader.type("lenj kubeconfig remove");
     expect(merged()).not.toMatch(/lenj-/);
-    await lab.must(["apply", "-f", "examples/ingress.yaml"]);
+    await reader.type("kubectl apply -f examples/ingress.yaml");
     const { ports } = JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")) as { ports: { ingress: [number, number] } };
     await eventually("an answer at the Ingress's host", async () =>
       (await reader.type("curl -H 'Host: web.localhost' http://127.0.0.1:9080/", { 9080: ports.ingress[0] })).includes("Hello from web-"),

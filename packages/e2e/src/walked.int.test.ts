@@ -1,6 +1,7 @@
 // No command stands in the manual that no test types. (docs/how-to/testing.md, docs/how-to/grpc.md, examples/README.md and the course are run whole by
 // tests of their own.)
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { repository } from "./lab.js";
 
 const pages = [
@@ -25,6 +26,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   "lenj stress node-1 --storage 950Mi": "packages/e2e/src/hardships.e2e.test.ts",
   "lenj up --ip-families ipv4,ipv6": "packages/e2e/src/two-machines.e2e.test.ts",
   "lenj power-off node-2 --graceful": "packages/kubelet/src/pods/termination.int.test.ts",
+  "npm test": ".ci/run",
   "npm run package": "packages/e2e/src/install.e2e.test.ts",
   "npm install lenj-0.1.0.tgz": "packages/e2e/src/install.e2e.test.ts",
   "export KUBECONFIG=$PWD/state/kubeconfig": "deploy/test.sh",
@@ -57,7 +59,7 @@ function typedCommands(): string[] {
 }
 
 function typedInTests(): string[] {
-  return ["packages/e2e/src", "packages/cli/src/commands"].flatMap((folder) =>
+  return ["packages/e2e/src", "packages/cli/src/actions"].flatMap((folder) =>
     readdirSync(`${repository}${folder}`)
       .filter((name) => name.endsWith(".test.ts"))
       .flatMap((name) => {
@@ -81,4 +83,26 @@ it.each(pages)("%s has no command that no test types", (page) => {
   expect(commands).not.toEqual([]);
   const typed = typedCommands();
   expect(commands.filter((command) => !(command in elsewhere) && !isTyped(command, typed))).toEqual([]);
+});
+
+it("has no broken link between pages", () => {
+  const all = ["", "docs/", "docs/how-to/", "docs/concepts/", "docs/course/", "docs/reference/", "deploy/", "examples/", "examples/grpc/"]
+    .concat(readdirSync(`${repository}packages`).map((name) => `packages/${name}/`))
+    .flatMap((directory) => readdirSync(`${repository}${directory}`).map((name) => `${repository}${directory}${name}`))
+    .filter((file) => file.endsWith(".md"));
+  const anchorsOf = (file: string): string[] =>
+    [...readFileSync(file, "utf8").matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) =>
+      title
+        .toLowerCase()
+        .replace(/[^\w -]/g, "")
+        .replaceAll(" ", "-"),
+    );
+  const links = all.flatMap((file) =>
+    [...readFileSync(file, "utf8").matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)]+))?\)/g)].map(([link, path = "", anchor]) => {
+      const target = path === "" ? file : resolve(dirname(file), path);
+      return { at: `${file}: ${link}`, isValid: existsSync(target) && (anchor === undefined || anchorsOf(target).includes(anchor)) };
+    }),
+  );
+  expect(links.length).toBeGreaterThan(100);
+  expect(links.filter(({ isValid }) => !isValid).map(({ at }) => at)).toEqual([]);
 });
