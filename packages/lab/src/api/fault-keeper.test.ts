@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { ManualClock } from "@lenj/base/testing";
 import { PartialChangeError } from "../backends/backend.js";
 import { FaultKeeper, type Lifetime } from "./fault-keeper.js";
@@ -15,6 +16,11 @@ describe("FaultKeeper", () => {
     isUndoBroken = false;
   });
 
+  /** The keeper clears under a lock, so not in the same tick as its timer. */
+  const advance = async (ms: number): Promise<void> => {
+    clock.advance(ms);
+    await setImmediate();
+  };
   const pause = async (subject: string): Promise<void> => void active.add(subject);
   const apply = (subject: string, lifetime: Lifetime, execute = () => pause(subject)): Promise<string> => {
     const clear = async (): Promise<void> => {
@@ -28,9 +34,9 @@ describe("FaultKeeper", () => {
   it("undoes a fault after its duration, and leaves one without a duration alone", async () => {
     expect(await apply("a", { durationMs: 5_000 })).toBe("1");
     await apply("b", {});
-    await clock.advance(4_999);
+    await advance(4_999);
     expect([...active]).toEqual(["a", "b"]);
-    await clock.advance(1);
+    await advance(1);
     expect([...active]).toEqual(["b"]);
   });
 
@@ -46,7 +52,7 @@ describe("FaultKeeper", () => {
   it("undoes a fault whose session ended while it was being injected", async () => {
     const session = keeper.openSession();
     await apply("a", { session }, () => keeper.endSession(session).then(() => pause("a")));
-    await clock.advance(0);
+    await advance(0);
     expect([...active]).toEqual([]);
   });
 
@@ -54,26 +60,26 @@ describe("FaultKeeper", () => {
     const session = keeper.openSession();
     await apply("a", { session, durationMs: 5_000 });
     await apply("a", { session, durationMs: 1_000 });
-    await clock.advance(4_000);
+    await advance(4_000);
     expect([...active]).toEqual(["a"]);
-    await clock.advance(1_000);
+    await advance(1_000);
     expect([...active]).toEqual([]);
   });
 
   it("retries a failed undo until it succeeds, and reports it meanwhile", async () => {
     await apply("a", { durationMs: 1_000 });
     isUndoBroken = true;
-    await clock.advance(60_000);
+    await advance(60_000);
     expect(keeper.failures).toEqual(['cannot undo "a paused" yet, retrying: no response']);
     isUndoBroken = false;
-    await clock.advance(1_000);
+    await advance(1_000);
     expect([[...active], keeper.failures]).toEqual([[], []]);
   });
 
   it("removes what a change that failed halfway left behind", async () => {
     const failing = (): Promise<void> => pause("a").then(() => Promise.reject(new PartialChangeError(new Error("refused"))));
     await expect(apply("a", {}, failing)).rejects.toThrow("refused");
-    await clock.advance(0);
+    await advance(0);
     expect([...active]).toEqual([]);
   });
 });
