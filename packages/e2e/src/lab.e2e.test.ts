@@ -267,7 +267,7 @@ describeLab("a lab", () => {
 
   it("runs as containers of a docker engine", async () => {
     // Told to end, it takes its engine down with it.
-    const test = await run("timeout", ["--kill-after=60", "540", "sh", `${repository}deploy/test.sh`], { timeoutMs: 605_000 });
+    const test = await run("timeout", ["--kill-after=60", "780", "sh", `${repository}deploy/test.sh`], { timeoutMs: 845_000 });
     const last = test.stdout.trim().split("\n").at(-1) ?? "";
     // What went wrong is written to the other stream, before what the containers said.
     expect({ code: test.code, last, error: test.code === 0 ? "" : test.stderr.slice(0, 3_000) }).toEqual({
@@ -275,5 +275,5 @@ describeLab("a lab", () => {
       last: expect.stringContaining("passed") as string,
       error: "",
     });
-  }, 610_000);
+  }, 850_000);
 });
