@@ -77,6 +77,3 @@ export interface SupervisorStart {
   /** Names of the listeners handed over, in the order of the messages that follow. */
   readonly listeners: readonly string[];
 }
-
-/** The response header of `GET /session` that holds the session's ID. */
-export const sessionHeader = "lenj-session";
