@@ -61,7 +61,11 @@ export function createLabClient(channel: LabChannel): LabClient {
       (await channel.call(methods.listFlows, {})).flows.map(({ source, destination, bytes }) => ({ from: source, to: destination, bytes })),
     openServiceProxy: async () => {
       const { first, release } = await hold(channel.stream(supervisorMethods.openServiceProxy, {}, closed.signal));
-      return { server: defined(first), close: release };
+      const { id: name, ...server } = first;
+      const close = async (): Promise<void> => {
+        await channel.call(supervisorMethods.closeServiceProxy, { name }).catch(unlessDown).finally(release);
+      };
+      return { server: defined(server), close };
     },
     close: () => {
       closed.abort();

@@ -1,4 +1,5 @@
 // Serves lenj.lab.v1: on a Unix socket that only the lab's owner can open, and with TLS for cluster administrators.
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { chmodSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server as Listener } from "node:net";
@@ -9,6 +10,7 @@ import { LabServiceService } from "@lenj/proto/lab";
 import { SupervisorServiceService } from "@lenj/proto/supervisor";
 import { apiSocketOf, type LabPaths } from "../../topology/config.js";
 import { LabError, unknownName } from "../errors.js";
+import type { ServiceProxy } from "../lab-client.js";
 import type { LabService } from "../lab-service.js";
 import { decodeFault, defined, encodeActiveFault, encodeStatus } from "../messages.js";
 import { GrpcServer, type Handlers, untilAborted } from "./grpc-serving.js";
@@ -29,15 +31,7 @@ export async function listenPrivately<T extends Listener>(listener: T, path: str
 /** The internal service is served only here. */
 export async function serveLab(paths: LabPaths, lab: LabService, internal: SupervisorHandlers = {}): Promise<GrpcServer> {
   const server = new GrpcServer(createServer(), ServerCredentials.createInsecure());
-  server.add(LabServiceService, handlersOf(lab)).add(SupervisorServiceService, {
-    openServiceProxy: async (_, send, signal) => {
-      const proxy = await lab.openServiceProxy();
-      send({ headers: {}, ...proxy.server });
-      await untilAborted(signal);
-      await proxy.close();
-    },
-    ...internal,
-  });
+  server.add(LabServiceService, handlersOf(lab)).add(SupervisorServiceService, { ...proxyHandlersOf(lab), ...internal });
   await listenPrivately(server.listener, apiSocketOf(paths));
   return server;
 }
@@ -52,6 +46,27 @@ export function serveLabWithTLS({ pki }: LabPaths, lab: LabService, listener: Li
     if (![subject.O].flat().includes(administrators))
       throw new LabError("PERMISSION_DENIED", `User ${JSON.stringify(subject.CN)} is not in the group ${administrators}`);
   }).add(LabServiceService, handlersOf(lab));
+}
+
+function proxyHandlersOf(lab: LabService): SupervisorHandlers {
+  const open = new Map<string, ServiceProxy>();
+  const close = async (id: string): Promise<object> => {
+    const proxy = open.get(id);
+    open.delete(id);
+    await proxy?.close();
+    return {};
+  };
+  return {
+    openServiceProxy: async (_, send, signal) => {
+      const id = randomUUID();
+      const proxy = await lab.openServiceProxy();
+      open.set(id, proxy);
+      send({ id, headers: {}, ...proxy.server });
+      await untilAborted(signal);
+      await close(id);
+    },
+    closeServiceProxy: ({ name }) => close(name),
+  };
 }
 
 function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
