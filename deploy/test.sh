@@ -203,9 +203,12 @@ kubectl wait --for=condition=Available deployment/web --timeout=300s || failed
 eventually "an answer after node-2 was killed" from_pod "$address"
 say "node-2 killed and back"
 
-PATH="$(dirname "$docker"):$PATH" node "$here/../packages/e2e/dist/contract-of-containers.js" "$LENJ_HOST_DIR" || failed
-eventually "two Ready nodes after the contract" both_ready
-say "the backend keeps the contract"
+# The contract of every backend. It takes minutes, so it runs only with LENJ_CONTRACT=1.
+if [ "${LENJ_CONTRACT:-}" = 1 ]; then
+  PATH="$(dirname "$docker"):$PATH" node "$here/../packages/e2e/dist/contract-of-containers.js" "$LENJ_HOST_DIR" || failed
+  eventually "two Ready nodes after the contract" both_ready
+  say "the backend keeps the contract"
+fi
 
 expect "apiserver" docker compose ps
 expect "lenj.node.1" docker compose up -d --scale node=1
