@@ -47,9 +47,11 @@ export class ComposeBackend implements LabBackend {
       },
       inject: async ({ target, signal = "SIGKILL", hold }) => {
         if (isProcess(target)) return void (await this.#signal(target, signal));
-        await this.#kill(target, signal);
-        // Docker does not restart a container that its user killed.
-        if (!hold) await this.#start(target);
+        await this.network.inTurn(async () => {
+          await this.#kill(target, signal);
+          // Docker does not restart a container that its user killed.
+          if (!hold) await this.#start(target);
+        });
       },
       clear: ({ target }) => this.#startAgain(target),
       isActive: ({ target }) => this.#isHeld(target),
@@ -75,16 +77,17 @@ export class ComposeBackend implements LabBackend {
     },
     restart: {
       targets: () => this.#names(),
-      inject: async ({ target }) => {
-        await this.#docker(target, "restart");
-        this.#held.delete(target);
-        this.network.forget(target);
-      },
+      inject: ({ target }) =>
+        this.network.inTurn(async () => {
+          await this.#docker(target, "restart");
+          this.#held.delete(target);
+          this.network.forget(target);
+        }),
       clear: async () => {},
     },
     "power-off": {
       targets: () => this.#names(isNode),
-      inject: ({ target }) => this.#kill(target, "SIGKILL"),
+      inject: ({ target }) => this.network.inTurn(() => this.#kill(target, "SIGKILL")),
       clear: ({ target }) => this.#startAgain(target),
       isActive: ({ target }) => this.#isHeld(target),
     },

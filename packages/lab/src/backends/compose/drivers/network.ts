@@ -21,9 +21,13 @@ export class ContainerNetwork {
     return existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, "utf8")) as NetworkFaults) : { cuts: [], links: [] };
   }
 
-  /** One change begins when the one before it is done. */
   change(next: (before: NetworkFaults) => NetworkFaults): Promise<void> {
-    const done = this.#changing.then(() => this.#set(next(this.faults)));
+    return this.inTurn(() => this.#set(next(this.faults)));
+  }
+
+  /** Runs one action at a time. Stopping a container takes a turn too, because rules cannot be written to a container that is stopping. */
+  inTurn(action: () => Promise<void>): Promise<void> {
+    const done = this.#changing.then(action);
     this.#changing = done.catch(() => {}); // Whoever asked for the change hears of its failure.
     return done;
   }
