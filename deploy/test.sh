@@ -136,7 +136,8 @@ expect() { # expect TEXT COMMAND...: its output has the text
   "$@" > "$work/out" 2>&1 || { echo "$* failed:" >&2; cat "$work/out" >&2; failed; }
   grep -q -- "$text" "$work/out" || { echo "$* does not say \"$text\":" >&2; cat "$work/out" >&2; failed; }
 }
-expect "leader" lenj status
+has_leader() { lenj status | grep leader; }
+eventually "a store leader" has_leader
 cat "$work/out"
 expect "store-1 killed with SIGKILL; it is started again" lenj kill store-1
 expect "partitioned from store-3" lenj partition store-2 store-3
