@@ -110,8 +110,11 @@ describe("replaceObject()", () => {
       'Lease.coordination.k8s.io "l" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
     ]);
     expect(
-      (await refusal(() => replaceObject(test.handlerContext, test.call("configmaps", { name: "no" }), { metadata: { name: "no" } }, options)))
-        .reason,
+      (
+        await refusal(() =>
+          replaceObject(test.handlerContext, test.call("configmaps", { name: "no" }), { metadata: { name: "no" } }, options),
+        )
+      ).reason,
     ).toBe("NotFound");
   });
 

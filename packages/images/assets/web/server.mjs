@@ -13,6 +13,7 @@ const pod = process.env.POD_NAME ?? hostname();
 const node = process.env.NODE_NAME ?? "unknown";
 let healthy = true;
 
+// oxlint-disable-next-line typescript/no-misused-promises -- a rejection terminates the process, and the pod restarts
 const server = createServer((request, response) => {
   const { pathname } = new URL(request.url, "http://pod");
   const send = (code, body, type = "text/plain") => response.writeHead(code, { "content-type": type }).end(body);

@@ -30,6 +30,7 @@ const url = new URL(options.url);
 const call = request(
   url,
   { method: options.post === undefined ? "GET" : "POST", timeout: options.timeoutSeconds * 1000 },
+  // oxlint-disable-next-line typescript/no-misused-promises -- a rejection terminates the process with an error
   async (response) => {
     if (response.statusCode >= 400) fail(`server returned error: HTTP/1.1 ${response.statusCode} ${response.statusMessage}`);
     const name = options.output ?? (basename(url.pathname) || "index.html");

@@ -26,7 +26,7 @@ export function createLabClient(channel: LabChannel): LabClient {
         closing ??= channel
           .call(methods.closeSession, { id })
           .catch(unlessDown)
-          .finally(release)
+          .finally(() => void release())
           .then(() => {});
         return closing;
       },
@@ -63,7 +63,10 @@ export function createLabClient(channel: LabChannel): LabClient {
       const { first, release } = await hold(channel.stream(supervisorMethods.openServiceProxy, {}, closed.signal));
       const { id: name, ...server } = first;
       const close = async (): Promise<void> => {
-        await channel.call(supervisorMethods.closeServiceProxy, { name }).catch(unlessDown).finally(release);
+        await channel
+          .call(supervisorMethods.closeServiceProxy, { name })
+          .catch(unlessDown)
+          .finally(() => void release());
       };
       return { server: defined(server), close };
     },
