@@ -142,7 +142,7 @@ describe("streaming", () => {
     expect(JSON.parse(outcome.status)).toMatchObject({
       status: "Failure",
       reason: "InternalError",
-      message: expect.stringContaining("without saying"),
+      message: expect.stringContaining("without reporting the command's exit status"),
     });
     expect(parseStatus("no JSON").message).toBe("Internal error occurred: no JSON");
   });
