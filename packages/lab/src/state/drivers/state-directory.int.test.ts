@@ -110,7 +110,7 @@ it("exports a deployment's credentials over its own files only", () => {
   const deploy = (kubeconfig: string) =>
     spawnSync(
       process.execPath,
-      [main.replace(/main\.js$/, "deploy.js"), "credentials", "--state", `${directory}/state`, "--kubeconfig", kubeconfig],
+      [main.replace("cli/dist/main.js", "lab/dist/deploy.js"), "credentials", "--state", `${directory}/state`, "--kubeconfig", kubeconfig],
       { encoding: "utf8" },
     );
   expect(deploy(`${directory}/user/config`).stderr).toContain("Lenj did not create it");
