@@ -55,12 +55,16 @@ describe("downloading kubectl", () => {
     expect(await downloadKubectl(bin, host, [build])).toBe(paths[0]);
   }, 60_000);
 
-  it("replaces a kept file that is truncated, and fails if it cannot", async () => {
-    const { build, source, bin } = publish(zipOf(script));
+  it("neither returns nor overwrites a file with another checksum", async () => {
+    const { build, bin } = publish(zipOf(script));
     const path = await downloadKubectl(bin, host, [build]);
-    writeFileSync(path, script.slice(0, 12));
-    expect(readFileSync(await downloadKubectl(bin, host, [build]), "utf8")).toBe(script);
-    writeFileSync(path, script.slice(0, 12));
+    writeFileSync(path, "mine");
+    await expect(downloadKubectl(bin, host, [build])).rejects.toThrow(`${path} is not the build that Lenj downloads`);
+    expect(readFileSync(path, "utf8")).toBe("mine");
+  }, 60_000);
+
+  it("names the package if the download fails", async () => {
+    const { build, source, bin } = publish(zipOf(script));
     rmSync(`${source}/layer.zip`);
     await expect(downloadKubectl(bin, host, [build])).rejects.toThrow("downloading it from the npm package local-kubectl@");
   }, 60_000);
