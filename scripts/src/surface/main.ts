@@ -9,6 +9,8 @@ const root = fileURLToPath(new URL("../../../", import.meta.url));
 const file = `${root}scripts/released-surface.tsv`;
 
 const released = parseFacts(readFileSync(file, "utf8"));
+for (const kind of ["export", "command", "flags", "names"])
+  if (!released.some((fact) => fact[0] === kind)) throw new Error(`${file} has no "${kind}" line, so there would be nothing to compare`);
 const breaks = await findBreaks(root, released);
 if (breaks.length > 0) {
   process.stdout.write(`${breaks.join("\n")}\nBreaks: ${breaks.length}. Keep each released name as a deprecated alias.\n`);
