@@ -18,7 +18,16 @@ describeNeeding(labNeeds, "a small lab", () => {
   beforeAll(async () => {
     // The test command takes down what it finds in LENJ_E2E_STATE, even after an interruption.
     lab = new Lab(`${process.env["LENJ_E2E_STATE"] ?? temporaryDirectory("e2e")}/lab-smoke`);
-    await lab.up("--compact", "--nodes", "1", "--store-replicas", "1");
+    // As for an ordinary user on Debian, the PATH lacks the directories of nft and tc.
+    const { PATH = "" } = process.env;
+    process.env["PATH"] = PATH.split(":")
+      .filter((directory) => !directory.endsWith("/sbin"))
+      .join(":");
+    try {
+      await lab.up("--compact", "--nodes", "1", "--store-replicas", "1");
+    } finally {
+      process.env["PATH"] = PATH;
+    }
     client = await createApiClient(await loadKubeconfig(lab.kubeconfig));
   }, 240_000);
 

@@ -45,8 +45,10 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
   mkdirSync(lab.paths.logs, { recursive: true });
   if (isRoot()) await addGuardRoutes(podRangesOf(lab.config));
   const log = openSync(`${lab.paths.logs}/supervisor.log`, "a");
+  // An ordinary user's PATH often lacks the directories of nft and tc.
+  const PATH = `${process.env["PATH"] ?? "/usr/bin:/bin"}:/usr/sbin:/sbin`;
   // It calls nobody outside, and would parse the user's authorities at its start.
-  const env = { ...process.env, ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };
+  const env = { ...process.env, PATH, ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };
   // The shell is the first process of the world: it collects orphans while it waits for the supervisor, and ends with it.
   const child = spawn(
     "unshare",
