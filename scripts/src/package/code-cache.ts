@@ -36,7 +36,7 @@ export function runCached(file: string, id: string): unknown {
   const module = { exports: {} };
   const run = script.runInThisContext() as (...context: unknown[]) => void;
   run.call(module.exports, module.exports, createRequire(file), module, file, dirname(file));
-  if (script.cachedDataRejected === true) rmSync(cache, { force: true });
+  if (script.cachedDataRejected === true) removeIfAllowed(cache);
   if (cachedData === undefined || script.cachedDataRejected === true) keepLater(script, cache);
   return module.exports;
 }
@@ -51,6 +51,14 @@ function readIfThere(file: string): Buffer | undefined {
     return readFileSync(file);
   } catch {
     return undefined;
+  }
+}
+
+function removeIfAllowed(file: string): void {
+  try {
+    rmSync(file, { force: true });
+  } catch {
+    // Another user's installation: the program runs without the cache.
   }
 }
 
