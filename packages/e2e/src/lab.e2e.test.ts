@@ -264,16 +264,4 @@ describeLab("a lab", () => {
       rmSync(home, { recursive: true, force: true });
     }
   }, 240_000);
-
-  it("runs as containers of a docker engine", async () => {
-    // Told to end, it takes its engine down with it.
-    const test = await run("timeout", ["--kill-after=60", "780", "sh", `${repository}deploy/test.sh`], { timeoutMs: 845_000 });
-    const last = test.stdout.trim().split("\n").at(-1) ?? "";
-    // What went wrong is written to the other stream, before what the containers said.
-    expect({ code: test.code, last, error: test.code === 0 ? "" : test.stderr.slice(0, 3_000) }).toEqual({
-      code: 0,
-      last: expect.stringContaining("passed") as string,
-      error: "",
-    });
-  }, 850_000);
 });

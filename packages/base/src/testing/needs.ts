@@ -64,8 +64,10 @@ const requirements = () =>
     python: { what: "python3 with venv", isMet: () => succeeds("python3", "-c", "import ensurepip"), debianPackages: ["python3-venv"] },
     qemuUser: programs("qemu-aarch64", "qemu-user"),
     script: programs("script", "bsdutils"),
+    skopeo: programs("skopeo", "skopeo"),
     strace: programs("strace", "strace"),
     systemd: programs("/lib/systemd/systemd dbus-daemon", "systemd", "dbus"),
+    uidmap: programs("newuidmap newgidmap", "uidmap"),
     zstd: programs("zstd", "zstd"),
   }) satisfies Record<string, Requirement>;
 
