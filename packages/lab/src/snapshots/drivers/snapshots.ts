@@ -5,13 +5,14 @@
 // N2. The hosts' folder is exchanged by one rename; `finishRewind` ends what a crash left between the two steps of it.
 // N3. The revision continues past every one that a client may have seen, also after earlier rewinds, so watchers relist.
 // N4. The store and the volumes are saved as of one instant: the nodes and the controller-manager are stopped meanwhile.
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmdirSync, writeFileSync } from "node:fs";
+import { cp } from "node:fs/promises";
 import type { AddressInfo } from "node:net";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isRoot, listenLocally } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { ownProgram } from "../../host/drivers/own-programs.js";
-import { run } from "../../host/drivers/run.js";
+import { run, tryRun } from "../../host/drivers/run.js";
 import { type Lab, writeLab } from "../../state/drivers/lab-state.js";
 import {
   createStateDirectory,
@@ -80,8 +81,7 @@ async function writeSnapshot(folder: string, { lab: { config, paths }, client, s
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   await saveStore(`${folder}/store.db`);
   // What pods wrote to volumes and nodes with a file system of their own may be in memory yet.
-  if (config.nodeDiskBytes !== undefined || readdirSync(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk")))
-    await run("sync", []);
+  if (config.nodeDiskBytes !== undefined || namesIn(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk"))) await run("sync", []);
   for (const part of ["volumes", ...nodesOf(config).flatMap((node) => [`${node.name}/kubelet`, `${node.name}/lib`])])
     await copyFolder(`${paths.hosts}/${part}`, `${folder}/hosts/${part}`);
   const { items } = await client.list<corev1.PersistentVolume>(resources.persistentVolumes);
@@ -163,7 +163,7 @@ export async function forkState({ paths }: Lab, name: string, fork: { readonly i
   removeOwnTree(draft);
   const undo = createStateDirectory(state);
   try {
-    for (const part of ["pki", "registry"]) await copyFolder(`${paths.state}/${part}`, `${draft}/${part}`);
+    for (const part of ["pki", "registry", "components"]) await copyFolder(`${paths.state}/${part}`, `${draft}/${part}`);
     writeFileSync(`${draft}/store-founded`, "");
     await layOut(folderOf(paths, name), forked, { target: `${draft}/hosts`, bump: revisionsSkipped });
     for (const entry of namesIn(draft)) renameSync(`${draft}/${entry}`, `${state}/${entry}`);
@@ -202,6 +202,9 @@ async function layOut(snapshot: string, config: LabConfig, { target, bump }: { t
 async function copyFolder(from: string, to: string): Promise<void> {
   if (!existsSync(from)) return;
   mkdirSync(to, { recursive: true });
+  // Only labs with real nodes have files of other users, and they need these commands anyway.
+  if (process.platform !== "linux" || (await tryRun("unshare", [isRoot() ? "--mount" : "--map-root-user", "true"])).code !== 0)
+    return cp(from, to, { recursive: true, preserveTimestamps: true, verbatimSymlinks: true });
   // In a user namespace an ordinary user can read their files whatever the mode, as the pods that wrote them can.
   const [program = "", ...args] = [...(isRoot() ? [] : ["unshare", "--map-root-user"]), "cp", "--archive", "--reflink=auto"];
   await run(program, [...args, "--one-file-system", `${from}/.`, to]);

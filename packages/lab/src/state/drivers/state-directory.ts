@@ -6,7 +6,7 @@ import { chmodSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 
 import { dirname, resolve } from "node:path";
 
 const ownEntry =
-  /^(pki|kubeconfigs|registry|hosts(\.rewound|\.before)?|store-founded|forwarding-was-off|world\.pid|resolv\.conf|(kubeconfig|store-revision|(lab|faults|machines|merged-kubeconfig)\.json)(\.tmp)?)$/;
+  /^(pki|components|kubeconfigs|registry|hosts(\.rewound|\.before)?|store-founded|forwarding-was-off|world\.pid|resolv\.conf|(kubeconfig|store-revision|(lab|faults|machines|merged-kubeconfig)\.json)(\.tmp)?)$/;
 const ownLog =
   /^(supervisor|events|images|machines|ingress|pretend-nodes|node-autoscaler|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|pressure))\.log(\.1)?$/;
 
