@@ -27,7 +27,7 @@ const reservedFor: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Only these files may do I/O, so that everything else runs in virtual time from a seed. `page/` runs in a browser. */
-const edges = /\/src\/(?:(?:main|options|deploy)\.ts$|(?:actions|bin|commands|page)\/|(?:.*\/)?(?:drivers|testing)\/)/;
+const edges = /\/src\/(?:(?:main|options|deploy)\.ts$|(?:actions|bin|commands|launchers|page)\/|(?:.*\/)?(?:drivers|testing)\/)/;
 
 type Bans = readonly (readonly [pattern: RegExp, instead: string])[];
 

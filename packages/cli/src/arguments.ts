@@ -1,5 +1,6 @@
 // Parsers for the arguments and options of `lenj`. Each throws InvalidArgumentError with what it expects.
 import { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "@lenj/lab/text/units";
+import type { NodeMount } from "@lenj/lab/topology/config";
 import { nodesMax } from "@lenj/lab/topology/nodes";
 import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/published-port";
 import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
@@ -145,6 +146,15 @@ export function parseGroups(text: string, previous: readonly string[] = []): str
     throw new InvalidArgumentError((error as Error).message);
   }
   return [...previous, text];
+}
+
+/** "./data:/data:ro", collected from a repeated flag; "none" clears the list. A relative host path is resolved later. */
+export function parseMounts(text: string, previous: readonly NodeMount[] = []): NodeMount[] {
+  if (text === "none") return [];
+  const [, hostPath, nodePath, mode] = /^([^:]+)(?::(\/[^:]+))?(?::(ro|rw))?$/.exec(text) ?? [];
+  if (hostPath === undefined)
+    throw new InvalidArgumentError("Must be HOST[:NODE][:ro] with an absolute path on the node, such as ./data:/data:ro.");
+  return [...previous, { hostPath, nodePath: nodePath ?? hostPath, readOnly: mode === "ro" }];
 }
 
 export function parseBytes(text: string): number {

@@ -1,14 +1,19 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
 import { plural } from "@lenj/lab/text/plural";
-import type { ContainerRuntime, LabConfig } from "@lenj/lab/topology/config";
+import type { ContainerRuntime, LabConfig, NodeMount } from "@lenj/lab/topology/config";
 import { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "@lenj/lab/topology/group-nodes";
 import { type ClockOptions, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
 import { formatPublishedPort, type PublishedPort } from "@lenj/lab/topology/published-port";
 import type { IPFamily } from "./arguments.js";
 
+export type Backend = "namespaces" | "process" | "compose";
+
+export const backendOf = ({ containers, backend }: PlannedConfig): Backend => (containers === true ? "compose" : (backend ?? "namespaces"));
+
 /** The parsed flags. An absent one keeps its value from the previous start. */
 export interface UpFlags extends ClockOptions {
   readonly config?: string;
+  readonly backend?: Backend;
   readonly nodes?: number;
   readonly fakeNodes?: number;
   readonly nodeGroup?: readonly string[];
@@ -25,7 +30,10 @@ export interface UpFlags extends ClockOptions {
   /** In seconds. */
   readonly evictionAfter?: number;
   readonly pullThrough?: boolean;
+  readonly isolateNodes?: boolean;
+  readonly mount?: readonly NodeMount[];
   readonly port?: number;
+  readonly registryPort?: number;
   readonly publish?: readonly PublishedPort[];
   readonly ipFamilies?: readonly IPFamily[];
   readonly egress?: boolean;
@@ -38,7 +46,7 @@ export interface UpHost extends HostCapacity {
   readonly nowMs: number;
 }
 
-export type PlannedConfig = Omit<LabConfig, "id" | "ports" | "containers" | "member">;
+export type PlannedConfig = Omit<LabConfig, "id" | "ports" | "member">;
 
 const nodeDiskBytesMin = 16 * 2 ** 20;
 
@@ -48,11 +56,15 @@ const familiesOf = ({ hasIPv6 }: LabConfig): string => (hasIPv6 === true ? "ipv4
 function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string> {
   const { apiservers = 1, dnsReplicas = 1, pretendNodes = 0, nodeGroups = [], published = [] } = config;
   const compared: [flag: string, requested: unknown, actual: unknown, description?: string][] = [
+    ["backend", flags.backend, backendOf(config), `the ${backendOf(config)} backend`],
     ["nodes", flags.nodes, config.nodes, plural(config.nodes, "node")],
     ["store-replicas", flags.storeReplicas, config.storeReplicas, plural(config.storeReplicas, "store replica")],
     ["apiservers", flags.apiservers, apiservers, plural(apiservers, "api-server")],
     ["dns-replicas", flags.dnsReplicas, dnsReplicas, plural(dnsReplicas, "DNS replica")],
     ["port", flags.port, config.ports.apiserver, `port ${config.ports.apiserver}`],
+    ["registry-port", flags.registryPort, config.ports.registry],
+    ["isolate-nodes", flags.isolateNodes, config.isolateNodes ?? false],
+    ["mount", JSON.stringify(flags.mount), JSON.stringify(config.mounts ?? [])],
     ["container-runtime", flags.containerRuntime, config.containerRuntime, `the ${config.containerRuntime} runtime`],
     ["node-memory", flags.nodeMemory, config.nodeMemoryBytes],
     ["node-cpus", flags.nodeCpus, config.nodeCPUs],
@@ -89,7 +101,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   if (flags.nodeDisk !== undefined && flags.nodeDisk < nodeDiskBytesMin)
     throw new Error(`--node-disk is ${flags.nodeDisk} bytes, must be at least ${nodeDiskBytesMin / 2 ** 20}Mi`);
   const different = last === undefined ? {} : differencesOf(flags, last);
-  for (const flag of ["store-replicas", "ip-families", "clock", "node-disk"])
+  for (const flag of ["backend", "store-replicas", "ip-families", "clock", "node-disk"])
     if (flag in different)
       throw new Error(
         `Cannot change --${flag}: this lab was created with ${different[flag]}. To start over, delete it with \`lenj down --purge\`.`,
@@ -97,8 +109,13 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const isCompact = flags.compact ?? last?.isCompact;
   const nodeGroups = flags.nodeGroup ?? last?.nodeGroups ?? [];
   const realGroups = realGroupsOf(nodeGroups);
+  const backend = last === undefined ? flags.backend : backendOf(last);
   const config = withoutUndefined<PlannedConfig>({
-    nodes: flags.nodes ?? last?.nodes ?? 3,
+    backend: backend === "process" ? backend : undefined,
+    containers: backend === "compose" || undefined,
+    isolateNodes: (flags.isolateNodes ?? last?.isolateNodes) || undefined,
+    mounts: flags.mount ?? last?.mounts,
+    nodes: flags.nodes ?? last?.nodes ?? (backend === "compose" ? 2 : 3),
     storeReplicas: last?.storeReplicas ?? flags.storeReplicas ?? (isCompact ? 1 : 3),
     containerRuntime: flags.containerRuntime ?? last?.containerRuntime ?? "embedded",
     nodeMemoryBytes: flags.nodeMemory ?? last?.nodeMemoryBytes,
@@ -124,7 +141,8 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   if (flags.nodeDisk !== undefined && !host.isRoot) throw new Error("--node-disk needs root to mount disks. Run `lenj up` as root.");
   if (flags.nodeDisk !== undefined && !host.hasMkfs)
     throw new Error("--node-disk needs the command mkfs.ext4, which is missing. Install the Debian package e2fsprogs.");
-  if (config.hasOutside && !host.isRoot) throw new Error("--egress needs root to set up NAT. Run `lenj up` as root, or with --no-egress.");
+  if (config.hasOutside && backend !== "compose" && !host.isRoot)
+    throw new Error("--egress needs root to set up NAT. Run `lenj up` as root, or with --no-egress.");
   const problem = realGroupsProblem(realGroups, host);
   if (problem !== undefined) throw new Error(problem);
   return config;

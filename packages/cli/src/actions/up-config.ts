@@ -5,7 +5,12 @@ import { formerNames } from "../deprecated.js";
 import { readSettings, type Setting } from "../settings-file.js";
 import type { UpFlags } from "../up-options.js";
 
-const lists: Readonly<Record<string, Setting["list"]>> = { publish: "repeated", "node-group": "repeated", "ip-families": "joined" };
+const lists: Readonly<Record<string, Setting["list"]>> = {
+  publish: "repeated",
+  mount: "repeated",
+  "node-group": "repeated",
+  "ip-families": "joined",
+};
 const fileBytesMax = 64 * 1024;
 
 /** Parses each key like the flag of the same name. */

@@ -7,6 +7,7 @@ import {
   parseCPUs,
   parseGroups,
   parseIPFamilies,
+  parseMounts,
   parseNodeCount,
   parseNodeMemory,
   parsePort,
@@ -30,6 +31,12 @@ export function addUp(program: Command, context: ProgramContext): void {
         "Exits with 1 if the API does not work, a required process keeps exiting, or the disk is full. The lab keeps trying until `lenj down`.",
     )
     .option("--config <file>", "YAML file whose keys are these flag names, such as `node-memory: 2Gi`; flags override the file")
+    .option(
+      "--backend <name>",
+      "namespaces (Linux; real containers), process (any host; fake nodes) or compose (Docker; real containers); fixed at creation " +
+        "(default: namespaces if the host allows it, otherwise process)",
+      oneOf("namespaces", "process", "compose"),
+    )
     .optionsGroup("Size:")
     .option("--nodes <number>", "number of real nodes, up to 250 (default: 3)", parseNodeCount)
     .option(
@@ -69,10 +76,18 @@ export function addUp(program: Command, context: ProgramContext): void {
       "how long pods stay bound to a NotReady or unreachable node, such as 10s (default: 5m)",
       parseSeconds,
     )
+    .option("--isolate-nodes", "hide the host's directories from nodes and hostPath volumes, except those given with --mount")
+    .option("--no-isolate-nodes", "share the host's directories, such as /home and /tmp, with nodes (default)")
+    .option("--mount <mapping>", "mount a host path on every node, as HOST[:NODE][:ro]. Repeatable; `none` removes all mounts", parseMounts)
     .option("--pull-through", "pull the images that nodes request from their registries, through the host (default)")
     .option("--no-pull-through", "use only images added with `lenj image pull` or `lenj image load` (default if $LENJ_PULL_THROUGH is off)")
     .optionsGroup("Network:")
     .option("--port <port>", "port of the api-server on 127.0.0.1 (default: 6443, or a free port if that is in use)", parsePort)
+    .option(
+      "--registry-port <port>",
+      "port of the image registry on 127.0.0.1 (default: 5001, or a free port if that is in use)",
+      parsePort,
+    )
     .option(
       "--publish <mapping>",
       "publish a Service on 127.0.0.1 as PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:shop/web:80. Repeatable",

@@ -108,6 +108,8 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     start.listeners.forEach((name, position) => {
       const server = listeners[position] as Server;
       if (name === "lab-api") return;
+      if (name === "registry")
+        return supervisor.addCloser(relay(server, () => ({ address: addressPlan.address, port: addressPlan.registryPort })));
       if (name === "ingress-http" || name === "ingress-https")
         return supervisor.addCloser(relay(server, () => ingress.locate(name === "ingress-http" ? 80 : 443)));
       const target = published.find(({ port }) => publishedListener(port) === name)?.target;

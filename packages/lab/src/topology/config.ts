@@ -7,6 +7,8 @@ import type { PublishedPort } from "./published-port.js";
 export interface LabConfig {
   /** Short and unique on the machine: names cgroups and the socket folder. */
   readonly id: string;
+  /** Absent: the namespaces backend, or Compose if `containers` is set. */
+  readonly backend?: "process";
   readonly nodes: number;
   readonly storeReplicas: number;
   /** Ports on 127.0.0.1 through which the machine's own programs reach the lab. */
@@ -18,6 +20,10 @@ export interface LabConfig {
     readonly stores: readonly number[];
     /** For Ingresses and Gateways: HTTP and HTTPS. */
     readonly ingress?: readonly [number, number];
+    /** The image registry, over plain HTTP. */
+    readonly registry?: number;
+    /** Further ports that a backend must keep between starts, by name. */
+    readonly internal?: Readonly<Record<string, number>>;
   };
   /** Per node; undefined: no bound but the machine's own. */
   readonly nodeMemoryBytes?: number;
@@ -51,12 +57,22 @@ export interface LabConfig {
   readonly hasOutside?: true;
   /** The gRPC transport of all components. Undefined: the default of each. */
   readonly grpcDriver?: "lean" | "grpc-js";
+  /** Nodes see none of the user's directories except `mounts`. */
+  readonly isolateNodes?: true;
+  readonly mounts?: readonly NodeMount[];
   /** Components share processes. */
   readonly isCompact?: true;
   /** Where other machines find this lab, to join it. */
   readonly joinAddress?: { readonly address: string; readonly port: number };
   /** It is no lab of its own: this machine has one node of another machine's. */
   readonly member?: Member;
+}
+
+/** A path of the host that every node sees. Both paths are absolute. */
+export interface NodeMount {
+  readonly hostPath: string;
+  readonly nodePath: string;
+  readonly readOnly: boolean;
 }
 
 export interface Member {

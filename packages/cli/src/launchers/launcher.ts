@@ -1,0 +1,93 @@
+// How `lenj up` and `lenj down` start and stop the labs of one backend, and the steps that launchers share.
+import type { AddressInfo, Server } from "node:net";
+import { SystemClock } from "@lenj/base";
+import { listenLocally } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
+import { rememberLab } from "@lenj/lab/state/drivers/known-labs";
+import { type Lab, labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
+import { ensureCredentials } from "@lenj/lab/state/drivers/pki";
+import { createStateDirectory } from "@lenj/lab/state/drivers/state-directory";
+import { ordinals } from "@lenj/lab/topology/addresses";
+import type { LabConfig } from "@lenj/lab/topology/config";
+import { publishedListener } from "@lenj/lab/topology/published-port";
+import { refreshKubeconfig } from "../actions/kubeconfig.js";
+import type { Progress } from "../drivers/follow-start.js";
+import type { PlannedConfig, UpFlags } from "../up-options.js";
+
+export interface Launcher {
+  /** Throws Error with what the host lacks, and the command that adds it, if this backend cannot run here. */
+  checkHost(say: Progress): Promise<void>;
+  isUp(lab: Lab): Promise<boolean>;
+  /** Starts a lab that is new, stopped or crashed. Throws Error, before writing anything, for an option that the backend does not support. */
+  start(request: StartRequest): Promise<Lab>;
+  /** Resolves when the lab serves. `wasUp`: this command did not start it. */
+  waitUntilReady(lab: Lab, say: Progress, wasUp: boolean): Promise<void>;
+  /** Removes everything that runs, also after a crash. With `purge`, also deletes the lab's data outside its state directory. */
+  stop(lab: Lab, purge: boolean): Promise<void>;
+}
+
+export interface StartRequest {
+  readonly state: string;
+  /** What the user asked for in this command. */
+  readonly flags: UpFlags;
+  /** The flags, merged with the previous start's configuration and the defaults. */
+  readonly config: PlannedConfig;
+  readonly existing: Lab | undefined;
+  readonly say: Progress;
+}
+
+const issueCredentials = ({ config, paths }: Lab): Promise<unknown> => ensureCredentials(config, paths, new SystemClock().wallMs());
+
+/** Writes lab.json, then calls `prepare`. If either fails for a new lab, its files are removed. */
+export async function saveLab(request: StartRequest, ports: LabConfig["ports"], prepare = issueCredentials): Promise<Lab> {
+  const { state, config, existing, say } = request;
+  const lab: Lab = { config: { id: labIdentity(state), ...config, ports }, paths: labPaths(state) };
+  const undo = existing === undefined ? createStateDirectory(lab.paths.state) : undefined;
+  try {
+    writeLab(lab);
+    await prepare(lab);
+  } catch (error) {
+    undo?.();
+    throw error;
+  }
+  rememberLab(lab.config.id, lab.paths.state);
+  refreshKubeconfig(lab);
+  say(existing === undefined ? "created the cluster CA and certificates" : "found the state of an earlier start");
+  return lab;
+}
+
+export interface Listeners {
+  readonly ports: LabConfig["ports"];
+  readonly listeners: readonly { readonly name: string; readonly server: Server }[];
+}
+
+/** Binds the lab's ports on 127.0.0.1: the requested ones, else those of the previous start, else free ones. The caller closes them. */
+export async function openListeners({ config, flags, existing }: StartRequest): Promise<Listeners> {
+  const last = existing?.config.ports;
+  const listeners: { name: string; server: Server }[] = [];
+  const open = async (name: string, preferred: number, flag?: string): Promise<number> => {
+    const server = await listenLocally(preferred).catch((error: Error) => {
+      if (flag === undefined) return listenLocally(0);
+      throw new Error(`Cannot start the lab: ${error.message}. Choose another port with ${flag}.`, { cause: error });
+    });
+    listeners.push({ name, server });
+    return (server.address() as AddressInfo).port;
+  };
+  try {
+    // First, so that no default takes a port that the user asked for.
+    for (const { port } of config.published ?? []) await open(publishedListener(port), port, "--publish");
+    const apiserver = await open("apiserver", flags.port ?? last?.apiserver ?? 6443, flags.port === undefined ? undefined : "--port");
+    const grpc = await open("grpc", last?.grpc ?? 0);
+    const labApi = await open("lab-api", last?.labApi ?? 0);
+    const stores: number[] = [];
+    for (const n of ordinals(config.storeReplicas)) stores.push(await open(`store-${n}`, last?.stores[n - 1] ?? 0));
+    if (config.backend === "process") return { ports: { apiserver, grpc, labApi, stores }, listeners };
+    const registryFlag = flags.registryPort === undefined ? undefined : "--registry-port";
+    const registry = await open("registry", flags.registryPort ?? last?.registry ?? 5001, registryFlag);
+    const [http = 9080, https = 9443] = last?.ingress ?? [];
+    const ingress = [await open("ingress-http", http), await open("ingress-https", https)] as const;
+    return { ports: { apiserver, grpc, labApi, stores, ingress, registry }, listeners };
+  } catch (error) {
+    for (const { server } of listeners) server.close();
+    throw error;
+  }
+}

@@ -1,0 +1,66 @@
+// Starts and stops a lab of the namespaces backend.
+import { setTimeout } from "node:timers/promises";
+import { ensureBuiltInImages } from "@lenj/images/build";
+import { ImageStore } from "@lenj/images/store";
+import { isUp } from "@lenj/lab/api/drivers/connect";
+import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
+import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
+import { enterWorld, leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
+import { closeOutside, openOutside, writeResolvConf } from "@lenj/lab/backends/namespaces/network/drivers/outside";
+import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
+import { finishRewind } from "@lenj/lab/snapshots/drivers/snapshots";
+import { type Lab, readLabPid, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
+import { groupByProcess } from "@lenj/lab/topology/compact";
+import { planTopology } from "@lenj/lab/topology/topology";
+import { checkHost } from "../drivers/check-host.js";
+import { followStart, type Progress } from "../drivers/follow-start.js";
+import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
+
+/** After this time, whatever still runs is killed. */
+const orderlyStopMs = 20_000;
+
+export const launcher: Launcher = { checkHost, isUp, start, waitUntilReady, stop };
+
+async function start(request: StartRequest): Promise<Lab> {
+  const { existing, say } = request;
+  if (existing !== undefined) {
+    refuseContainers(existing, "docker compose up -d");
+    await leaveWorld(existing);
+    await closeOutside(existing);
+    finishRewind(existing.paths);
+  }
+  const { ports, listeners } = await openListeners(request);
+  try {
+    const lab = await saveLab(request, ports);
+    const processes = groupByProcess(planTopology(lab.config, lab.paths).processes);
+    say(`starting ${processes.length} processes (a few seconds, longer on a busy host)`);
+    if (lab.config.hasOutside === true) writeResolvConf(lab.paths);
+    await enterWorld(lab, listeners);
+    if (lab.config.hasOutside === true) await openOutside(lab);
+    startMachineHelper(lab);
+    if (lab.config.joinAddress !== undefined)
+      await startJoinHelper(lab).catch((error: Error) => say(`nodes on remote hosts cannot connect: ${error.message}`));
+    return lab;
+  } finally {
+    for (const { server } of listeners) server.close();
+  }
+}
+
+async function waitUntilReady(lab: Lab, say: Progress, wasUp: boolean): Promise<void> {
+  // The processes start without the images, so both happen at once.
+  const built = await ensureBuiltInImages(new ImageStore(`${lab.paths.state}/registry`));
+  if (built.length > 0) say(`built images from this host's binaries: ${built.join(", ")}`);
+  await followStart(lab, say, wasUp);
+}
+
+async function stop(lab: Lab): Promise<void> {
+  refuseContainers(lab, "docker compose down");
+  if (await isUp(lab)) {
+    process.stdout.write("Stopping all processes (some seconds)\n");
+    await requestStop(lab);
+    const deadlineMs = performance.now() + orderlyStopMs;
+    while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await setTimeout(50);
+  }
+  await leaveWorld(lab);
+  await closeOutside(lab);
+}
