@@ -103,7 +103,7 @@ async function runFiles(title, files, workers, environmentIn = () => ({})) {
   say(`${title}: ${files.length} files`);
   const directory = mkdtempSync(`${tmpdir()}/lenj-test-`);
   const report = `${directory}/report.json`;
-  const env = { ...process.env, ...environmentIn(directory), LENJ_TEST_BUILT: "1", LENJ_E2E_STATE: directory };
+  const env = { ...process.env, ...environmentIn(directory), LENJ_TEST_BUILT: "1", LENJ_E2E_STATE: directory, LENJ_CACHE: directory };
   try {
     // Without --silent, Jest ends by repeating every path.
     const settings = [`--maxWorkers=${workers}`, `--silent=${files.length > 1}`];

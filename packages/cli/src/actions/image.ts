@@ -1,4 +1,6 @@
 // `lenj image`: the images in the lab's registry.
+import { SystemClock } from "@lenj/base";
+import { PushedImages } from "@lenj/images/pushed";
 import { ImageStore, normalizeImageName } from "@lenj/images/store";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { withPatience } from "../commands/context.js";
@@ -7,11 +9,7 @@ const print = (names: readonly string[]): void => void process.stdout.write(name
 
 function openStore(state: string): ImageStore {
   const { config, paths } = readOwnLab(state);
-  // The registry of a Compose lab runs in a container, with a volume of its own.
-  if (config.containers !== undefined)
-    throw new Error(
-      "`lenj image` does not work in a Compose lab: its nodes cannot read images from this host. Use a lab started with `lenj up`.",
-    );
+  if (config.backend === "process") throw new Error("The process backend does not support images: its fake nodes accept any image name.");
   return new ImageStore(`${paths.state}/registry`);
 }
 
@@ -21,20 +19,45 @@ export async function load(state: string, archive: string, name: string | undefi
 }
 
 export async function pull(state: string, name: string): Promise<void> {
-  const { pullImage } = await import("@lenj/images/pull");
+  const { openUserCache, pullImage } = await import("@lenj/images/pull");
   const onProgress = (text: string): void => void process.stderr.write(`${name}: ${text}\n`);
-  const pulled = await pullImage(name, { store: openStore(state), signal: new AbortController().signal, onProgress }).catch(
-    (error: Error) => {
-      throw new Error(`Cannot pull ${name}: ${error.message}`, { cause: error });
-    },
-  );
+  const pulled = await pullImage(name, {
+    store: openStore(state),
+    cache: openUserCache(),
+    signal: new AbortController().signal,
+    onProgress,
+  }).catch((error: Error) => {
+    throw new Error(`Cannot pull ${name}: ${error.message}`, { cause: error });
+  });
   print([pulled]);
 }
 
-export const list = (state: string): void => print(Object.keys(openStore(state).names()).sort());
+const registryOf = (state: string): string => `localhost:${readOwnLab(state).config.ports.registry}`;
+
+export function list(state: string): void {
+  const [store, registry] = [openStore(state), registryOf(state)];
+  const pushed = new PushedImages(store.folder);
+  const tagged = pushed.repositories().flatMap((name) => pushed.tags(name).map((tag) => `${registry}/${name}:${tag}`));
+  print([...new Set([...Object.keys(store.names()), ...tagged])].sort());
+}
 
 export function remove(state: string, name: string): void {
-  const full = normalizeImageName(name);
-  openStore(state).remove(full);
+  const [store, full] = [openStore(state), normalizeImageName(name)];
+  const pushed = new PushedImages(store.folder);
+  const [, host = "", repository = "", reference = ""] = /^([^/]+)\/([^:@]+)[:@](.+)$/.exec(full) ?? [];
+  const isLocal = host === registryOf(state) || pushed.wasPushedTo(host, repository);
+  if (isLocal && pushed.findManifest(repository, reference) !== undefined) pushed.remove(repository, reference);
+  else store.remove(full);
   print([full]);
+}
+
+export function prune(state: string): void {
+  const [store, registry, nowMs] = [openStore(state), registryOf(state), new SystemClock().wallMs()];
+  print([...store.prune(nowMs), ...new PushedImages(store.folder).prune(nowMs).map((name) => `${registry}/${name}`)]);
+}
+
+export async function pruneCache(): Promise<void> {
+  const { clearUserCache, userCacheDirectory } = await import("@lenj/images/pull");
+  clearUserCache();
+  print([`Deleted ${userCacheDirectory()}`]);
 }

@@ -22,4 +22,9 @@ export function addImage(program: Command, context: ProgramContext): void {
     .command("remove <name>")
     .description("remove an image from the lab's registry; nodes keep the copies that they already have")
     .action(async (name: string) => (await actions()).remove(context.state(), name));
+  image
+    .command("prune")
+    .description("remove pushed images without a tag, images that were pulled for pods, and unused layers")
+    .option("--cache", "instead, delete the cache of pulled images that all of your labs share")
+    .action(async ({ cache }: { cache?: true }) => (cache ? (await actions()).pruneCache() : (await actions()).prune(context.state())));
 }

@@ -85,7 +85,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option("--port <port>", "port of the api-server on 127.0.0.1 (default: 6443, or a free port if that is in use)", parsePort)
     .option(
       "--registry-port <port>",
-      "port of the image registry on 127.0.0.1 (default: 5001, or a free port if that is in use)",
+      "port of the image registry on 127.0.0.1 (default: 9500, or a free port if that is in use)",
       parsePort,
     )
     .option(

@@ -82,7 +82,7 @@ export async function openListeners({ config, flags, existing }: StartRequest): 
     for (const n of ordinals(config.storeReplicas)) stores.push(await open(`store-${n}`, last?.stores[n - 1] ?? 0));
     if (config.backend === "process") return { ports: { apiserver, grpc, labApi, stores }, listeners };
     const registryFlag = flags.registryPort === undefined ? undefined : "--registry-port";
-    const registry = await open("registry", flags.registryPort ?? last?.registry ?? 5001, registryFlag);
+    const registry = await open("registry", flags.registryPort ?? last?.registry ?? 9500, registryFlag);
     const [http = 9080, https = 9443] = last?.ingress ?? [];
     const ingress = [await open("ingress-http", http), await open("ingress-https", https)] as const;
     return { ports: { apiserver, grpc, labApi, stores, ingress, registry }, listeners };

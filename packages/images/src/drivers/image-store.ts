@@ -9,6 +9,7 @@ import {
   createReadStream,
   createWriteStream,
   existsSync,
+  linkSync,
   mkdirSync,
   openSync,
   readFileSync,
@@ -22,6 +23,7 @@ import type { Readable } from "node:stream";
 import { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type Descriptor, formatImageReference, isSha256, type Manifest, parseImageReference, resolveImage } from "@lenj/runtime/core";
+import { removeAbandoned } from "./blob-files.js";
 
 export type { Descriptor, Manifest };
 
@@ -113,8 +115,8 @@ export class ImageStore {
     return used;
   }
 
-  streamBlob(digest: string, start = 0): Readable {
-    return createReadStream(this.blobPath(digest), { start, highWaterMark: 1024 * 1024 });
+  streamBlob(digest: string): Readable {
+    return createReadStream(this.blobPath(digest), { highWaterMark: 1024 * 1024 });
   }
 
   blobSize(digest: string): number {
@@ -142,6 +144,21 @@ export class ImageStore {
       rmSync(temporary, { force: true });
       throw error;
     }
+  }
+
+  /** Takes over a blob of another store, as a hard link where that is possible. */
+  async adoptBlob(other: ImageStore, digest: string): Promise<void> {
+    if (this.hasBlob(digest) || !other.hasBlob(digest)) return;
+    try {
+      linkSync(other.blobPath(digest), this.blobPath(digest));
+    } catch {
+      await this.putStream(other.streamBlob(digest), "");
+    }
+  }
+
+  /** Takes over all blobs that another store has of an image. */
+  async adoptImage(other: ImageStore, image: Descriptor): Promise<void> {
+    for (const digest of other.usedDigests([image])) await this.adoptBlob(other, digest);
   }
 
   putBytes(bytes: Buffer, mediaType: string): Descriptor {
@@ -184,6 +201,14 @@ export class ImageStore {
     this.updateName(name, () => undefined);
     const used = this.usedDigests();
     for (const digest of this.usedDigests([image])) if (!used.has(digest)) this.removeBlob(digest);
+  }
+
+  /** Removes the images that were pulled for pods, and blobs that no name needs. Returns the removed names. */
+  prune(nowMs: number): string[] {
+    const cached = Object.entries(this.names()).flatMap(([name, { origin }]) => (origin === "cache" ? [name] : []));
+    for (const name of cached) this.remove(name);
+    removeAbandoned(`${this.folder}/blobs`, new Set([...this.usedDigests()].map((digest) => this.blobPath(digest))), nowMs);
+    return cached;
   }
 }
 

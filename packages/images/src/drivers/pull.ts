@@ -10,10 +10,13 @@ const blobsAtOnce = 3;
 /** Remembered for one name. Pods with other credentials need the registry. */
 const loginsMax = 100;
 
+export { clearUserCache, openUserCache, userCacheDirectory } from "./user-cache.js";
 export { loginFor };
 
 export interface PullOptions {
   readonly store: ImageStore;
+  /** The user's cache. It saves downloads, and stands in for a registry that is unreachable. */
+  readonly cache?: ImageStore | undefined;
   readonly signal: AbortSignal;
   readonly onProgress: (text: string) => void;
 }
@@ -23,6 +26,7 @@ export async function pullImage(name: string, options: PullOptions): Promise<str
   const full = normalizeImageName(name);
   const manifest = await withClient(full, undefined, async (client) => download(client, await lookUp(client, full, options), options));
   options.store.setName(full, { ...manifest, origin: "pull" });
+  await saveToCache(manifest, full, options);
   return full;
 }
 
@@ -36,14 +40,36 @@ export async function pullForNode({ name, login }: PullRequest, options: PullOpt
       return download(client, found, options);
     });
     options.store.updateName(name, (current) => recordPull(current, manifest, login));
+    // Without a name, an image that needed a pod's Secret is used again only after its registry has accepted the request.
+    await saveToCache(manifest, login === undefined ? name : undefined, options);
     return { manifest };
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     if (error instanceof RegistryError && error.isDenied) return { failure: "denied", message };
     // After the lookup, a cached image is known to be out of date.
     if (isLookedUp || !(error instanceof RegistryError)) return { failure: "failed", message };
+    const cached = error.isOutage ? await takeFromCache(name, options).catch(() => undefined) : undefined;
+    if (cached !== undefined) return { manifest: cached };
     return { failure: error.isOutage ? "unreachable" : error.status === 404 ? "not-found" : "failed", message };
   }
+}
+
+async function saveToCache(manifest: Descriptor, name: string | undefined, { store, cache, onProgress }: PullOptions): Promise<void> {
+  try {
+    await cache?.adoptImage(store, manifest);
+    if (name !== undefined) cache?.setName(name, { ...manifest, origin: "cache" });
+  } catch (error) {
+    onProgress(`not saved to the user's cache: ${(error as Error).message}`);
+  }
+}
+
+/** Only for a name that the lab does not have: its own copy may be newer, or need credentials. */
+async function takeFromCache(name: string, { store, cache }: PullOptions): Promise<Descriptor | undefined> {
+  const image = cache?.names()[name];
+  if (image === undefined || cache?.manifestsOf(image.digest) === undefined || store.names()[name] !== undefined) return undefined;
+  await store.adoptImage(cache, image);
+  store.updateName(name, (current) => current ?? image);
+  return image;
 }
 
 function recordPull(current: NamedImage | undefined, manifest: Descriptor, login: PodCredentials | undefined): NamedImage {
@@ -84,12 +110,17 @@ async function lookUp(client: RegistryClient, name: string, { store, signal }: P
 }
 
 /** Downloads what the store lacks of the image for this platform. */
-async function download(client: RegistryClient, manifest: Descriptor, { store, signal, onProgress }: PullOptions): Promise<Descriptor> {
+async function download(
+  client: RegistryClient,
+  manifest: Descriptor,
+  { store, cache, signal, onProgress }: PullOptions,
+): Promise<Descriptor> {
   const read = async ({ digest }: Descriptor): Promise<string> => {
     if (!store.hasBlob(digest)) store.putBytes((await client.manifest(digest, signal)).body, mediaTypes.manifest);
     return store.readBlob(digest).toString("utf8");
   };
   const { config, layers } = await resolveRemoteImage(await read(manifest), process.arch, read);
+  if (cache !== undefined) for (const { digest } of [config, ...layers]) await store.adoptBlob(cache, digest);
   const waiting = [...new Map([config, ...layers].map((blob) => [blob.digest, blob])).values()].filter(
     ({ digest }) => !store.hasBlob(digest),
   );

@@ -3,12 +3,14 @@
 // Runtimes use it as a mirror of every registry: the query parameter `ns` says which one they mean, and basic authentication
 // carries a pod's credentials for that registry. Kubelets ask /preloaded?image=NAME which images count as present on their node.
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { pipeline } from "node:stream";
 import { requestURL } from "@lenj/component-base";
 import { isSha256 } from "@lenj/runtime/core";
+import { PushedImages } from "../local-registry/drivers/pushed-images.js";
+import { route } from "../local-registry/drivers/server.js";
 import { ImageStore } from "./image-store.js";
 import { findPreloaded, lookUpManifest, type Pull } from "./manifest-lookup.js";
 import type { PodCredentials } from "./pull-requests.js";
+import { sendBlob, sendError, sendFailure } from "./responses.js";
 
 export interface RegistryOptions {
   readonly address: string;
@@ -24,10 +26,7 @@ export interface RegistryOptions {
 export async function serveRegistry(options: RegistryOptions): Promise<() => Promise<void>> {
   const store = new ImageStore(options.folder);
   const server = createServer((request, response) => {
-    answer(store, request, response, options).catch((error: unknown) => {
-      if (response.headersSent) response.destroy();
-      else sendError(response, error instanceof RangeError ? 400 : 500, "UNKNOWN", error instanceof Error ? error.message : String(error));
-    });
+    respond(store, request, response, options).catch((error: unknown) => sendFailure(response, error));
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
@@ -40,17 +39,19 @@ export async function serveRegistry(options: RegistryOptions): Promise<() => Pro
     });
 }
 
-async function answer(store: ImageStore, request: IncomingMessage, response: ServerResponse, options: RegistryOptions): Promise<void> {
+async function respond(store: ImageStore, request: IncomingMessage, response: ServerResponse, options: RegistryOptions): Promise<void> {
   const url = requestURL(request);
-  const [, repository, kind, reference = ""] = /^\/v2\/(.+)\/(manifests|blobs)\/([^/]+)$/.exec(url.pathname) ?? [];
+  const pushed = new PushedImages(options.folder);
+  const [, repository = "", kind, reference = ""] = /^\/v2\/(.+)\/(manifests|blobs)\/([^/]+)$/.exec(url.pathname) ?? [];
   if (request.method !== "GET" && request.method !== "HEAD")
-    sendError(response, 405, "UNSUPPORTED", "This registry is read-only: use `lenj image load`");
+    sendError(response, 405, "UNSUPPORTED", "This mirror is read-only. Push to the registry that `lenj up` prints.");
+  else if (pushed.wasPushedTo(url.searchParams.get("ns") ?? "", repository)) await route(pushed, request, response);
   else if (url.pathname === "/v2/" || url.pathname === "/v2")
     response.writeHead(200, { "docker-distribution-api-version": "registry/2.0" }).end();
   else if (url.pathname === "/preloaded") {
     const found = findPreloaded(store, url.searchParams.get("image") ?? "");
     response.writeHead(found === undefined ? 404 : 200, { "content-type": "application/json" }).end(JSON.stringify(found ?? {}));
-  } else if (kind === "blobs") sendBlob(store, request, response, reference, "application/octet-stream");
+  } else if (kind === "blobs" && isSha256(reference)) sendBlob(response, store.blobPath(reference), reference);
   else if (kind === "manifests") {
     const path = `${repository}${reference.includes(":") ? "@" : ":"}${reference}`;
     await sendManifest(store, request, response, { path, namespace: url.searchParams.get("ns") }, options);
@@ -68,7 +69,7 @@ async function sendManifest(
   const name =
     namespace === null ? (Object.keys(store.names()).find((known) => `/${known}`.endsWith(`/${path}`)) ?? path) : `${namespace}/${path}`;
   const result = await lookUpManifest(store, { name, login: loginOf(request) }, namespace === null ? undefined : fetch);
-  if ("manifest" in result) sendBlob(store, request, response, result.manifest.digest, result.manifest.mediaType);
+  if ("manifest" in result) sendBlob(response, store.blobPath(result.manifest.digest), result.manifest.digest, result.manifest.mediaType);
   else if (result.failure === "disabled")
     sendError(response, 404, "MANIFEST_UNKNOWN", [`${name}: not found`, advice].filter(Boolean).join(": "));
   else if (result.failure === "not-found") sendError(response, 404, "MANIFEST_UNKNOWN", result.message);
@@ -84,26 +85,4 @@ function loginOf(request: IncomingMessage): PodCredentials | undefined {
   if (encoded === undefined) return undefined;
   const [username = "", ...password] = Buffer.from(encoded, "base64").toString("utf8").split(":");
   return { username, password: password.join(":") };
-}
-
-function sendBlob(store: ImageStore, request: IncomingMessage, response: ServerResponse, digest: string, mediaType: string): void {
-  if (!isSha256(digest) || !store.hasBlob(digest)) return sendError(response, 404, "BLOB_UNKNOWN", "blob unknown to registry");
-  const size = store.blobSize(digest);
-  // Runtimes resume with this form of range. Any other gets the whole blob, which HTTP allows.
-  const from = Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? "")?.[1] ?? 0);
-  const start = from < size ? from : 0;
-  response.writeHead(start === 0 ? 200 : 206, {
-    "content-type": mediaType,
-    "content-length": size - start,
-    "docker-content-digest": digest,
-    ...(start === 0 ? {} : { "content-range": `bytes ${start}-${size - 1}/${size}` }),
-  });
-  if (request.method === "HEAD") response.end();
-  else pipeline(store.streamBlob(digest, start), response, () => {});
-}
-
-function sendError(response: ServerResponse, status: number, code: string, message: string): void {
-  // containerd shows only the status line of a failed request, so the message is there too.
-  const reason = message.replace(/[^\x20-\x7e]/g, "?").slice(0, 1_000);
-  response.writeHead(status, reason, { "content-type": "application/json" }).end(JSON.stringify({ errors: [{ code, message }] }));
 }

@@ -1,0 +1,44 @@
+// The responses that the lab's mirror and its local registry have in common.
+import { createReadStream, statSync } from "node:fs";
+import type { ServerResponse } from "node:http";
+import { pipeline } from "node:stream";
+import { DistributionError } from "../local-registry/protocol.js";
+
+/** Sends a blob or a manifest, or the single range that the request asks for. */
+export function sendBlob(response: ServerResponse, file: string, digest: string, mediaType = "application/octet-stream"): void {
+  const size = statSync(file, { throwIfNoEntry: false })?.size;
+  if (size === undefined) return sendError(response, 404, "BLOB_UNKNOWN", "blob unknown to registry");
+  const range = parseRange(response.req.headers.range ?? "", size);
+  if (range !== undefined && range.start > range.end)
+    return sendError(response.setHeader("content-range", `bytes */${size}`), 416, "SIZE_INVALID", "the range is outside the blob");
+  response.writeHead(range === undefined ? 200 : 206, {
+    "content-type": mediaType,
+    "content-length": range === undefined ? size : range.end - range.start + 1,
+    "docker-content-digest": digest,
+    "accept-ranges": "bytes",
+    "x-content-type-options": "nosniff",
+    ...(range === undefined ? {} : { "content-range": `bytes ${range.start}-${range.end}/${size}` }),
+  });
+  if (response.req.method === "HEAD") response.end();
+  else pipeline(createReadStream(file, { ...range, highWaterMark: 1024 * 1024 }), response, () => {});
+}
+
+/** RFC 9110, 14.1.2. Several ranges get the whole blob, which it allows. */
+function parseRange(header: string, size: number): { start: number; end: number } | undefined {
+  const [, first, last] = /^bytes=(\d+)?-(\d+)?$/.exec(header) ?? [];
+  if (first !== undefined) return { start: Number(first), end: Math.min(Number(last ?? size), size - 1) };
+  return last === undefined ? undefined : { start: Math.max(size - Number(last), 0), end: size - 1 };
+}
+
+export function sendError(response: ServerResponse, status: number, code: string, message: string): void {
+  // containerd shows only the status line of a failed request, so the message is there too.
+  const reason = message.replace(/[^\x20-\x7e]/g, "?").slice(0, 1_000);
+  response.writeHead(status, reason, { "content-type": "application/json" }).end(JSON.stringify({ errors: [{ code, message }] }));
+}
+
+/** Reports what a handler has thrown. */
+export function sendFailure(response: ServerResponse, error: unknown): void {
+  if (response.headersSent) response.destroy();
+  else if (error instanceof DistributionError) sendError(response, error.status, error.code, error.message);
+  else sendError(response, error instanceof RangeError ? 400 : 500, "UNKNOWN", error instanceof Error ? error.message : String(error));
+}

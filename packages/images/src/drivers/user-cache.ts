@@ -1,0 +1,23 @@
+// The images that this user's labs have pulled. The cache outlives the labs, which hold hard links to its blobs or copies of them.
+import { accessSync, constants, mkdirSync, rmSync } from "node:fs";
+import { homedir } from "node:os";
+import { ImageStore } from "./image-store.js";
+
+export function userCacheDirectory(): string {
+  const { LENJ_CACHE, XDG_CACHE_HOME } = process.env;
+  return `${LENJ_CACHE || `${XDG_CACHE_HOME || `${homedir()}/.cache`}/lenj`}/lenj-images`;
+}
+
+/** Undefined if the cache is not writable. Labs then pull without it. */
+export function openUserCache(): ImageStore | undefined {
+  try {
+    // It may hold private images.
+    mkdirSync(userCacheDirectory(), { recursive: true, mode: 0o700 });
+    accessSync(userCacheDirectory(), constants.W_OK);
+    return new ImageStore(userCacheDirectory());
+  } catch {
+    return undefined;
+  }
+}
+
+export const clearUserCache = (): void => rmSync(userCacheDirectory(), { recursive: true, force: true });
