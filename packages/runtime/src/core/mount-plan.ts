@@ -145,6 +145,12 @@ function planCgroupMounts(cgroups: readonly CgroupView[], readonly: number): Mou
         optional: true,
       }),
     ),
+    // Co-mounted controllers, such as "cpu,cpuacct", are also found under each name.
+    ...cgroups
+      .filter(({ directory }) => directory.includes(","))
+      .flatMap(({ directory }) =>
+        directory.split(",").map((name): MountStep => ({ type: "symlink", target: `${root}/${name}`, to: directory })),
+      ),
     ...(readonly === 0 ? [] : [{ type: "remountReadonly", target: root, flags: safe } as const]),
   ];
 }

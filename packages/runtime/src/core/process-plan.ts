@@ -30,6 +30,10 @@ export interface NodePrivileges {
   readonly capabilityLast: number;
   /** False where one uid alone is mapped: everything runs as that one. */
   readonly manyIDs: boolean;
+  /** In a user namespace: how many user IDs and group IDs exist, counted from 0. */
+  readonly idCounts?: { readonly users: number; readonly groups: number };
+  /** Overlays must keep their metadata in user.* attributes, because trusted.* needs root on the host. */
+  readonly needsUserXattr?: boolean;
   /** False in a user namespace: device nodes are bind mounts then. */
   readonly makesDevices: boolean;
   /** The kernel can show files with shifted owners, which users of a pod's own need. */
@@ -113,10 +117,16 @@ function planAccount(inputs: ProcessInputs): Account {
   if (!privileges.manyIDs && (account.uid !== 0 || account.gid !== 0)) {
     throw new RuntimeError(
       "UNKNOWN",
-      `cannot run as user ${account.uid}:${account.gid}: this node has one user ID only (it runs without root)`,
+      `cannot run as user ${account.uid}:${account.gid}: this node has one user ID only (it runs without root). See \`lenj doctor\``,
     );
   }
   const supplemental = (context?.supplementalGroups ?? []).map(Number);
+  const { users = Infinity, groups = Infinity } = privileges.idCounts ?? {};
+  if (privileges.manyIDs && (account.uid >= users || Math.max(account.gid, ...supplemental) >= groups))
+    throw new RuntimeError(
+      "UNKNOWN",
+      `cannot run as user ${account.uid}:${[account.gid, ...supplemental]}: this rootless node has IDs up to ${users - 1}:${groups - 1}. Extend the ranges in /etc/subuid and /etc/subgid`,
+    );
   const memberships = context?.supplementalGroupsPolicy === supplementalGroupsStrict ? [] : account.groups;
   return { ...account, groups: [...new Set([account.gid, ...memberships, ...supplemental])].sort((a, b) => a - b) };
 }

@@ -13,6 +13,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { isRoot, listenLocally } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { ownProgram } from "../../host/drivers/own-programs.js";
 import { run, tryRun } from "../../host/drivers/run.js";
+import { asLabRoot } from "../../host/drivers/user-namespace.js";
 import { type Lab, writeLab } from "../../state/drivers/lab-state.js";
 import {
   createStateDirectory,
@@ -163,7 +164,7 @@ export async function forkState({ paths }: Lab, name: string, fork: { readonly i
   removeOwnTree(draft);
   const undo = createStateDirectory(state);
   try {
-    for (const part of ["pki", "registry", "components"]) await copyFolder(`${paths.state}/${part}`, `${draft}/${part}`);
+    for (const part of ["pki", "registry"]) await copyFolder(`${paths.state}/${part}`, `${draft}/${part}`);
     writeFileSync(`${draft}/store-founded`, "");
     await layOut(folderOf(paths, name), forked, { target: `${draft}/hosts`, bump: revisionsSkipped });
     for (const entry of namesIn(draft)) renameSync(`${draft}/${entry}`, `${state}/${entry}`);
@@ -206,6 +207,5 @@ async function copyFolder(from: string, to: string): Promise<void> {
   if (process.platform !== "linux" || (await tryRun("unshare", [isRoot() ? "--mount" : "--map-root-user", "true"])).code !== 0)
     return cp(from, to, { recursive: true, preserveTimestamps: true, verbatimSymlinks: true });
   // In a user namespace an ordinary user can read their files whatever the mode, as the pods that wrote them can.
-  const [program = "", ...args] = [...(isRoot() ? [] : ["unshare", "--map-root-user"]), "cp", "--archive", "--reflink=auto"];
-  await run(program, [...args, "--one-file-system", `${from}/.`, to]);
+  await run(...asLabRoot(["cp", "--archive", "--reflink=auto", "--one-file-system", `${from}/.`, to]));
 }

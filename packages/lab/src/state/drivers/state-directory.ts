@@ -2,11 +2,13 @@
 //
 // D1. A new lab starts only where none of Lenj's names is taken, and writes lab.json first. So beside a lab.json these names are Lenj's.
 // D2. Nothing else is removed or overwritten. lab.json goes last, so an interrupted purge can be repeated.
+import { spawnSync } from "node:child_process";
 import { chmodSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { asLabRoot } from "../../host/drivers/user-namespace.js";
 
 const ownEntry =
-  /^(pki|components|kubeconfigs|registry|hosts(\.rewound|\.before)?|store-founded|forwarding-was-off|world\.pid|resolv\.conf|(kubeconfig|store-revision|(lab|faults|machines|merged-kubeconfig)\.json)(\.tmp)?)$/;
+  /^(pki|kubeconfigs|registry|hosts(\.rewound|\.before)?|store-founded|forwarding-was-off|world\.pid|resolv\.conf|(kubeconfig|store-revision|(lab|faults|machines|merged-kubeconfig)\.json)(\.tmp)?)$/;
 const ownLog =
   /^(supervisor|events|images|machines|ingress|pretend-nodes|node-autoscaler|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|pressure))\.log(\.1)?$/;
 
@@ -78,11 +80,12 @@ function removeOwnPaths(state: string, kept: readonly string[]): void {
   rmSync(`${state}/lab.json`, { force: true });
 }
 
-/** Images and overlay work directories contain directories that their owner can neither read nor write. */
+/** Images and overlay work directories contain directories that their owner can neither read nor write, and files of subordinate IDs. */
 export function removeOwnTree(path: string): void {
   try {
     rmSync(path, { recursive: true, force: true });
   } catch {
+    if (process.platform === "linux") spawnSync(...asLabRoot(["rm", "-rf", "--one-file-system", "--", path]));
     unlock(Buffer.from(path));
     rmSync(path, { recursive: true, force: true });
   }

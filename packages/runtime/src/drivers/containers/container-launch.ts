@@ -137,7 +137,8 @@ export function describeLaunch(
     oomScoreAdj: Number(config.linux?.resources?.oomScoreAdj ?? 0n),
     rootfs,
     users: users && { ...users, image: image.rootfs, lower },
-    overlayOptions: formatOverlayOptions(below === undefined ? [lower] : [lower, below], directory),
+    overlayOptions:
+      formatOverlayOptions(below === undefined ? [lower] : [lower, below], directory) + (privileges.needsUserXattr ? ",userxattr" : ""),
     mounts,
     readonlyRootfs: context?.readonlyRootfs ?? false,
     process: describeProcess(environment, config, sandbox, image),

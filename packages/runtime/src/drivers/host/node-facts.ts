@@ -18,7 +18,16 @@ export function observeNodePrivileges(): NodePrivileges {
     manyIDs: uidMap.length > 3 || (uidMap[2] ?? 0) > 1,
     makesDevices: isInitialUserNamespace,
     shiftsOwners: isInitialUserNamespace && isKernelSince(6, 3),
+    ...(!isInitialUserNamespace && {
+      idCounts: { users: countIDs("uid_map"), groups: countIDs("gid_map") },
+      needsUserXattr: isKernelSince(5, 11),
+    }),
   };
+}
+
+function countIDs(map: string): number {
+  const ranges = [...readFileSync(`/proc/self/${map}`, "utf8").matchAll(/(\d+) +\d+ +(\d+)/g)];
+  return Math.max(...ranges.map(([, first, count]) => Number(first) + Number(count)));
 }
 
 /** Since 6.3 files in memory can have shifted owners, too, as pods' secrets need it. */

@@ -128,15 +128,15 @@ export class LayerTree {
 
   async #setMetadata(target: string, entry: TarEntry, isSymlink: boolean): Promise<void> {
     const path = raw(target);
-    if (this.options.setsOwner) lchownSync(path, entry.uid, entry.gid);
+    if (this.options.setsOwner) setOwner(path, entry);
     // After the owner, because chown clears setuid.
     if (!isSymlink) chmodSync(path, entry.mode);
     const seconds = Math.max(entry.mtimeSeconds, 0);
     if (entry.type === "directory") this.#directoryTimes.set(target, seconds);
     else lutimesSync(path, seconds, seconds);
     for (const [name, value] of entry.attributes) {
-      // overlayfs would obey trusted.overlay.*. containerd ignores the whole namespace.
-      if (name.startsWith("trusted.")) continue;
+      // overlayfs would obey trusted.overlay.*, or user.overlay.* when rootless. containerd ignores all of trusted.*.
+      if (name.startsWith("trusted.") || name.startsWith("user.overlay.")) continue;
       this.#fixups.push({ type: "attribute", path, name: raw(name), value });
       this.#fixupPaths.add(target);
       if (this.#fixups.length >= fixupsPerProgram) await this.#flush();
@@ -191,6 +191,15 @@ export class LayerTree {
     for (const child of namesIn(path)) await this.#remove(join(path, child), lstatSync(raw(join(path, child))));
     rmdirSync(raw(path));
     this.#directoryTimes.delete(path);
+  }
+}
+
+function setOwner(path: Buffer, { uid, gid }: TarEntry): void {
+  try {
+    lchownSync(path, uid, gid);
+  } catch (error) {
+    // An ID beyond a rootless node's range: the file stays root's.
+    if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
   }
 }
 

@@ -11,20 +11,35 @@ import { programFile } from "@lenj/base/programs";
 import type { SupervisorStart } from "../../../api/control.js";
 import { nodeArgs } from "../../../host/drivers/own-programs.js";
 import { tryRun } from "../../../host/drivers/run.js";
+import { inDelegatedScope } from "../../../host/drivers/systemd-scope.js";
+import { asLabRoot, isRoot } from "../../../host/drivers/user-namespace.js";
 import { type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
 import { podRangesOf } from "../../../topology/addresses.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
 import { addGuardRoutes, removeGuardRoutes } from "../network/drivers/guard-routes.js";
-import { removeCgroups } from "../nodes/drivers/cgroups.js";
+import { recordedHierarchies, removeCgroups } from "../nodes/drivers/cgroups.js";
 import { detachLoopDevices } from "../nodes/drivers/loop-devices.js";
 
-export const isRoot = (): boolean => process.getuid?.() === 0;
+export { isRoot };
 
-/** Namespaces of the world; an ordinary user gets them inside a user namespace of their own. */
-export const worldNamespaces = (): string[] => [
-  ...(isRoot() ? [] : ["--user", "--map-root-user"]),
-  ...["--net", "--mount", "--ipc", "--uts", "--pid", "--fork", "--kill-child=SIGKILL", "--mount-proc", "--propagation", "private"],
-];
+/** A command line that runs another in new namespaces like a lab's. An ordinary user gets them inside a user namespace. */
+export const inNewNamespaces = (command: readonly string[]): [program: string, args: string[]] =>
+  asLabRoot([
+    ...[
+      "unshare",
+      "--net",
+      "--mount",
+      "--ipc",
+      "--uts",
+      "--pid",
+      "--fork",
+      "--kill-child=SIGKILL",
+      "--mount-proc",
+      "--propagation",
+      "private",
+    ],
+    ...command,
+  ]);
 
 /** Listens on 127.0.0.1. Port 0 picks a free one. Rejects with EADDRINUSE in words. */
 export async function listenLocally(port: number): Promise<Server> {
@@ -50,19 +65,14 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
   // It calls nobody outside, and would parse the user's authorities at its start.
   const env = { ...process.env, PATH, ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };
   // The shell is the first process of the world: it collects orphans while it waits for the supervisor, and ends with it.
-  const child = spawn(
-    "unshare",
-    [
-      ...worldNamespaces(),
-      "sh",
-      "-c",
-      '"$@" & wait $!',
-      labMark(lab.config.id),
-      process.execPath,
-      ...nodeArgs(["supervisor"], programFile("lab/dist/bin/supervise.js")),
-    ],
-    { detached: true, stdio: ["ignore", log, log, "ipc"], env },
-  );
+  const mark = labMark(lab.config.id);
+  const supervisor = [process.execPath, ...nodeArgs(["supervisor"], programFile("lab/dist/bin/supervise.js"))];
+  const command = inDelegatedScope(mark, ...inNewNamespaces(["sh", "-c", '"$@" & wait $!', mark, ...supervisor]));
+  const child = spawn(command.program, command.args, {
+    detached: true,
+    stdio: ["ignore", log, log, "ipc"],
+    env: { ...env, ...command.env },
+  });
   closeSync(log);
   if (child.pid === undefined) throw new Error("Cannot start the supervisor: unshare could not be run");
   writeLabPid(lab, child.pid);
@@ -87,7 +97,8 @@ export async function leaveWorld(lab: Lab): Promise<void> {
     process.kill(pid, "SIGKILL");
     while (readLabPid(lab) !== undefined) await new Promise((resolve) => setTimeout(resolve, 10));
   }
-  for (let attempt = 0; attempt < 250 && !removeCgroups(lab.config.id); attempt++) await new Promise((resolve) => setTimeout(resolve, 20));
+  for (let attempt = 0; attempt < 250 && !removeCgroups(lab.config.id, recordedHierarchies(lab.paths.hosts)); attempt++)
+    await new Promise((resolve) => setTimeout(resolve, 20));
   rmSync(lab.paths.sockets, { recursive: true, force: true });
   rmSync(`${lab.paths.state}/world.pid`, { force: true });
   if (isRoot()) await Promise.all([removeGuardRoutes(), detachLoopDevices(lab.paths.state)]);
@@ -102,11 +113,6 @@ export function insideNetwork(lab: Lab, command: readonly string[]): string[] {
 
 /** Whether the kernel lets this user make a world; else its words. */
 export async function probeWorld(): Promise<{ ok: true } | { ok: false; error: string }> {
-  const result = await tryRun("unshare", [
-    ...worldNamespaces(),
-    "sh",
-    "-c",
-    "mount -t tmpfs tmpfs /run && ip link add lenj-probe type bridge",
-  ]);
+  const result = await tryRun(...inNewNamespaces(["sh", "-c", "mount -t tmpfs tmpfs /run && ip link add lenj-probe type bridge"]));
   return result.code === 0 ? { ok: true } : { ok: false, error: result.stderr };
 }

@@ -33,10 +33,11 @@ import { ingressArgs, ingressProcess } from "../network/drivers/ingress.js";
 import { Fabric } from "../network/drivers/lab-network.js";
 import { relay } from "../network/drivers/relay.js";
 import type { HostFlow } from "../network/host-flows.js";
-import { type CgroupLayout, detectCgroups } from "../nodes/drivers/cgroups.js";
+import { type CgroupLayout, detectCgroups, recordHierarchies } from "../nodes/drivers/cgroups.js";
 import { writeContainerdConfig } from "../nodes/drivers/containerd.js";
 import { prepareNodeDisk } from "../nodes/drivers/node-disk.js";
 import { Capsule } from "../nodes/drivers/node-sandbox.js";
+import { discardSingleOwnerImages, prepareWritableLayers } from "../nodes/drivers/runtime-storage.js";
 import { StoreReplacement } from "./store-replacement.js";
 import { SupervisedProcess } from "./supervised-process.js";
 
@@ -123,6 +124,8 @@ export class Supervisor {
     // A private /run: the namespaces named in /run/netns are this lab's alone and go with it.
     await run("mount", ["-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"]);
     for (const folder of ["/run/netns", volumeDirectory, `${this.paths.hosts}/volumes`]) mkdirSync(folder, { recursive: true });
+    recordHierarchies(this.paths.hosts, this.#cgroups);
+    discardSingleOwnerImages(this.paths.hosts);
     await run("mount", ["--bind", `${this.paths.hosts}/volumes`, volumeDirectory]);
     await run("sh", [
       "-c",
@@ -369,6 +372,7 @@ export class Supervisor {
       ...(group === undefined ? {} : sizeOf(group)),
     };
     for (const name of ["runtime", "kubelet", "manifests", "log/pods"]) mkdirSync(`${folder}/${name}`, { recursive: true });
+    await prepareWritableLayers(folder);
     if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(folder, this.config.nodeDiskBytes);
     if (this.config.containerRuntime === "containerd")
       writeContainerdConfig(folder, `http://${addresses.address}:${addresses.registryPort}`);

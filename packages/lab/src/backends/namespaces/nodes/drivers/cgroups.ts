@@ -1,9 +1,12 @@
-// Control groups of a lab: one for every node, under a folder named after the lab, in every hierarchy of the machine.
+// The cgroups of a lab: one for each node, below one named after the lab, in every hierarchy of the host (v1) or in its one tree (v2).
 //
-// Both layouts: v1 (a folder for each controller) and v2 (one tree). Where nothing may be written (an ordinary user),
-// the lab runs without; the nodes then say so.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs";
+// Root creates them at the top, and an ordinary user in a delegated subtree. Without either, the lab runs without limits and its nodes report that.
+import { randomUUID } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { handControllersDown } from "@lenj/component-base";
+import { probeScopeControllers } from "../../../../host/drivers/systemd-scope.js";
+import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
 
 const root = "/sys/fs/cgroup";
 
@@ -14,25 +17,63 @@ export interface NodeLimits {
 
 export interface CgroupLayout {
   readonly version: 1 | 2;
-  /** v1: folders of the controllers that can be written, such as "/sys/fs/cgroup/memory". v2: the one tree. */
+  /** The parent of the lab's cgroup in each hierarchy, such as "/sys/fs/cgroup/memory". */
   readonly hierarchies: readonly string[];
 }
 
-/** How this machine's cgroups are laid out, or undefined where this process may not make any. */
+/** Where this process can create cgroups, if anywhere. */
 export function detectCgroups(): CgroupLayout | undefined {
-  if (existsSync(`${root}/cgroup.controllers`)) {
-    return isWritable(root) ? { version: 2, hierarchies: [root] } : undefined;
-  }
-  if (!existsSync(root)) return undefined;
-  const hierarchies = readdirSync(root)
-    .filter((name) => name !== "unified")
-    .map((name) => `${root}/${name}`)
-    .filter((folder) => statSync(folder).isDirectory() && existsSync(`${folder}/cgroup.procs`) && isWritable(folder));
-  return hierarchies.length === 0 ? undefined : { version: 1, hierarchies };
+  const version = existsSync(`${root}/cgroup.controllers`) ? 2 : 1;
+  const hierarchies = mountPoints()
+    // Device rules need root on the host.
+    .filter((top) => !(isRootless() && nameOf(top) === "devices"))
+    .flatMap((top) => (isWritable(top) ? top : (findDelegated(top) ?? [])));
+  return hierarchies.length === 0 ? undefined : { version, hierarchies };
 }
 
+/** Co-mounted v1 controllers have one directory, such as "cpu,cpuacct", and a symbolic link each. */
+function mountPoints(): string[] {
+  if (existsSync(`${root}/cgroup.controllers`)) return [root];
+  return (existsSync(root) ? readdirSync(root, { withFileTypes: true }) : [])
+    .filter((entry) => entry.isDirectory() && entry.name !== "unified" && existsSync(`${root}/${entry.name}/cgroup.procs`))
+    .map(({ name }) => `${root}/${name}`);
+}
+
+/** The v1 hierarchy that a directory is in, such as "memory" or "cpu,cpuacct". */
+export const nameOf = (directory: string): string => directory.slice(root.length).split("/")[1] ?? "";
+
+/** The nearest cgroup around this process that it may create children with controllers in. */
+function findDelegated(top: string): string | undefined {
+  const [controller = ""] = nameOf(top).split(",");
+  const memberships = [...readSystemFile("/proc/self/cgroup").matchAll(/^\d+:([^:]*):(.*)$/gm)];
+  const own = memberships.find(([, names = ""]) => names.split(",").includes(controller))?.[2] ?? "/";
+  for (let directory = resolve(top + own); directory.startsWith(`${top}/`); directory = dirname(directory))
+    if ((top !== root || controllersBelow(directory).includes("memory")) && isWritable(directory)) return directory;
+  return undefined;
+}
+
+/** In v2, a cgroup with processes cannot enable controllers. The host's root, which has no type, is exempt. */
+function controllersBelow(directory: string): string[] {
+  const isOccupied = existsSync(`${directory}/cgroup.type`) && readSystemFile(`${directory}/cgroup.procs`) !== "";
+  return isOccupied ? [] : (readSystemFile(`${directory}/cgroup.controllers`).match(/\w+/g) ?? []);
+}
+
+/** The controllers that the nodes of a lab would get if this process started it. */
+export function probeControllers(): string[] {
+  const delegated = probeScopeControllers();
+  if (delegated.includes("memory")) return delegated;
+  const { version, hierarchies = [] } = detectCgroups() ?? {};
+  return hierarchies.flatMap((directory) => (version === 2 ? controllersBelow(directory) : nameOf(directory).split(",")));
+}
+
+/** A lab may be stopped from another cgroup than it was started in, so it records where its own are. */
+export const recordHierarchies = (hosts: string, layout: CgroupLayout | undefined): void =>
+  writeFileSync(`${hosts}/.cgroups`, layout?.hierarchies.join("\n") ?? "");
+
+export const recordedHierarchies = (hosts: string): string[] => readSystemFile(`${hosts}/.cgroups`).match(/^\/sys\/fs\/cgroup\/.+/gm) ?? [];
+
 function isWritable(folder: string): boolean {
-  const probe = `${folder}/lenj-probe-${process.pid}`;
+  const probe = `${folder}/lenj-probe-${randomUUID()}`;
   try {
     mkdirSync(probe);
     rmdirSync(probe);
@@ -55,7 +96,7 @@ export function createNodeCgroup(layout: CgroupLayout, labID: string, node: stri
     inheritCpuset(hierarchy, lab);
     mkdirSync(folder, { recursive: true });
     inheritCpuset(lab, folder);
-    if (layout.version === 1) limitV1(hierarchy, folder, limits);
+    if (layout.version === 1) limitV1(folder, limits);
     else limitV2(folder, limits);
     if (layout.version === 2) mkdirSync(`${folder}/init`, { recursive: true });
     return `${folder}/cgroup.procs`;
@@ -73,8 +114,8 @@ function inheritCpuset(parent: string, folder: string): void {
   }
 }
 
-function limitV1(hierarchy: string, folder: string, limits: NodeLimits): void {
-  if (limits.memoryBytes !== undefined && hierarchy.endsWith("/memory"))
+function limitV1(folder: string, limits: NodeLimits): void {
+  if (limits.memoryBytes !== undefined && existsSync(`${folder}/memory.limit_in_bytes`))
     writeFileSync(`${folder}/memory.limit_in_bytes`, String(limits.memoryBytes));
   if (limits.cpus !== undefined && existsSync(`${folder}/cpu.cfs_quota_us`)) {
     writeFileSync(`${folder}/cpu.cfs_quota_us`, String(Math.round(limits.cpus * 100_000)));
@@ -82,18 +123,17 @@ function limitV1(hierarchy: string, folder: string, limits: NodeLimits): void {
 }
 
 function limitV2(folder: string, limits: NodeLimits): void {
-  if ((limits.memoryBytes !== undefined || limits.cpus !== undefined) && !existsSync(`${folder}/memory.max`))
-    throw new Error(`Cannot limit a node: ${root} hands no controllers down, as in a container whose processes are in that group itself`);
+  for (const [controller, limit] of Object.entries({ memory: limits.memoryBytes, cpu: limits.cpus }))
+    if (limit !== undefined && !existsSync(`${folder}/${controller}.max`))
+      throw new Error(`Cannot limit a node: the ${controller} cgroup controller is not delegated to the lab. See \`lenj doctor\`.`);
   if (limits.memoryBytes !== undefined) writeFileSync(`${folder}/memory.max`, String(limits.memoryBytes));
   if (limits.cpus !== undefined) writeFileSync(`${folder}/cpu.max`, `${Math.round(limits.cpus * 100_000)} 100000`);
 }
 
 /** Removes a node's groups, or the whole lab's. Groups that still hold dying processes are left for the next call; returns whether all went. */
-export function removeCgroups(labID: string, node?: string): boolean {
-  if (!existsSync(root)) return true;
-  const hierarchies = existsSync(`${root}/cgroup.controllers`) ? [root] : readdirSync(root).map((name) => `${root}/${name}`);
+export function removeCgroups(labID: string, delegated: readonly string[] = [], node?: string): boolean {
   let removed = true;
-  for (const hierarchy of hierarchies) {
+  for (const hierarchy of new Set([...mountPoints(), ...delegated])) {
     const folder = node === undefined ? labFolder(hierarchy, labID) : `${labFolder(hierarchy, labID)}/${node}`;
     if (existsSync(folder)) removed = removeTree(folder) && removed;
   }
@@ -101,14 +141,12 @@ export function removeCgroups(labID: string, node?: string): boolean {
 }
 
 function removeTree(folder: string): boolean {
-  let removed = true;
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    if (entry.isDirectory()) removed = removeTree(`${folder}/${entry.name}`) && removed;
-  }
   try {
+    for (const entry of readdirSync(folder, { withFileTypes: true })) if (entry.isDirectory()) removeTree(`${folder}/${entry.name}`);
     rmdirSync(folder);
+    return true;
   } catch {
-    removed = false;
+    // systemd may be removing the same scope.
+    return !existsSync(folder);
   }
-  return removed;
 }

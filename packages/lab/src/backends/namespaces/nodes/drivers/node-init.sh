@@ -11,6 +11,7 @@ case "$2" in
     mkdir "/sys/fs/cgroup/$controller"
     case "$controller" in systemd) options="none,name=systemd" ;; *) options="$controller" ;; esac
     mount -t cgroup -o "$options" cgroup "/sys/fs/cgroup/$controller"
+    case "$controller" in *,*) for part in $(echo "$controller" | tr , ' '); do ln -s "$controller" "/sys/fs/cgroup/$part"; done ;; esac
   done ;;
 2)
   mount -t cgroup2 cgroup2 /sys/fs/cgroup

@@ -6,10 +6,9 @@
 // C2. What the node had in its folder on disk stays for the next power on.
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
-import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Host } from "../../../../topology/spec.js";
-import { type CgroupLayout, createNodeCgroup, initFileOf, type NodeLimits, removeCgroups } from "./cgroups.js";
+import { type CgroupLayout, createNodeCgroup, initFileOf, type NodeLimits, nameOf, removeCgroups } from "./cgroups.js";
 import { prepareNodeLib } from "./node-lib.js";
 
 const initScript = fileURLToPath(new URL("../../../../../src/backends/namespaces/nodes/drivers/node-init.sh", import.meta.url));
@@ -44,7 +43,7 @@ export class Capsule {
     const readyFile = `${folder}/.ready`;
     rmSync(readyFile, { force: true });
     const joinFiles = cgroups === undefined ? [] : createNodeCgroup(cgroups, options.labID, host.name, options.limits);
-    const controllers = cgroups?.version === 1 ? cgroups.hierarchies.map((hierarchy) => basename(hierarchy)) : [];
+    const controllers = cgroups?.version === 1 ? cgroups.hierarchies.map(nameOf) : [];
     const init = spawn(
       "sh",
       [
@@ -80,7 +79,8 @@ export class Capsule {
     }
     await this.#ended;
     // The kernel empties the groups moments after the init is gone.
-    for (let attempt = 0; attempt < 100 && !removeCgroups(this.options.labID, this.options.host.name); attempt++) {
+    const { labID, cgroups, host } = this.options;
+    for (let attempt = 0; attempt < 100 && !removeCgroups(labID, cgroups?.hierarchies, host.name); attempt++) {
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
   }
