@@ -1,7 +1,9 @@
 // `lenj logs` and `lenj events`: what a process wrote, what happened to the lab, and with --follow what comes next.
+
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { fabricProcesses, logFileOf } from "@lenj/lab/backends/namespaces/drivers/supervisor";
+import { fabricProcesses } from "@lenj/lab/backends/namespaces/drivers/supervisor";
+import { logFileOf } from "@lenj/lab/backends/supervision/drivers/lab-supervisor";
 import { eventFileOf } from "@lenj/lab/events/drivers/event-log";
 import { readLab, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
 import { planTopology } from "@lenj/lab/topology/topology";

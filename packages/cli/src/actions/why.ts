@@ -17,7 +17,7 @@ import { readContainerOutput } from "@lenj/explain/drivers/container-output";
 import { findLine } from "@lenj/explain/log-line";
 import { ClusterView, viewed } from "@lenj/explain/view";
 import { readStatus } from "@lenj/lab/api/drivers/connect";
-import { logFileOf } from "@lenj/lab/backends/namespaces/drivers/supervisor";
+import { logFileOf } from "@lenj/lab/backends/supervision/drivers/lab-supervisor";
 import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 

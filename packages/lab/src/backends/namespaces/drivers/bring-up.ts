@@ -1,4 +1,5 @@
 // From started processes to a cluster that is Ready: waits for each part, writes what the lab itself adds to the cluster.
+
 import { connect } from "node:net";
 import type { Clock } from "@lenj/base";
 import { delay, FastClock } from "@lenj/base";
@@ -16,7 +17,7 @@ import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
 import { nodesOf } from "../../../topology/nodes.js";
 import { ensureObject } from "../../drivers/ensure-object.js";
-import type { Supervisor } from "./supervisor.js";
+import type { LabSupervisor } from "../../supervision/drivers/lab-supervisor.js";
 
 const pollMs = 50;
 /** A replica that is starting spends a fifth of its time on its metrics when it is asked as often as the others. */
@@ -74,7 +75,7 @@ export class Progress {
 }
 
 export interface BringUpOptions {
-  readonly supervisor: Supervisor;
+  readonly supervisor: LabSupervisor;
   readonly config: LabConfig;
   readonly client: ApiClient;
   readonly clock: Clock;

@@ -1,11 +1,12 @@
 // How the process of a supervisor ends: told by its command or by a signal, and after all that it owns.
+
 import type { Logger } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import type { EventLog } from "../../../events/drivers/event-log.js";
-import type { Supervisor } from "./supervisor.js";
+import type { LabSupervisor } from "../../supervision/drivers/lab-supervisor.js";
 
 export interface SupervisorProcess {
-  readonly supervisor: Supervisor;
+  readonly supervisor: LabSupervisor;
   readonly client: ApiClient;
   readonly closeControl: () => unknown;
   readonly events: EventLog;

@@ -19,7 +19,17 @@ const lastWordsBytesMax = 256 * 1024;
 const appearMsMax = 2_000;
 const appearPollMs = 5;
 
+/** Sends signals and observes their effect. */
+export interface Signals {
+  send(pid: number, signal: NodeJS.Signals): void;
+  observe(pid: number): "runs" | "stopped" | "gone";
+}
+
+const linuxSignals: Signals = { send: (pid, signal) => void process.kill(pid, signal), observe: observeProcess };
+
 export interface ProcessOptions {
+  /** Default: kill(2) and /proc. */
+  readonly signals?: Signals | undefined;
   readonly spec: Pick<ProcessSpec, "name">;
   readonly logFile: string;
   /** Those that it opens itself. */
@@ -39,8 +49,11 @@ export class SupervisedProcess {
   #restart: NodeJS.Timeout | undefined;
   #logOffset = 0;
   #isPaused = false;
+  readonly #signals: Signals;
 
-  constructor(readonly options: ProcessOptions) {}
+  constructor(readonly options: ProcessOptions) {
+    this.#signals = options.signals ?? linuxSignals;
+  }
 
   get record(): ProcessRecord {
     return this.#record;
@@ -61,7 +74,7 @@ export class SupervisedProcess {
     const { phase } = this.#record;
     if (phase !== "running") return phase;
     const pid = this.pid();
-    return pid !== undefined && observeProcess(pid) === "stopped" ? "paused" : "running";
+    return pid !== undefined && this.#signals.observe(pid) === "stopped" ? "paused" : "running";
   }
 
   /** The program's pid as the supervisor sees it; undefined while it is not running. */
@@ -70,7 +83,7 @@ export class SupervisedProcess {
     if (pid === undefined || !this.#isAlive()) return undefined;
     // The shell that waits for it stays outside the pid namespace.
     const program = this.#entersPidNamespace ? childrenOf(pid)[0] : pid;
-    return program === undefined || observeProcess(program) === "gone" ? undefined : program;
+    return program === undefined || this.#signals.observe(program) === "gone" ? undefined : program;
   }
 
   /** Starts the process, or lets it go on when it is paused. False when it runs already; it is not held any more then. */
@@ -86,7 +99,7 @@ export class SupervisedProcess {
     const { program, args, env, entersPidNamespace } = this.options.command();
     this.#entersPidNamespace = entersPidNamespace;
     const log = this.#openLog();
-    const child = spawn(program, args, { stdio: ["ignore", log, log], env, cwd: "/" });
+    const child = spawn(program, args, { stdio: ["ignore", log, log], env, cwd: "/", windowsHide: true });
     if (log !== "ignore") closeSync(log);
     this.#child = child;
     this.#record = applyStart(this.#record, performance.now());
@@ -112,7 +125,7 @@ export class SupervisedProcess {
       return;
     }
     this.#record = { ...this.#record, held: hold, killedAtMs: performance.now() };
-    process.kill(pid, signal);
+    this.#signals.send(pid, signal);
     this.#isPaused = false;
     // One that is paused has to go on to hear of it.
     this.#trySignal("SIGCONT");
@@ -121,7 +134,7 @@ export class SupervisedProcess {
   async pause(hold: boolean): Promise<void> {
     const pid = await this.#appeared();
     if (pid === undefined) throw this.#notRunning();
-    process.kill(pid, "SIGSTOP");
+    this.#signals.send(pid, "SIGSTOP");
     this.#isPaused = true;
     this.#record = { ...this.#record, held: hold };
   }
@@ -129,7 +142,7 @@ export class SupervisedProcess {
   resume(): void {
     const pid = this.pid();
     if (pid === undefined) throw this.#notRunning();
-    process.kill(pid, "SIGCONT");
+    this.#signals.send(pid, "SIGCONT");
     this.#isPaused = false;
     this.#record = { ...this.#record, held: false };
   }
@@ -176,7 +189,7 @@ export class SupervisedProcess {
   #trySignal(signal: NodeJS.Signals): void {
     try {
       const pid = this.pid() ?? this.#child?.pid;
-      if (pid !== undefined && this.#isAlive()) process.kill(pid, signal);
+      if (pid !== undefined && this.#isAlive()) this.#signals.send(pid, signal);
     } catch {
       // It ended between the look and the signal.
     }

@@ -1,72 +1,12 @@
-// The faults of a namespaces lab.
-import { LabError } from "../../../../api/errors.js";
+// The faults that only a namespaces lab has.
 import type { FaultHandlers } from "../../../backend.js";
-import { linkHandlers } from "../../../network-faults.js";
 import type { Supervisor } from "../../drivers/supervisor.js";
-import { canThrottle, type Throttles } from "./throttle.js";
 
-/** Clearing is retried forever, so a target that was removed meanwhile must count as success. */
-async function unlessGone(clear: () => unknown): Promise<void> {
-  try {
-    await clear();
-  } catch (error) {
-    if (!(error instanceof LabError && error.code === "NOT_FOUND")) throw error;
-  }
-}
-
-/** `throttles` is absent on a node that joined a lab on another host. */
-export function faultHandlersOf(supervisor: Supervisor, throttles: Throttles | undefined): FaultHandlers {
+export function faultHandlersOf(supervisor: Supervisor): FaultHandlers {
   const { hardships } = supervisor;
   const processes = (): string[] => supervisor.processNames;
-  const hosts = (): string[] => supervisor.hosts.map(({ name }) => name);
   const nodes = (): string[] => supervisor.hosts.flatMap(({ name, kind }) => (kind === "node" ? [name] : []));
-  const exists = (name: string): boolean => processes().includes(name);
-  const isOff = (node: string): boolean => nodes().includes(node) && !supervisor.isPoweredOn(node);
   return {
-    kill: {
-      targets: processes,
-      inject: ({ target, signal = "SIGKILL", hold = false }) => supervisor.process(target).kill(signal, hold),
-      clear: ({ target }) => unlessGone(() => supervisor.process(target).start()),
-      isActive: ({ target }) => exists(target) && supervisor.process(target).isKeptDown,
-    },
-    pause: {
-      targets: () => [...processes(), ...nodes()],
-      inject: ({ target, hold = false }) => (exists(target) ? supervisor.process(target).pause(hold) : hardships.freeze(target)),
-      clear: ({ target }) =>
-        unlessGone(() => {
-          if (!exists(target)) return hardships.thaw(target);
-          const process = supervisor.process(target);
-          return process.pid() !== undefined && process.resume();
-        }),
-      isActive: ({ target }) => (exists(target) ? supervisor.process(target).isPaused : hardships.isFrozen(target)),
-    },
-    restart: { targets: processes, inject: ({ target }) => supervisor.restart(target), clear: async () => {} },
-    "power-off": {
-      targets: nodes,
-      check: ({ target }) => void supervisor.node(target),
-      inject: async ({ target, graceful = false }) => {
-        if (graceful) await hardships.thaw(target);
-        await supervisor.powerOff(target, graceful);
-        hardships.onPoweredOff(target);
-      },
-      clear: ({ target }) => unlessGone(() => isOff(target) && supervisor.powerOn(target)),
-      isActive: ({ target }) => isOff(target),
-    },
-    partition: {
-      targets: hosts,
-      inject: ({ target, from, oneWay }) => supervisor.partition(target, from, oneWay),
-      clear: ({ target, from }) => unlessGone(() => supervisor.heal(target, from)),
-      isActive: ({ target, from = target }) => supervisor.cuts.some((cut) => cut.includes(target) && cut.includes(from)),
-    },
-    ...linkHandlers({
-      targets: hosts,
-      check: (host) => {
-        if (supervisor.hosts.some(({ name, kind }) => name === host && kind === "machine"))
-          throw new Error(`${host} is on another machine: inject the fault there`);
-      },
-      get: (host) => supervisor.linkOf(host),
-      set: (host, quality) => unlessGone(() => supervisor.setLink(host, quality)),
-    }),
     stress: {
       targets: nodes,
       check: ({ target, diskBytes }) => {
@@ -82,30 +22,5 @@ export function faultHandlersOf(supervisor: Supervisor, throttles: Throttles | u
       inject: (fault) => hardships.setDisk(fault.target, fault),
       clear: ({ target }) => hardships.setDisk(target, undefined),
     },
-    "clock-skew": {
-      targets: processes,
-      check: ({ target }) => supervisor.checkHasClock(target),
-      inject: ({ target, skewMs }) =>
-        supervisor.skew(target, skewMs).catch((error: unknown) => {
-          // Otherwise a process on a node that is off would start with the wrong clock later.
-          hardships.skewsMs.delete(target);
-          throw error;
-        }),
-      clear: ({ target }) => {
-        hardships.skewsMs.delete(target);
-        return unlessGone(() => supervisor.restart(target));
-      },
-    },
-    ...(throttles && {
-      throttle: {
-        targets: () => processes().filter(canThrottle),
-        check: ({ target }) => {
-          if (exists(target) && !canThrottle(target))
-            throw new Error(`Cannot throttle ${JSON.stringify(target)}: must be the scheduler, the controller-manager or a node's kubelet`);
-        },
-        inject: ({ target }) => throttles.add(target),
-        clear: ({ target }) => throttles.remove(target),
-      },
-    }),
   };
 }

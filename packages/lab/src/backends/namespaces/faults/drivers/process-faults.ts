@@ -1,4 +1,4 @@
-// What makes life hard for a lab's processes while they run: bad disks, little room on a node, wrong clocks, a frozen node.
+// What makes life hard for a lab's processes while they run: bad disks, little room on a node, a frozen node.
 //
 // Owns:  the programs that do it. H1. A hardship belongs to a name: who is started again under it has it again, until it is taken back.
 import { type ChildProcess, spawn } from "node:child_process";
@@ -45,8 +45,6 @@ export class Hardships {
   readonly #presses = new Map<string, SupervisedProcess>();
   /** Node → processes that were stopped, by the numbers that they have inside. */
   readonly #frozen = new Map<string, readonly string[]>();
-  /** How far clocks are ahead. */
-  readonly skewsMs = new Map<string, number>();
 
   constructor(readonly ports: HardshipPorts) {}
 

@@ -1,4 +1,5 @@
 // More or fewer nodes for a lab that runs. Those that go are emptied first, as `kubectl drain` does.
+
 import { type Clock, delay } from "@lenj/base";
 import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -7,8 +8,8 @@ import { ensureCredentials } from "../../../../state/drivers/pki.js";
 import { plural } from "../../../../text/plural.js";
 import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
 import { nodeName } from "../../../../topology/nodes.js";
+import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
 import { isNodeReady } from "../../drivers/bring-up.js";
-import type { Supervisor } from "../../drivers/supervisor.js";
 
 const pollMs = 250;
 /** A node that is not empty after so long stays. */
@@ -17,7 +18,7 @@ const readyMsMax = 5 * 60_000;
 export const nodesMax = 250;
 
 export interface ScaleOptions {
-  readonly supervisor: Supervisor;
+  readonly supervisor: LabSupervisor;
   readonly client: ApiClient;
   readonly clock: Clock;
 }

@@ -1,0 +1,104 @@
+// The faults that every supervisor can inject.
+import { LabError } from "../../../api/errors.js";
+import type { FaultHandlers } from "../../backend.js";
+import { canThrottle, type Throttles } from "../../namespaces/faults/drivers/throttle.js";
+import { linkHandlers } from "../../network-faults.js";
+import type { LabSupervisor } from "./lab-supervisor.js";
+
+/** Pauses all processes of a node. */
+export interface NodeFreezer {
+  freeze(node: string): Promise<void>;
+  /** Does nothing to a node that is not frozen. */
+  thaw(node: string): Promise<void>;
+  isFrozen(node: string): boolean;
+  onPoweredOff?(node: string): void;
+}
+
+/** Clearing is retried forever, so a target that was removed meanwhile must count as success. */
+async function unlessGone(clear: () => unknown): Promise<void> {
+  try {
+    await clear();
+  } catch (error) {
+    if (!(error instanceof LabError && error.code === "NOT_FOUND")) throw error;
+  }
+}
+
+/** `throttles` is absent on a node that joined a lab on another host. */
+export function commonFaultHandlers(supervisor: LabSupervisor, freezer: NodeFreezer, throttles: Throttles | undefined): FaultHandlers {
+  const processes = (): string[] => supervisor.processNames;
+  const hosts = (): string[] => supervisor.hosts.map(({ name }) => name);
+  const nodes = (): string[] => supervisor.hosts.flatMap(({ name, kind }) => (kind === "node" ? [name] : []));
+  const exists = (name: string): boolean => processes().includes(name);
+  const isOff = (node: string): boolean => nodes().includes(node) && !supervisor.isPoweredOn(node);
+  return {
+    kill: {
+      targets: processes,
+      inject: ({ target, signal = "SIGKILL", hold = false }) => supervisor.process(target).kill(signal, hold),
+      clear: ({ target }) => unlessGone(() => supervisor.process(target).start()),
+      isActive: ({ target }) => exists(target) && supervisor.process(target).isKeptDown,
+    },
+    pause: {
+      targets: () => [...processes(), ...nodes()],
+      inject: ({ target, hold = false }) => (exists(target) ? supervisor.process(target).pause(hold) : freezer.freeze(target)),
+      clear: ({ target }) =>
+        unlessGone(() => {
+          if (!exists(target)) return freezer.thaw(target);
+          const process = supervisor.process(target);
+          return process.pid() !== undefined && process.resume();
+        }),
+      isActive: ({ target }) => (exists(target) ? supervisor.process(target).isPaused : freezer.isFrozen(target)),
+    },
+    restart: { targets: processes, inject: ({ target }) => supervisor.restart(target), clear: async () => {} },
+    "power-off": {
+      targets: nodes,
+      check: ({ target }) => void supervisor.node(target),
+      inject: async ({ target, graceful = false }) => {
+        if (graceful) await freezer.thaw(target);
+        await supervisor.powerOff(target, graceful);
+        freezer.onPoweredOff?.(target);
+      },
+      clear: ({ target }) => unlessGone(() => isOff(target) && supervisor.powerOn(target)),
+      isActive: ({ target }) => isOff(target),
+    },
+    partition: {
+      targets: hosts,
+      inject: ({ target, from, oneWay }) => supervisor.partition(target, from, oneWay),
+      clear: ({ target, from }) => unlessGone(() => supervisor.heal(target, from)),
+      isActive: ({ target, from = target }) => supervisor.cuts.some((cut) => cut.includes(target) && cut.includes(from)),
+    },
+    ...linkHandlers({
+      targets: hosts,
+      check: (host) => {
+        if (supervisor.hosts.some(({ name, kind }) => name === host && kind === "machine"))
+          throw new Error(`${host} is on another machine: inject the fault there`);
+      },
+      get: (host) => supervisor.linkOf(host),
+      set: (host, quality) => unlessGone(() => supervisor.setLink(host, quality)),
+    }),
+    "clock-skew": {
+      targets: processes,
+      check: ({ target }) => supervisor.checkHasClock(target),
+      inject: ({ target, skewMs }) =>
+        supervisor.skew(target, skewMs).catch((error: unknown) => {
+          // Otherwise a process on a node that is off would start with the wrong clock later.
+          supervisor.skewsMs.delete(target);
+          throw error;
+        }),
+      clear: ({ target }) => {
+        supervisor.skewsMs.delete(target);
+        return unlessGone(() => supervisor.restart(target));
+      },
+    },
+    ...(throttles && {
+      throttle: {
+        targets: () => processes().filter(canThrottle),
+        check: ({ target }) => {
+          if (exists(target) && !canThrottle(target))
+            throw new Error(`Cannot throttle ${JSON.stringify(target)}: must be the scheduler, the controller-manager or a node's kubelet`);
+        },
+        inject: ({ target }) => throttles.add(target),
+        clear: ({ target }) => throttles.remove(target),
+      },
+    }),
+  };
+}

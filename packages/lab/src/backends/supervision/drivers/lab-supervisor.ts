@@ -1,0 +1,349 @@
+import type { Server } from "node:net";
+import { programFile } from "@lenj/base/programs";
+import type { LinkQuality } from "@lenj/faults";
+import type { LabStatus, NodeStatus, ProcessStatus } from "../../../api/control.js";
+import { LabError } from "../../../api/errors.js";
+import type { EventLog } from "../../../events/drivers/event-log.js";
+import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
+import { isDiskFull } from "../../../state/drivers/disk-space.js";
+import type { StoreStatus } from "../../../status/store-status.js";
+import { apiserverPorts, clusterAddress, storePorts } from "../../../topology/addresses.js";
+import { groupByProcess } from "../../../topology/compact.js";
+import type { LabConfig, LabPaths } from "../../../topology/config.js";
+import type { Host, ProcessSpec, Topology } from "../../../topology/spec.js";
+import { StoreReplacement } from "../../namespaces/drivers/store-replacement.js";
+import type { ProcessOptions } from "../../namespaces/drivers/supervised-process.js";
+import { SupervisedProcess } from "../../namespaces/drivers/supervised-process.js";
+import { withSkew } from "../../namespaces/faults/skewed-clock.js";
+import { relay } from "../../namespaces/network/drivers/relay.js";
+import type { HostFlow } from "../../namespaces/network/host-flows.js";
+import type { LabNetwork } from "../lab-network.js";
+
+export const stopGraceMs = 5_000;
+
+export type NodeChange = Partial<Pick<LabConfig, "nodes" | "groupNodes">>;
+export type Command = ReturnType<ProcessOptions["command"]>;
+
+export interface SupervisorOptions extends Pick<ProcessOptions, "signals"> {
+  readonly plan: (config: LabConfig, paths: LabPaths) => Topology;
+}
+
+export abstract class LabSupervisor {
+  protected topology: Topology;
+  #config: LabConfig;
+  readonly #processes = new Map<string, SupervisedProcess>();
+  readonly #cuts = new Map<string, LabStatus["cuts"][number]>();
+  /** Nodes that are partitioned from all other hosts, and so from the lab's own address too. */
+  readonly #isolated = new Set<string>();
+  readonly #closers: (() => void | Promise<void>)[] = [];
+  readonly #replacement: StoreReplacement;
+  /** How far the clocks of processes are ahead. */
+  readonly skewsMs = new Map<string, number>();
+  /** Power changes run one at a time. This is the last one. */
+  #powering: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    config: LabConfig,
+    readonly paths: LabPaths,
+    readonly events: EventLog,
+    private readonly options: SupervisorOptions,
+  ) {
+    this.#config = config;
+    this.#replacement = new StoreReplacement(config, paths);
+    this.topology = options.plan(config, paths);
+    this.#supervise(this.topology.processes);
+  }
+
+  /** Undefined until it is created. */
+  protected abstract readonly network: LabNetwork | undefined;
+  abstract isPoweredOn(node: string): boolean;
+  /** Prepares a node for its processes. */
+  protected abstract startNode(host: Host): Promise<void>;
+  /** Stops a node and its processes. */
+  protected abstract stopNode(node: string, isGraceful: boolean): Promise<void>;
+  /** Runs a program on the host of `spec`. Throws Error while that is powered off (L1). */
+  protected abstract commandOf(spec: ProcessSpec, program: string, args: string[]): Command;
+  protected onStarted(_process: string): void {}
+
+  get config(): LabConfig {
+    return this.#config;
+  }
+
+  get hosts(): readonly Host[] {
+    return this.topology.hosts;
+  }
+
+  get processNames(): string[] {
+    return [...this.#processes.keys()];
+  }
+
+  get cuts(): LabStatus["cuts"] {
+    return [...this.#cuts.values()];
+  }
+
+  linkOf(host: string): LinkQuality | undefined {
+    return this.network?.links.get(host);
+  }
+
+  /** Relays connections from the host. `name` is the listener's, "apiserver", "grpc" or "store-2". */
+  addRelay(name: string, server: Server): void {
+    const isStore = name.startsWith("store-");
+    const address = isStore ? this.host(name).address : clusterAddress(this.config);
+    const port = isStore ? storePorts.client : name === "grpc" ? apiserverPorts.grpc : apiserverPorts.rest;
+    this.#closers.push(relay(server, () => ({ address, port })));
+  }
+
+  addCloser(close: () => void | Promise<void>): void {
+    this.#closers.push(close);
+  }
+
+  startAll(): void {
+    for (const process of this.#processes.values()) process.start();
+  }
+
+  process(name: string): SupervisedProcess {
+    const process = this.#processes.get(name);
+    if (process === undefined)
+      throw new LabError("NOT_FOUND", `Unknown process ${JSON.stringify(name)}: must be one of ${[...this.#processes.keys()].join(", ")}`);
+    return process;
+  }
+
+  async restart(name: string): Promise<void> {
+    const process = this.process(name);
+    await process.stop(stopGraceMs);
+    process.start();
+  }
+
+  /** To be told once the store has a leader. */
+  onStoreFounded(): void {
+    this.#replacement.markFounded();
+  }
+
+  /** Puts a new, empty member in the place of a store replica. Resolves when it votes. */
+  async replaceStore(name: string): Promise<void> {
+    const process = this.process(name);
+    await this.#replacement.run(name, { stop: () => process.stop(stopGraceMs), start: () => process.start() });
+  }
+
+  /** `isGraceful`: its pods end in their own time first. */
+  powerOff(node: string, isGraceful = false): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!this.isPoweredOn(this.node(node).name)) throw new Error(`${node} is already powered off`);
+      await this.stopNode(node, isGraceful);
+    });
+  }
+
+  powerOn(node: string): Promise<void> {
+    return this.#inTurn(() => this.#powerOn(node));
+  }
+
+  /** Powers on the nodes that the lab has more after `change`, and takes away those that it has no more. */
+  setNodes(change: NodeChange): Promise<void> {
+    return this.#inTurn(async () => {
+      const config = { ...this.#config, ...change };
+      const next = this.options.plan(config, this.paths);
+      const isIn = (hosts: readonly Host[], { name }: Host): boolean => hosts.some((host) => host.name === name);
+      for (const host of this.topology.hosts.filter((one) => !isIn(next.hosts, one))) {
+        await this.heal(host.name, undefined);
+        await this.setLink(host.name, undefined);
+        if (this.isPoweredOn(host.name)) await this.stopNode(host.name, false);
+        for (const spec of this.topology.processes) if (spec.host === host.name) this.#processes.delete(spec.name);
+      }
+      const added = next.hosts.filter((host) => !isIn(this.topology.hosts, host));
+      this.#supervise(next.processes.filter(({ name }) => !this.#processes.has(name)));
+      [this.topology, this.#config] = [next, config];
+      for (const { name } of added) await this.#powerOn(name);
+    });
+  }
+
+  #inTurn(change: () => Promise<void>): Promise<void> {
+    const done = this.#powering.then(change);
+    this.#powering = done.catch(() => {}); // Whoever asked for the change hears of its failure.
+    return done;
+  }
+
+  async #powerOn(node: string): Promise<void> {
+    const host = this.node(node);
+    if (this.isPoweredOn(node)) throw new Error(`${node} is already powered on`);
+    await this.startNode(host);
+    for (const process of this.processesOf(node)) process.start();
+  }
+
+  /** Cuts two hosts off from each other; with one name, that host from all others. One way: only what `a` sends is lost. */
+  async partition(a: string, b: string | undefined, isOneWay = false): Promise<void> {
+    const host = this.host(a).name;
+    for (const other of this.#others(host, b)) {
+      await this.network?.cut(host, other);
+      if (!isOneWay) await this.network?.cut(other, host);
+      this.#cuts.set(pairOf(host, other), isOneWay ? [host, other, "one-way"] : [host, other]);
+    }
+    // The control plane stays reachable: `lenj status` and kubectl come from that address.
+    if (b !== undefined || this.host(host).kind !== "node") return;
+    this.#isolated.add(host);
+    await this.network?.setIsolated(host, isOneWay ? "one-way" : "both-ways");
+  }
+
+  async heal(a: string | undefined, b: string | undefined): Promise<void> {
+    if (a === undefined) {
+      await this.network?.healAll();
+      this.#cuts.clear();
+    } else {
+      const host = this.host(a).name;
+      for (const other of this.#others(host, b)) {
+        await this.network?.heal(host, other);
+        await this.network?.heal(other, host);
+        this.#cuts.delete(pairOf(host, other));
+      }
+    }
+    for (const node of [...this.#isolated].filter((name) => ![...this.#cuts.values()].some((cut) => cut.includes(name)))) {
+      await this.network?.setIsolated(node, undefined);
+      this.#isolated.delete(node);
+    }
+  }
+
+  checkHasClock(name: string): void {
+    const isTimeless = this.topology.processes.some((spec) => spec.name === name && (spec.kind === "store" || spec.program !== undefined));
+    if (isTimeless) throw new Error(`${name} has no clock of its own that could be wrong`);
+  }
+
+  /** Restarts a process with a clock that is this far ahead. */
+  async skew(name: string, skewMs: number): Promise<void> {
+    this.skewsMs.set(name, skewMs);
+    await this.restart(name);
+  }
+
+  /** Makes a host's link worse; undefined: as good as it was. */
+  async setLink(host: string, quality: LinkQuality | undefined): Promise<void> {
+    await this.network?.setLink(this.host(host).name, quality);
+  }
+
+  flows(): Promise<HostFlow[]> {
+    return this.network?.flows() ?? Promise.resolve([]);
+  }
+
+  routePods(podCIDRs: readonly string[], nodeAddress: string): Promise<void> {
+    return this.network?.routePods?.(podCIDRs, nodeAddress) ?? Promise.resolve();
+  }
+
+  /** Pids are the supervisor's own view; the command translates them. No ready nodes: the api-server did not answer. */
+  status(phase: LabStatus["phase"], stores: ReadonlyMap<string, StoreStatus>, readyNodes: ReadonlySet<string> | undefined): LabStatus {
+    const commit = Math.max(0, ...[...stores.values()].map((store) => store.commit));
+    const processes = this.topology.processes.map((spec): ProcessStatus => {
+      const process = this.process(spec.name);
+      const { record } = process;
+      return {
+        name: spec.name,
+        kind: spec.kind,
+        state: process.phase,
+        pid: process.pid() ?? null,
+        restarts: record.restarts,
+        ...(spec.kind === "store" ? storeFields(stores.get(spec.name), commit) : {}),
+        ...(record.lastExit === undefined ? {} : { lastExit: record.lastExit }),
+      };
+    });
+    const nodes = this.hosts
+      .filter((host) => host.kind === "node" || (host.kind === "machine" && this.config.member === undefined))
+      .map(
+        (host): NodeStatus => ({
+          name: host.name,
+          // What a remote host does is not known here.
+          power: this.isPoweredOn(host.name) || host.kind === "machine" ? "on" : "off",
+          ready: readyNodes?.has(host.name) ?? false,
+          address: host.address,
+        }),
+      );
+    const links = [...(this.network?.links ?? [])].map(([host, quality]) => ({ host, ...quality }));
+    const found = { id: this.config.id, phase, processes, nodes, apiAnswers: readyNodes !== undefined };
+    return { ...found, cuts: this.cuts, links, ...(isDiskFull(this.paths) && { isDiskFull: true }) };
+  }
+
+  async close(): Promise<void> {
+    await this.stopProcesses();
+    for (const close of this.#closers.reverse()) await close();
+  }
+
+  /** Node agents and controllers stop first, the stores last. */
+  protected async stopProcesses(): Promise<void> {
+    const order: readonly (readonly ProcessSpec["kind"][])[] = [
+      ["node-autoscaler", "pretend-nodes", "kubelet", "proxy", "runtime", "dns", "scheduler", "controller-manager"],
+      ["apiserver"],
+      ["balancer"],
+      ["store"],
+    ];
+    for (const kinds of order) {
+      const specs = this.topology.processes.filter((spec) => kinds.includes(spec.kind));
+      await Promise.all(groupByProcess(specs).map(([spec]) => this.process(spec.name).stop(stopGraceMs)));
+    }
+  }
+
+  #supervise(specs: readonly ProcessSpec[]): void {
+    for (const group of groupByProcess(specs)) {
+      const [spec, ...others] = group;
+      const supervised = new SupervisedProcess({
+        spec,
+        logFile: logFileOf(this.paths, spec.name),
+        otherLogFiles: others.map(({ name }) => logFileOf(this.paths, name)),
+        command: () =>
+          this.commandOf(
+            spec,
+            spec.program ?? process.execPath,
+            spec.program === undefined ? this.#programOf(spec, others) : [...spec.args],
+          ),
+        signals: this.options.signals,
+        onEvent: (text) => {
+          for (const { name } of group) {
+            this.events.add(name, text);
+            if (text === "started") this.onStarted(name);
+          }
+        },
+      });
+      for (const { name } of group) this.#processes.set(name, supervised);
+    }
+  }
+
+  /** What Node.js is given for these components. */
+  #programOf(spec: ProcessSpec, others: readonly ProcessSpec[]): string[] {
+    const argsOf = (one: ProcessSpec): readonly string[] => withSkew(this.#replacement.argsOf(one), this.skewsMs.get(one.name));
+    if (others.length === 0) return [...nodeArgs([spec.kind], ownProgram(spec.kind)), ...argsOf(spec)];
+    const components = [spec, ...others].map((one) => ({ kind: one.kind, args: argsOf(one), logFile: logFileOf(this.paths, one.name) }));
+    const kinds = components.map(({ kind }) => kind);
+    return [...nodeArgs(kinds, programFile("lab/dist/bin/combined.js")), JSON.stringify(components)];
+  }
+
+  protected processesOf(node: string): SupervisedProcess[] {
+    return groupByProcess(this.topology.processes.filter((spec) => spec.host === node)).map(([spec]) => this.process(spec.name));
+  }
+
+  protected host(name: string): Host {
+    const host = this.hosts.find((candidate) => candidate.name === name);
+    if (host === undefined)
+      throw new LabError(
+        "NOT_FOUND",
+        `Unknown host ${JSON.stringify(name)}: must be one of ${this.hosts.map((candidate) => candidate.name).join(", ")}`,
+      );
+    return host;
+  }
+
+  /** Throws LabError unless this is a node on this host. */
+  node(name: string): Host {
+    const host = this.host(name);
+    if (host.kind === "machine") throw new LabError("NOT_FOUND", `${name} is on another machine: \`lenj down\` and \`lenj join\` there`);
+    if (host.kind !== "node") throw new LabError("NOT_FOUND", `${name} is not a node`);
+    return host;
+  }
+
+  #others(host: string, other: string | undefined): string[] {
+    return other === undefined ? this.hosts.map(({ name }) => name).filter((name) => name !== host) : [this.host(other).name];
+  }
+}
+
+/** The same for both orders. */
+const pairOf = (a: string, b: string): string => [a, b].sort().join(" ");
+
+export function logFileOf(paths: LabPaths, processName: string): string {
+  return `${paths.logs}/${processName.replaceAll("/", "_")}.log`;
+}
+
+function storeFields(store: StoreStatus | undefined, commit: number): Pick<ProcessStatus, "role" | "store"> {
+  return store === undefined ? { role: "unknown" } : { role: store.role, store: { ...store, lag: Math.max(0, commit - store.applied) } };
+}

@@ -1,0 +1,95 @@
+// A supervisor as a LabBackend, and the servers of its lab API.
+
+import type { Server as Listener } from "node:net";
+import type { Clock } from "@lenj/base";
+import type { ApiClient } from "@lenj/client";
+import { untilAborted } from "../../../api/drivers/grpc-serving.js";
+import { type SupervisorHandlers, serveLab, serveLabWithTLS } from "../../../api/drivers/lab-server.js";
+import type { Change, LabOperations } from "../../../api/lab-client.js";
+import { LabService } from "../../../api/lab-service.js";
+import type { BackendStatus, LabBackend } from "../../backend.js";
+import { deleteObject } from "../../drivers/delete-object.js";
+import type { Progress } from "../../namespaces/drivers/bring-up.js";
+import type { Throttles } from "../../namespaces/faults/drivers/throttle.js";
+import { describeHeal } from "../../network-faults.js";
+import { commonFaultHandlers, type NodeFreezer } from "./fault-handlers.js";
+import type { LabSupervisor } from "./lab-supervisor.js";
+
+export interface BackendParts {
+  readonly name: LabBackend["name"];
+  readonly supervisor: LabSupervisor;
+  readonly freezer: NodeFreezer;
+  /** In addition to the common ones. */
+  readonly faults?: LabBackend["faults"];
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  readonly progress: Progress;
+  readonly status: () => Promise<BackendStatus>;
+  readonly stop: () => void;
+  /** The rest is absent on a node that joined a lab on another host. */
+  readonly throttles?: Throttles;
+  readonly operations?: Partial<LabOperations>;
+  readonly internal?: SupervisorHandlers;
+  /** On the host's 127.0.0.1, for the lab API with TLS. */
+  readonly listener?: Listener | undefined;
+}
+
+/** Returns the function that stops the servers. */
+export async function serveBackend(parts: BackendParts): Promise<() => void> {
+  const { supervisor, clock, listener } = parts;
+  const { paths, events } = supervisor;
+  const lab = new LabService(backendOf(parts), { clock, events });
+  const secure = listener && serveLabWithTLS(paths, lab, listener);
+  const local = await serveLab(paths, lab, internalHandlersOf(parts));
+  return () => {
+    lab.close();
+    for (const server of [secure, local]) server?.close();
+  };
+}
+
+function backendOf({ name, freezer, faults, supervisor, client, status, throttles, operations }: BackendParts): LabBackend {
+  const { paths } = supervisor;
+  const { labApi } = supervisor.config.ports;
+  const change = (subject: string, text: string): Change => ({ subject, text });
+  return {
+    name,
+    faults: { ...commonFaultHandlers(supervisor, freezer, throttles), ...faults },
+    status: async () => ({
+      ...(await status()),
+      hosts: supervisor.hosts.map(({ name }) => name),
+      ...(labApi !== undefined && { labApi: `127.0.0.1:${labApi}` }),
+    }),
+    deleteObject: (object) => deleteObject(client, object),
+    operations: {
+      resume: async (target) => {
+        if (supervisor.hosts.some(({ name, kind }) => name === target && kind === "node")) await freezer.thaw(target);
+        else supervisor.process(target).resume();
+        return change(target, "resumed");
+      },
+      start: async (target) => change(target, supervisor.process(target).start() ? "started by the user" : "runs already"),
+      replace: async (target) => {
+        await supervisor.replaceStore(target);
+        return change(target, `is a new member, in sync with the others; what its disk held is in ${paths.hosts}/${target}.old`);
+      },
+      powerOn: (node) => supervisor.powerOn(node).then(() => change(node, "powered on")),
+      heal: (host, other) => supervisor.heal(host, other).then(() => describeHeal(host, other)),
+      flows: () => supervisor.flows(),
+      ...operations,
+    },
+  };
+}
+
+function internalHandlersOf({ progress, stop, internal }: BackendParts): SupervisorHandlers {
+  return {
+    watchProgress: async (_, send) => {
+      for await (const event of progress.follow())
+        send({ ...event, ...("elapsedMs" in event && { elapsedMs: Math.round(event.elapsedMs) }) });
+    },
+    stop: () => {
+      stop();
+      return {};
+    },
+    watchLifetime: (_request, _send, signal) => untilAborted(signal),
+    ...internal,
+  };
+}
