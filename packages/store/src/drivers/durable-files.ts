@@ -6,6 +6,8 @@ import { dirname } from "node:path";
 
 /** Makes what was created, renamed or removed in `folder` durable. */
 export function syncFolder(folder: string): void {
+  // Windows refuses to flush a directory that is open for reading. LevelDB and SQLite rely on the journal of NTFS there, too.
+  if (process.platform === "win32") return;
   const handle = openSync(folder, "r");
   try {
     fsyncSync(handle);

@@ -177,7 +177,8 @@ export class LogArchive {
     await writeAll(file, encodeSegmentHeader({ clusterID, memberID, firstIndex }));
     this.#fileBytes = segmentHeaderBytes;
     await this.#removeOldest();
-    // The new file's name must be on disk, too.
+    // The new file's name must be on disk, too. For Windows, see syncFolder.
+    if (process.platform === "win32") return;
     const folder = await open(this.folder, "r");
     try {
       await folder.sync();

@@ -2,7 +2,7 @@
 //
 // Not:   what is counted as it happens (store-instruments.ts), what passes over the network (network-metrics.ts).
 // Source: etcd's metrics.go files, grpc-ecosystem/go-grpc-prometheus.
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { Counter, Gauge, type Registry } from "prom-client";
 import { shortVersion } from "../../core/cluster-version.js";
@@ -69,12 +69,14 @@ const readGauges: Readonly<Record<string, Reading>> = {
   etcd_debugging_mvcc_watcher_total: ["Total number of watchers.", ({ replica }) => replica.watches.size],
   etcd_debugging_mvcc_slow_watcher_total: ["Total number of unsynced slow watchers.", ({ replica }) => replica.watches.behind],
   etcd_debugging_mvcc_watch_stream_total: ["Total number of watch streams.", ({ openStreams }) => openStreams],
-  os_fd_used: ["The number of used file descriptors.", openFiles],
-  process_open_fds: ["Number of open file descriptors.", openFiles],
-  os_fd_limit: ["The file descriptor limit.", openFilesMax],
-  process_max_fds: ["Maximum number of open file descriptors.", openFilesMax],
-  process_virtual_memory_bytes: ["Virtual memory size in bytes.", virtualMemoryBytes],
-  process_virtual_memory_max_bytes: ["Maximum amount of virtual memory available in bytes.", virtualMemoryMaxBytes],
+  ...(existsSync("/proc/self/limits") && {
+    os_fd_used: ["The number of used file descriptors.", openFiles],
+    process_open_fds: ["Number of open file descriptors.", openFiles],
+    os_fd_limit: ["The file descriptor limit.", openFilesMax],
+    process_max_fds: ["Maximum number of open file descriptors.", openFilesMax],
+    process_virtual_memory_bytes: ["Virtual memory size in bytes.", virtualMemoryBytes],
+    process_virtual_memory_max_bytes: ["Maximum amount of virtual memory available in bytes.", virtualMemoryMaxBytes],
+  }),
 };
 
 const readCounters: Readonly<Record<string, Reading>> = {
