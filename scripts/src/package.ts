@@ -1,7 +1,7 @@
 // `npm run package [folder] [names]`: makes the packages that people install, as tarballs in dist/ or the folder given. Clients for other
 // languages are made when they are named: `npm run package dist go python`.
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -44,6 +44,10 @@ const recipes: readonly Recipe[] = [
       "packages/images/assets",
       "packages/lab/src/backends/namespaces/nodes/drivers/node-init.sh",
       ...["proto", "examples", "docs", "README.md"],
+      // Never deploy/state, which holds keys.
+      ...readdirSync(`${root}deploy`)
+        .filter((name) => /^(Dockerfile|docker-compose\.yml|README\.md|healthy\.mjs|(node|store|run|rewind)\.sh)$/.test(name))
+        .map((name) => `deploy/${name}`),
     ],
   },
   {
