@@ -14,8 +14,8 @@ import {
   type ControllerManagerConfig,
   createControllerManager,
   defaultConfig,
+  fakeVolumes,
   type Notary,
-  type VolumeFolders,
 } from "@lenj/controller-manager/assembly";
 import { type LeaderElectorOptions, LeadersClient, noQueueMetrics, runAsLeader } from "@lenj/controller-runtime";
 import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
@@ -181,19 +181,15 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
   return server;
 }
 
-/** Fake nodes write nothing. */
-const fakeDirectories: VolumeFolders = {
-  create: async (name) => `/volumes/${name}`,
-  copy: async (_from, name) => `/volumes/${name}`,
-  remove: async () => {},
-};
-
 /** `candidate` is its identity in the leader election. Without one, there is no election. */
 export function startControllers(ports: ControllerPorts, candidate?: string): ControlProcess {
   const config = { ...defaultConfig, clusterCIDRs: ["10.240.0.0/12"], loadBalancerRange: "10.200.64.0/18", ...ports.config };
   const leader = new LeadersClient(ports.client, ports.clock);
   const client = candidate === undefined ? ports.client : leader;
-  const manager = createControllerManager({ ...ports, client, queueMetrics: () => noQueueMetrics, volumeFolders: fakeDirectories }, config);
+  const manager = createControllerManager(
+    { ...ports, client, queueMetrics: () => noQueueMetrics, volumeFolders: fakeVolumes("/volumes") },
+    config,
+  );
   const election = startWork(ports, { lease: "kube-controller-manager", candidate, leader }, () => manager.start());
   return {
     failed: Promise.race([election.failed, manager.failed]),

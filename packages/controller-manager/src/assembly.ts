@@ -14,6 +14,7 @@ import { CatalogSource } from "./observe/catalog-source.js";
 
 export { type ControllerManagerConfig, defaultConfig } from "./config.js";
 export type { Notary, VolumeFolders } from "./controller-context.js";
+export { fakeVolumes } from "./fake-volumes.js";
 
 export interface ControllerManagerPorts {
   readonly client: ApiClient;

@@ -70,6 +70,7 @@ export const flags = {
   "concurrent-rc-syncs": intFlag("Number of ReplicationControllers reconciled concurrently", defaultConfig.concurrentRCSyncs),
   "concurrent-statefulset-syncs": intFlag("Number of StatefulSets reconciled concurrently", defaultConfig.concurrentStatefulSetSyncs),
   "concurrent-daemonset-syncs": intFlag("Number of DaemonSets reconciled concurrently", defaultConfig.concurrentDaemonSetSyncs),
+  "fake-volumes": boolFlag("Provision volumes without creating their directories, for a cluster that has only fake nodes"),
   "volume-folder": stringFlag("Directory, at the same path on all nodes, in which the provisioner lenj.dev/folder creates volumes", ""),
   "concurrent-job-syncs": intFlag("Number of Jobs reconciled concurrently", defaultConfig.concurrentJobSyncs),
   "concurrent-ttl-after-finished-syncs": intFlag(

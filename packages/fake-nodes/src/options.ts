@@ -6,6 +6,8 @@ import { boolFlag, type FlagValues, intFlag, mapFlag, stringFlag } from "@lenj/c
 export const fakeNodesFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig of a user who may impersonate nodes; its gRPC endpoint is used"),
   nodes: intFlag("Number of fake nodes", 1),
+  "hostname-override": stringFlag("Name of the node, with --nodes=1"),
+  "node-ip": stringFlag("Address of the node, with --nodes=1"),
   "node-address-range": stringFlag(
     "CIDR that the node addresses are allocated from; every address must be local to this host",
     "10.200.128.0/17",
@@ -27,6 +29,8 @@ export function validateOptions(options: FakeNodesOptions): string[] {
   for (const flag of ["kubeconfig", "tlsCertFile", "tlsPrivateKeyFile", "clientCaFile"] as const)
     if (options[flag] === "") problems.push(`--${flag.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)} is required`);
   if (options.nodes < 1) problems.push("--nodes must be greater than 0");
+  if (options.nodes > 1 && (options.hostnameOverride !== "" || options.nodeIp !== ""))
+    problems.push("--hostname-override and --node-ip require --nodes=1");
   for (const [name, amount] of Object.entries(options.nodeCapacity)) {
     try {
       Quantity.parse(amount);

@@ -1,12 +1,14 @@
 // `lenj logs` and `lenj events`: what a process wrote, what happened to the lab, and with --follow what comes next.
 
-import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { fabricProcesses } from "@lenj/lab/backends/namespaces/drivers/supervisor";
+import { planProcessTopology } from "@lenj/lab/backends/process/topology";
 import { logFileOf } from "@lenj/lab/backends/supervision/drivers/lab-supervisor";
 import { eventFileOf } from "@lenj/lab/events/drivers/event-log";
 import { readLab, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
 import { planTopology } from "@lenj/lab/topology/topology";
+import { tailFile } from "../drivers/tail-file.js";
 
 interface ShowOptions {
   readonly state: string;
@@ -18,7 +20,9 @@ export async function logs(name: string, options: ShowOptions): Promise<void> {
   const lab = readLab(options.state);
   refuseContainers(lab, "docker compose logs");
   const { config, paths } = lab;
-  const names = ["supervisor", ...planTopology(config, paths).processes.map((spec) => spec.name), ...fabricProcesses];
+  const isProcessLab = config.backend === "process";
+  const { processes } = (isProcessLab ? planProcessTopology : planTopology)(config, paths);
+  const names = ["supervisor", ...processes.map((spec) => spec.name), ...(isProcessLab ? [] : fabricProcesses)];
   if (!names.includes(name)) throw new Error(`Unknown process ${JSON.stringify(name)}: must be one of ${names.join(", ")}`);
   const file = logFileOf(paths, name);
   if (!existsSync(file)) throw new Error(`${name} has written nothing yet`);
@@ -32,6 +36,5 @@ export async function events(options: ShowOptions): Promise<void> {
 }
 
 async function show(file: string, { follow, tail }: ShowOptions): Promise<void> {
-  const child = spawn("tail", ["-n", tail === "-1" ? "+1" : tail, ...(follow ? ["-F"] : []), file], { stdio: "inherit" });
-  await new Promise<void>((resolve) => child.once("exit", () => resolve()));
+  for await (const bytes of tailFile(file, Number(tail), follow)) if (!process.stdout.write(bytes)) await once(process.stdout, "drain");
 }

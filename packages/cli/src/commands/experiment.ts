@@ -15,7 +15,7 @@ export function addExperiment(program: Command, context: ProgramContext): void {
       new Option(
         "--backend <name>",
         "in-process starts a cluster with three fake nodes for this run, and needs no lab and no root (default: the lab's backend)",
-      ).choices(["namespaces", "compose", "in-process"] satisfies BackendName[]),
+      ).choices(["namespaces", "process", "compose", "in-process"] satisfies BackendName[]),
     )
     .option(
       "--seed <number>",

@@ -1,7 +1,90 @@
-import type { Launcher } from "./launcher.js";
-import { launcher as namespaces } from "./namespaces.js";
+// Starts and stops a lab of the process backend, which needs only Node.js.
+import { spawn } from "node:child_process";
+import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { programFile } from "@lenj/base/programs";
+import { isUp } from "@lenj/lab/api/drivers/connect";
+import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
+import { planProcessTopology } from "@lenj/lab/backends/process/topology";
+import { handOver } from "@lenj/lab/backends/supervision/drivers/hand-over";
+import { nodeArgs } from "@lenj/lab/host/drivers/own-programs";
+import { finishRewind } from "@lenj/lab/snapshots/drivers/snapshots";
+import { type Lab, labMark, readLabPid, writeLabPid } from "@lenj/lab/state/drivers/lab-state";
+import { groupByProcess } from "@lenj/lab/topology/compact";
+import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
+import { followStart } from "../drivers/follow-start.js";
+import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
 
-export const launcher: Launcher = {
-  ...namespaces,
-  checkHost: () => Promise.reject(new Error("`lenj up` cannot start the process backend.")),
-};
+/** After this time, whatever still runs is killed. */
+const orderlyStopMs = 20_000;
+const killMsMax = 5_000;
+
+export const launcher: Launcher = { checkHost: async () => {}, isUp, start, waitUntilReady: followStart, stop };
+
+function checkOptions({ config, flags }: StartRequest): void {
+  const isRequested: Record<string, unknown> = {
+    "--container-runtime": config.containerRuntime !== "embedded",
+    "--node-disk": config.nodeDiskBytes,
+    "--node-group with kind=real": realGroupsOf(config.nodeGroups).length,
+    "--dns-replicas": config.dnsReplicas,
+    "--publish": config.published?.length,
+    "--registry-port": flags.registryPort,
+    "--ip-families ipv4,ipv6": config.hasIPv6,
+    "--egress": config.hasOutside,
+    "--mount": config.mounts?.length,
+  };
+  const refused = Object.keys(isRequested).filter((option) => isRequested[option]);
+  if (refused.length > 0)
+    throw new Error(
+      `The process backend does not support ${refused.join(", ")}. It runs only Lenj's control plane and fake nodes. \`lenj doctor\` shows what the other backends need.`,
+    );
+}
+
+async function start(request: StartRequest): Promise<Lab> {
+  const { existing, say } = request;
+  checkOptions(request);
+  if (existing !== undefined) {
+    await stop(existing);
+    finishRewind(existing.paths);
+  }
+  const { ports, listeners } = await openListeners(request);
+  try {
+    const lab = await saveLab(request, ports);
+    const { config, paths } = lab;
+    say(`starting ${groupByProcess(planProcessTopology(config, paths).processes).length} processes (a few seconds, longer on a busy host)`);
+    for (const directory of [paths.logs, paths.hosts]) mkdirSync(directory, { recursive: true });
+    const log = openSync(`${paths.logs}/supervisor.log`, "a");
+    const args = [...nodeArgs(["supervisor"], programFile("lab/dist/bin/supervise-processes.js")), labMark(config.id)];
+    // Windows cannot delete the working directory of a process.
+    const child = spawn(process.execPath, args, { cwd: "/", detached: true, windowsHide: true, stdio: ["ignore", log, log, "ipc"] });
+    closeSync(log);
+    if (child.pid !== undefined) writeLabPid(lab, child.pid);
+    await handOver(child, paths, listeners);
+    return lab;
+  } finally {
+    for (const { server } of listeners) server.close();
+  }
+}
+
+async function stop(lab: Lab): Promise<void> {
+  const isServing = await isUp(lab);
+  if (isServing) {
+    process.stdout.write("Stopping all processes (some seconds)\n");
+    // A supervisor that hangs never responds.
+    requestStop(lab).catch(() => {});
+    await untilExited(lab, orderlyStopMs);
+  }
+  const pid = readLabPid(lab);
+  // On Windows, only the lab's socket proves that the PID was not reused.
+  if (pid !== undefined && (isServing || process.platform !== "win32")) {
+    process.kill(pid, "SIGKILL");
+    await untilExited(lab, killMsMax);
+  }
+  rmSync(lab.paths.sockets, { recursive: true, force: true });
+  rmSync(`${lab.paths.state}/world.pid`, { force: true });
+}
+
+async function untilExited(lab: Lab, timeoutMs: number): Promise<void> {
+  const deadlineMs = performance.now() + timeoutMs;
+  while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await setTimeout(50);
+}

@@ -1,4 +1,5 @@
 // The controller-manager on a machine: from its flags to its parts at work.
+
 import { hostname } from "node:os";
 import { componentAgent, kubernetesVersion, TaskGroup } from "@lenj/base";
 import { createApiClient, createDiscoveryClient, createTokenClients, loadKubeconfig } from "@lenj/client";
@@ -13,6 +14,7 @@ import {
 } from "@lenj/component-base";
 import { createQueueMetrics, type LeaderElectorOptions, LeadersClient, runAsLeader } from "@lenj/controller-runtime";
 import { type ControllerManagerPorts, createControllerManager } from "../assembly.js";
+import { fakeVolumes } from "../fake-volumes.js";
 import { AccountToken } from "../identity/account-token.js";
 import { type ControllerManagerOptions, configOf, flags, validateOptions } from "../options.js";
 import { openVolumeFolders } from "./volume-directories.js";
@@ -42,7 +44,8 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
       logger,
       queueMetrics: createQueueMetrics(metrics),
       metrics,
-      volumeFolders: options.volumeFolder === "" ? undefined : openVolumeFolders(options.volumeFolder),
+      volumeFolders:
+        options.volumeFolder === "" ? undefined : (options.fakeVolumes ? fakeVolumes : openVolumeFolders)(options.volumeFolder),
     },
     configOf(options),
     options.controllers,

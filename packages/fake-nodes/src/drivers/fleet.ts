@@ -58,8 +58,7 @@ export class FakeNodeFleet {
   }
 
   /** A node that is not started yet. Throws when no address is left. */
-  add(options: Omit<FakeNodeOptions, "addresses" | "port">): FakeNode {
-    const address = this.#addresses.take();
+  add(options: Omit<FakeNodeOptions, "addresses" | "port">, address: string | undefined = this.#addresses.take()): FakeNode {
     if (address === undefined)
       throw new Error(`--node-address-range ${this.options.nodeAddressRange} has addresses for only ${this.nodes.size} nodes`);
     const client = this.clientOf({ name: `system:node:${options.name}`, group: "system:nodes" });

@@ -17,14 +17,15 @@ const spreadMs = 8;
 const joiningMax = 20;
 
 /** Released names: scripts and the pods of stored labs refer to them. */
-const nodeName = (ordinal: number): string => `pretend-${ordinal}`;
+const namePrefix = "pretend-";
+const nodeName = (ordinal: number): string => `${namePrefix}${ordinal}`;
 
 export async function startFakeNodes(options: FakeNodesOptions, context: ComponentContext): Promise<RunningComponent> {
   const { clock, logger } = context;
   const fleet = await FakeNodeFleet.open(options, context);
   const capacity = { ...defaultCapacity, ...options.nodeCapacity };
   const nodes = Array.from({ length: options.nodes }, (_, position) =>
-    fleet.add({ name: nodeName(position + 1), labels: fakeNodeLabels, capacity }),
+    fleet.add({ name: options.hostnameOverride || nodeName(position + 1), labels: fakeNodeLabels, capacity }, options.nodeIp || undefined),
   );
   const health = await serveHealth({
     address: options.healthzBindAddress,
@@ -63,7 +64,7 @@ async function removeOthers(client: ApiClient, names: ReadonlySet<string>, signa
   const { items } = await client.list<corev1.Node>(resources.nodes, { labelSelector, signal });
   for (const { metadata } of items) {
     const name = metadata?.name ?? "";
-    if (names.has(name)) continue;
+    if (names.has(name) || !name.startsWith(namePrefix)) continue;
     await client.delete(resources.nodes, { name }, { signal }).catch((error: unknown) => {
       if (!isNotFound(error)) throw error;
     });

@@ -35,7 +35,8 @@ export async function serveFakeNodes(
 
   /** S1. Resolves with the node that the caller may use, or with the refusal. */
   async function admit(request: IncomingMessage): Promise<{ readonly node: FakeNode } | TextResponse> {
-    const node = nodeAt(request.socket.localAddress);
+    // Behind a relay, only the Host header has the address.
+    const node = nodeAt(request.socket.localAddress) ?? nodeAt(request.headers.host?.replace(/:\d+$/, ""));
     if (node === undefined) return notFound;
     const gate =
       gates.get(node) ?? new Gate({ nodeName: node.name, allowAnonymous: false, reviewTokens: true, alwaysAllow: false }, node.ports);

@@ -146,6 +146,7 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
       `--load-balancer-range=${addressPlan.loadBalancerRange}`,
       // Nodes of a lab share the machine's file system: a pod finds its data on whichever it runs.
       `--volume-folder=${volumeDirectory}`,
+      ...(config.backend === "process" ? ["--fake-volumes"] : []),
       // A lab is for watching failures: noticed in seconds, where upstream's 50 s suit a data centre.
       "--node-monitor-period=1s",
       "--node-monitor-grace-period=16s",

@@ -1,4 +1,5 @@
 // Connects to a running lab. grpc-js is loaded only when a connection is made.
+
 import { once } from "node:events";
 import { connect } from "node:net";
 import { descendantsOf } from "../../host/drivers/process-tree.js";
@@ -7,6 +8,7 @@ import { apiSocketOf, formerSocketOf } from "../../topology/config.js";
 import type { LabStatus } from "../control.js";
 import type { LabClient } from "../lab-client.js";
 import type { LabChannel } from "./lab-channel.js";
+import { socketAddress } from "./socket-address.js";
 
 /** If the lab is down, the client's methods reject with LabDownError. */
 export async function connectLab(lab: Lab): Promise<LabClient> {
@@ -34,13 +36,13 @@ export async function openChannel(lab: Lab): Promise<LabChannel> {
   return new (await import("./lab-channel.js")).LabChannel(lab.paths);
 }
 
-/** Whether the supervisor of a namespaces lab, of any release, accepts connections. */
+/** Whether the supervisor of a namespaces or process lab, of any release, accepts connections. */
 export async function isUp(lab: Lab): Promise<boolean> {
   return readLabPid(lab) !== undefined && ((await isListening(apiSocketOf(lab.paths))) || (await isListening(formerSocketOf(lab.paths))));
 }
 
 export async function isListening(path: string): Promise<boolean> {
-  const socket = connect(path);
+  const socket = connect(socketAddress(path));
   try {
     await once(socket, "connect");
     return true;
@@ -56,7 +58,7 @@ export const readStatus = async (lab: Lab): Promise<LabStatus> => withHostPids(l
 
 /** Translates from the lab's PID namespace to this one: the kernel lists both PIDs for every process of the lab. */
 export function withHostPids(lab: Lab, status: LabStatus): LabStatus {
-  if (lab.config.containers !== undefined) return status;
+  if (lab.config.containers !== undefined || lab.config.backend === "process") return status;
   const root = readLabPid(lab);
   const pids = new Map((root === undefined ? [] : descendantsOf(root)).map(({ pid, nestedPids: [inside] }) => [inside, pid]));
   const processes = status.processes.map((process) => ({ ...process, pid: process.pid === null ? null : (pids.get(process.pid) ?? null) }));

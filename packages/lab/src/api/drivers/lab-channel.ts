@@ -1,8 +1,10 @@
 // Calls to the gRPC services on a lab's Unix socket.
+
 import { on } from "node:events";
 import { Client, credentials, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
 import { apiSocketOf, type LabPaths } from "../../topology/config.js";
 import { LabDownError, LabError, type LabErrorCode } from "../errors.js";
+import { socketAddress } from "./socket-address.js";
 
 export { SupervisorServiceService as supervisorMethods } from "@lenj/proto/supervisor";
 
@@ -13,7 +15,7 @@ export class LabChannel {
   readonly #client: Client;
 
   constructor(readonly paths: LabPaths) {
-    this.#client = new Client(`unix:${apiSocketOf(paths)}`, credentials.createInsecure(), {
+    this.#client = new Client(`unix:${socketAddress(apiSocketOf(paths))}`, credentials.createInsecure(), {
       "grpc.enable_channelz": 0,
       "grpc.enable_http_proxy": 0,
       "grpc.enable_retries": 0,

@@ -1,4 +1,5 @@
 // Serves lenj.lab.v1: on a Unix socket that only the lab's owner can open, and with TLS for cluster administrators.
+
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { chmodSync, mkdirSync, readFileSync, rmSync } from "node:fs";
@@ -14,6 +15,7 @@ import type { ServiceProxy } from "../lab-client.js";
 import type { LabService } from "../lab-service.js";
 import { decodeFault, defined, encodeActiveFault, encodeStatus } from "../messages.js";
 import { GrpcServer, type Handlers, untilAborted } from "./grpc-serving.js";
+import { socketAddress } from "./socket-address.js";
 
 const administrators = "system:masters";
 
@@ -23,8 +25,9 @@ export type SupervisorHandlers = Handlers<SupervisorServiceService>;
 export async function listenPrivately<T extends Listener>(listener: T, path: string): Promise<T> {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   rmSync(path, { force: true });
-  await once(listener.listen(path), "listening");
-  chmodSync(path, 0o600);
+  await once(listener.listen(socketAddress(path)), "listening");
+  // By default, only its owner and administrators can write to a named pipe.
+  if (process.platform !== "win32") chmodSync(path, 0o600);
   return listener;
 }
 

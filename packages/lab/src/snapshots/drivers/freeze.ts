@@ -46,6 +46,15 @@ export async function whileFrozen<T>({ lock, list }: FreezeOptions, work: () => 
   }
 }
 
+const locked = new Set<string>();
+
+/** In place of `whileFrozen` in a process lab: its fake nodes write no files, and only its supervisor saves snapshots. */
+export async function whileLocked<T>({ lock }: FreezeOptions, work: () => Promise<T>): Promise<T> {
+  if (locked.has(lock)) throw new FreezeBusyError(lock);
+  locked.add(lock);
+  return await work().finally(() => locked.delete(lock));
+}
+
 function stop(pid: number): void {
   try {
     process.kill(pid, "SIGSTOP");

@@ -28,7 +28,7 @@ import { ordinals, storeAddress, storePorts } from "../../topology/addresses.js"
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { nodesOf } from "../../topology/nodes.js";
 import type { PublishedPort } from "../../topology/published-port.js";
-import { FreezeBusyError, whileFrozen } from "./freeze.js";
+import { FreezeBusyError, whileFrozen, whileLocked } from "./freeze.js";
 
 const unfinishedFork = ".lenj-unfinished-fork";
 const namePattern = /^[a-z0-9][a-z0-9.-]{0,62}$/;
@@ -63,7 +63,8 @@ export async function saveSnapshot(name: string, options: SaveOptions): Promise<
   };
   if (!isUnfinishedSnapshot(name, folder)) checkFree();
   const draft = folderOf(paths, unfinishedSnapshot);
-  await whileFrozen({ lock: paths.hosts, list: options.listWriters }, async () => {
+  const exclusively = options.lab.config.backend === "process" ? whileLocked : whileFrozen;
+  await exclusively({ lock: paths.hosts, list: options.listWriters }, async () => {
     for (const other of namesIn(folderOf(paths, "")))
       if (isUnfinishedSnapshot(other, folderOf(paths, other))) removeOwnTree(folderOf(paths, other));
     checkFree();

@@ -1,8 +1,9 @@
 // The state folder of a lab: where everything is, and the configuration that outlives its processes.
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, delimiter, dirname, join, resolve } from "node:path";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 
 export interface Lab {
@@ -18,6 +19,8 @@ export function labIdentity(state: string): string {
 /** The same before and after the directory is created. */
 function realPathOf(path: string): string {
   const absolute = resolve(path);
+  // A drive of Windows may not exist.
+  if (dirname(absolute) === absolute) return absolute;
   return existsSync(absolute) ? realpathSync(absolute) : join(realPathOf(dirname(absolute)), basename(absolute));
 }
 
@@ -63,7 +66,7 @@ export function readLab(state: string): Lab {
 
 /** The value for $KUBECONFIG. That is a list separated by colons, so a path with a colon gets a link, which lasts until `lenj down`. */
 export function kubeconfigVariableOf({ state, sockets }: LabPaths): string {
-  if (!state.includes(":")) return `${state}/kubeconfig`;
+  if (!state.includes(delimiter)) return `${state}/kubeconfig`;
   mkdirSync(sockets, { recursive: true, mode: 0o700 });
   if (!existsSync(`${sockets}/kubeconfig`)) symlinkSync(`${state}/kubeconfig`, `${sockets}/kubeconfig`);
   return `${sockets}/kubeconfig`;
@@ -89,18 +92,25 @@ export function updateLab(paths: LabPaths, change: Partial<LabConfig>): void {
   writeLab({ config: { ...readLab(paths.state).config, ...change }, paths });
 }
 
-/** Pid, in the machine's view, of the process that holds the lab's namespaces; undefined when none is alive. */
+/** The host's PID of the process that holds the lab's namespaces, or of a process lab's supervisor; undefined when none is alive. */
 export function readLabPid(lab: Lab): number | undefined {
   const file = `${lab.paths.state}/world.pid`;
   if (!existsSync(file)) return undefined;
   const pid = Number(readFileSync(file, "utf8"));
   try {
+    // Windows shows no command lines, so callers there also check the lab's socket.
+    if (process.platform === "win32") return pid > 0 && process.kill(pid, 0) ? pid : undefined;
     // A recycled pid belongs to somebody else: only a command line with the lab's name is ours.
-    return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(labMark(lab.config.id)) ? pid : undefined;
+    return commandLineOf(pid).includes(labMark(lab.config.id)) ? pid : undefined;
   } catch {
     return undefined;
   }
 }
+
+const commandLineOf = (pid: number): string =>
+  process.platform === "linux"
+    ? readFileSync(`/proc/${pid}/cmdline`, "utf8")
+    : execFileSync("/bin/ps", ["-ww", "-o", "args=", "-p", String(pid)], { encoding: "utf8", stdio: "pipe" });
 
 export function writeLabPid(lab: Lab, pid: number): void {
   writeFileSync(`${lab.paths.state}/world.pid`, String(pid));

@@ -129,11 +129,11 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
     write(`${paths.pki}/sa.pub`, keys.publicKey, 0o644);
     write(`${paths.pki}/sa.key`, keys.privateKey);
   }
-  const pretenders = [
+  const fleets = [
     ["pretend-nodes", fakeNodeAddresses(config.pretendNodes ?? 0)],
     ["node-autoscaler", groupNodeAddresses(groupNodesMax(config))],
   ] as const;
-  for (const [name, ipAddresses] of pretenders) {
+  for (const [name, ipAddresses] of fleets) {
     if (ipAddresses.length === 0) continue;
     // Made anew at each start: there may be more of them. It serves all their addresses, and may act for each of them.
     const leaf = { commonName: `lenj:${name}`, organizations: ["system:masters"], ipAddresses, usages: both };
@@ -167,6 +167,8 @@ function writeKubeconfigOf(paths: Pick<LabPaths, "pki" | "kubeconfigs">, user: s
 
 function writeKubeconfigs(config: LabConfig, paths: LabPaths): void {
   const users = ["controller-manager", "scheduler", "dns", "ingress", ...nodesOf(config).flatMap(({ name }) => [name, `${name}-proxy`])];
+  // A fake node watches the whole cluster, and impersonates its node for everything else.
+  if (config.backend === "process") users.push("admin");
   for (const user of users) writeKubeconfigOf(paths, user, clusterAddress(config));
   write(`${paths.kubeconfigs}/admin-inside`, kubeconfigOf(paths, "admin", { server: serverOf(clusterAddress(config)) }));
   write(

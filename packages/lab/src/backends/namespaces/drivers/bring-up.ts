@@ -108,15 +108,15 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   // Releases the leases of a crashed start while the nodes come up.
   await controlPlaneLeads(options);
   await ensureClusterObjects(options);
-  progress.step("cluster: DNS service and roles in place");
+  progress.step(`cluster: ${config.backend === "process" ? "storage class" : "DNS service"} and roles in place`);
   const nodes = await until(options, () => readyNodes(options));
-  const pretended = await until(options, () => readyPretendNodes(options));
+  const fakes = await until(options, () => readyFakeNodes(options));
   await routePodNetworks(options, nodes);
   // Those that a smaller group has lost are Ready by what they said last.
   const isLost = ({ metadata }: corev1.Node): boolean =>
     metadata?.labels?.[groupLabel] !== undefined && !nodesOf(config).some(({ name }) => name === metadata.name);
-  const names = nodes.filter((node) => !isPretend(node) && !isLost(node)).map((node) => node.metadata?.name);
-  progress.step(`nodes: ${names.join(", ")}${pretended === 0 ? "" : ` and ${plural(pretended, "pretend node")}`} Ready`);
+  const names = nodes.filter((node) => !isInFleet(node, config) && !isLost(node)).map((node) => node.metadata?.name);
+  progress.step(`nodes: ${names.join(", ")}${fakes === 0 ? "" : ` and ${plural(fakes, "pretend node")}`} Ready`);
   await until(options, () => controlPlaneLeads(options));
   progress.step("scheduler and controller-manager: lead");
   await until(options, () => storesSettle(options));
@@ -169,6 +169,16 @@ async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
 export const isNodeReady = (node: corev1.Node): boolean =>
   (node.status?.conditions ?? []).some((condition) => condition.type === "Ready" && condition.status === "True");
 
+/** The names of the selected nodes that are Ready; undefined if the api-server does not respond. */
+export async function readReadyNodes(client: ApiClient, labelSelector: string): Promise<Set<string> | undefined> {
+  try {
+    const { items } = await client.list<corev1.Node>(resources.nodes, { labelSelector, signal: AbortSignal.timeout(2_000) });
+    return new Set(items.filter(isNodeReady).map((node) => node.metadata?.name ?? ""));
+  } catch {
+    return undefined;
+  }
+}
+
 async function readyNodes(options: BringUpOptions): Promise<corev1.Node[] | undefined> {
   try {
     const { items } = await options.client.list<corev1.Node>(resources.nodes, { signal: options.signal });
@@ -195,16 +205,18 @@ function isListening(host: string, port: number): Promise<boolean> {
   });
 }
 
-const isPretend = (node: corev1.Node): boolean => node.metadata?.labels?.["lenj.dev/pretend"] === "true";
+/** Of `--fake-nodes` or a group. The numbered nodes of a process lab are fake too, but each is a host of its own. */
+const isInFleet = ({ metadata }: corev1.Node, config: LabConfig): boolean =>
+  metadata?.labels?.["lenj.dev/pretend"] === "true" && !nodesOf(config).some(({ name }) => name === metadata.name);
 
 /** How many there are, once that is all of them. A list of a thousand nodes is not asked for all the time. */
-async function readyPretendNodes({ client, clock, config, signal }: BringUpOptions): Promise<number | undefined> {
+async function readyFakeNodes({ client, clock, config, signal }: BringUpOptions): Promise<number | undefined> {
   const { pretendNodes: expected = 0 } = config;
   if (expected === 0) return 0;
   await delay(clock, 500, signal);
   try {
     const { items } = await client.list<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/pretend=true", signal });
-    return items.filter(isNodeReady).length >= expected ? expected : undefined;
+    return items.filter((node) => isNodeReady(node) && isInFleet(node, config)).length >= expected ? expected : undefined;
   } catch {
     return undefined;
   }

@@ -1,0 +1,39 @@
+// How `lenj up` passes a lab and its listeners to the supervisor that it has started, over Node.js's IPC channel.
+import type { ChildProcess } from "node:child_process";
+import type { Server } from "node:net";
+import type { SupervisorStart } from "../../../api/control.js";
+import type { LabPaths } from "../../../topology/config.js";
+
+/** Resolves when the supervisor serves the lab API. */
+export async function handOver(
+  child: ChildProcess,
+  paths: LabPaths,
+  listeners: readonly { readonly name: string; readonly server: Server }[],
+): Promise<void> {
+  const start: SupervisorStart = { type: "start", state: paths.state, listeners: listeners.map(({ name }) => name) };
+  const received = new Promise<void>((resolve, reject) => {
+    child.once("message", () => resolve()).on("error", reject);
+    child.once("exit", (code) => reject(new Error(`The supervisor ended at once with code ${code}: see ${paths.logs}/supervisor.log`)));
+  });
+  child.send(start);
+  for (const { server } of listeners) child.send({ type: "listener" }, server);
+  await received;
+  for (const { server } of listeners) server.close();
+  // An open channel would keep this process alive.
+  if (child.connected) child.disconnect();
+  child.unref();
+}
+
+/** Collects the start message and the listeners that follow it. */
+export function receiveStart(): Promise<[SupervisorStart, Server[]]> {
+  return new Promise((resolve) => {
+    let start: SupervisorStart | undefined;
+    const listeners: Server[] = [];
+    process.on("message", (message: SupervisorStart | { type: "listener" }, handle) => {
+      if (message.type === "start") start = message;
+      else listeners.push(handle as Server);
+      if (start === undefined || listeners.length < start.listeners.length) return;
+      resolve([start, listeners]);
+    });
+  });
+}

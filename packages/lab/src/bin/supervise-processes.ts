@@ -1,0 +1,91 @@
+// Entry point of the supervisor of a process lab. `lenj up` starts it and passes it its listeners.
+import { spawn } from "node:child_process";
+import type { Server } from "node:net";
+import { SystemClock } from "@lenj/base";
+import { createApiClient, loadKubeconfig } from "@lenj/client";
+import { createLogger } from "@lenj/component-base";
+import type { LabStatus, SupervisorStart } from "../api/control.js";
+import { messageOf } from "../api/errors.js";
+import { bringUp, Progress, readReadyNodes, readStores } from "../backends/namespaces/drivers/bring-up.js";
+import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
+import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
+import { Throttles } from "../backends/namespaces/faults/drivers/throttle.js";
+import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
+import { ProcessSupervisor } from "../backends/process/drivers/process-supervisor.js";
+import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
+import { serveBackend } from "../backends/supervision/drivers/serve-backend.js";
+import { EventLog } from "../events/drivers/event-log.js";
+import { recordAnswers } from "../events/drivers/record-reactions.js";
+import { readLab } from "../state/drivers/lab-state.js";
+import { nodesOf } from "../topology/nodes.js";
+
+const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
+
+/**
+ * Agents exit when the supervisor does, but a paused one cannot. So a shell kills the supervisor's process group when its pipe closes.
+ * On Windows, Node.js puts child processes in a job object, which has that effect.
+ */
+function killChildrenOnExit(): void {
+  if (process.platform === "win32") return;
+  spawn("/bin/sh", ["-c", 'read -r _; kill -s KILL -- "-$1"', "lenj-guard", String(process.pid)], {
+    stdio: ["pipe", "ignore", "ignore"],
+  }).on("error", (error) => logger.warn("Paused processes would outlive a crash of the supervisor", { error }));
+}
+
+async function main(start: SupervisorStart, listeners: readonly Server[]): Promise<void> {
+  killChildrenOnExit();
+  const clock = new SystemClock();
+  const lab = readLab(start.state);
+  const { config, paths } = lab;
+  const events = new EventLog(paths, clock);
+  events.add("lab", "starts");
+  const supervisor = new ProcessSupervisor(lab, events);
+  await supervisor.startNetwork();
+  const progress = new Progress(clock);
+  const stop = new AbortController();
+  const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/admin-inside`), { clock });
+  const throttles = new Throttles(client);
+  const status = async (): Promise<LabStatus> => {
+    const names = nodesOf(supervisor.config).map(({ name }) => name);
+    const [stores, nodes] = await Promise.all([readStores(config), readReadyNodes(client, `kubernetes.io/hostname in (${names.join()})`)]);
+    return supervisor.status(progress.phase, stores, nodes);
+  };
+  const closeControl = await serveBackend({
+    name: "process",
+    supervisor,
+    freezer: supervisor,
+    client,
+    clock,
+    progress,
+    status,
+    stop: () => stop.abort(new Error("Asked to stop")),
+    throttles,
+    operations: {
+      scale: async (nodes) => ({ subject: "lab", text: await scaleNodes({ supervisor, client, clock }, nodes) }),
+      ...snapshotOperations(paths, client, status),
+    },
+    listener: listeners[start.listeners.indexOf("lab-api")],
+  });
+  for (const [position, name] of start.listeners.entries())
+    if (name !== "lab-api") supervisor.addRelay(name, listeners[position] as Server);
+  endInOrder(stop, { supervisor, client, closeControl, events, logger });
+  // Until here an error ends the process, which `lenj up` reports.
+  process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));
+  process.send?.({ type: "received" });
+
+  try {
+    supervisor.startAll();
+    await bringUp({ supervisor, config, client, clock, progress, signal: stop.signal });
+    supervisor.addCloser(recordAnswers({ status, client, clock, events }));
+    // A crash may have left some.
+    await throttles.clear();
+    progress.ready();
+    events.add("lab", "is ready");
+  } catch (error) {
+    if (stop.signal.aborted) return;
+    logger.error("Lab failed to start", { error });
+    progress.failed(messageOf(error));
+  }
+}
+
+await main(...(await receiveStart()));
