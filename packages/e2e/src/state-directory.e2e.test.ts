@@ -109,7 +109,7 @@ describeLab("a lab in a user's directory", () => {
     expect(await lab.mustLenj("status")).toContain("the disk that holds the state directory is full");
     const up = await lab.lenj("up");
     expect(up.code).toBe(1);
-    expect(up.stdout).not.toMatch(/api-server: answers|leader|is ready/);
+    expect(up.stdout).not.toMatch(/api-server: serving|leader|is ready/);
     expect(up.stderr).toContain("is full");
     rmSync(`${disk}/fill`);
     await eventually("a write to succeed", async () => (await write(`free-${n++}`)).code === 0, 120_000);

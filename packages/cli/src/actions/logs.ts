@@ -36,5 +36,6 @@ export async function events(options: ShowOptions): Promise<void> {
 }
 
 async function show(file: string, { follow, tail }: ShowOptions): Promise<void> {
+  if (!/^(-1|\d+)$/.test(tail)) throw new Error(`--tail must be a number of lines, or -1 for all, not ${JSON.stringify(tail)}`);
   for await (const bytes of tailFile(file, Number(tail), follow)) if (!process.stdout.write(bytes)) await once(process.stdout, "drain");
 }

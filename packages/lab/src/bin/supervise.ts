@@ -1,15 +1,15 @@
 // Entry of the supervisor process, inside the lab's namespaces. `lenj up` starts it and hands it its listeners.
+
 import type { Server } from "node:net";
 import { SystemClock, SystemRandom } from "@lenj/base";
-import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
+import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
-import { PullRequestQueue, serveRegistry } from "@lenj/images";
-import type { corev1 } from "@lenj/proto/k8s";
+import { PullRequestQueue, serveLocalRegistry, serveRegistry } from "@lenj/images";
 import type { LabStatus, SupervisorStart } from "../api/control.js";
 import { LabError } from "../api/errors.js";
 import type { Change } from "../api/lab-client.js";
 import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
-import { bringUp, isNodeReady, Progress, readStores } from "../backends/namespaces/drivers/bring-up.js";
+import { bringUp, Progress, readReadyNodes, readStores } from "../backends/namespaces/drivers/bring-up.js";
 import { groupNodeHandlers, portHandlers, pullHandlers } from "../backends/namespaces/drivers/helper-service.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
@@ -22,6 +22,7 @@ import { publishedAddress } from "../backends/namespaces/network/drivers/publish
 import { relay } from "../backends/namespaces/network/drivers/relay.js";
 import { GroupNodes } from "../backends/namespaces/nodes/drivers/group-nodes.js";
 import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
+import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
@@ -53,21 +54,10 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
 
   const throttles = new Throttles(client);
   const status = async (): Promise<LabStatus> => {
-    const [stores, nodes] = await Promise.all([readStores(config), readyNodeNames()]);
+    const [stores, nodes] = await Promise.all([readStores(config), readReadyNodes(client, "lenj.dev/pretend!=true")]);
     return supervisor.status(progress.phase, stores, nodes);
   };
-  const readyNodeNames = async (): Promise<Set<string> | undefined> => {
-    try {
-      const { items } = await client.list<corev1.Node>(resources.nodes, {
-        labelSelector: "lenj.dev/pretend!=true",
-        signal: AbortSignal.timeout(2_000),
-      });
-      return new Set(items.filter(isNodeReady).map((node) => node.metadata?.name ?? ""));
-    } catch {
-      return undefined;
-    }
-  };
-  const wishes = new PullRequestQueue();
+  const pullRequests = new PullRequestQueue();
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
   supervisor.addCloser(() => ports.close());
   const groupNodes = new GroupNodes({ supervisor, client, clock, signal: stop.signal });
@@ -85,7 +75,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     stop: () => stop.abort(new Error("Asked to stop")),
     throttles,
     operations: { scale, ...snapshotOperations(paths, client, status) },
-    internal: { ...pullHandlers(wishes), ...portHandlers(ports, events), ...groupNodeHandlers(groupNodes) },
+    internal: { ...pullHandlers(pullRequests), ...portHandlers(ports, events), ...groupNodeHandlers(groupNodes) },
     listener: listeners[start.listeners.indexOf("lab-api")],
   });
   onListening();
@@ -99,7 +89,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
         port: addressPlan.registryPort,
         folder: `${paths.state}/registry`,
         advice: imageAdvice,
-        fetch: (request) => wishes.want(request),
+        fetch: (request) => pullRequests.want(request),
       }),
     );
     const published = config.published ?? [];
@@ -108,15 +98,14 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     start.listeners.forEach((name, position) => {
       const server = listeners[position] as Server;
       if (name === "lab-api") return;
-      if (name === "registry")
-        return supervisor.addCloser(relay(server, () => ({ address: addressPlan.address, port: addressPlan.registryPort })));
+      if (name === "registry") return supervisor.addCloser(serveLocalRegistry(server, `${paths.state}/registry`));
       if (name === "ingress-http" || name === "ingress-https")
         return supervisor.addCloser(relay(server, () => ingress.locate(name === "ingress-http" ? 80 : 443)));
       const target = published.find(({ port }) => publishedListener(port) === name)?.target;
       if (target === undefined) supervisor.addRelay(name, server);
       else supervisor.addCloser(relay(server, () => publishedAddress(client, target)));
     });
-    progress.step(`world: network and ${plural(nodesOf(config).length, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
+    progress.step(`created the network and ${plural(nodesOf(config).length, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
     supervisor.startAll();
     await bringUp({ supervisor, config, client, clock, progress, signal: stop.signal });
     if (published.length > 0) {
@@ -138,20 +127,6 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     logger.error("Lab failed to start", { error });
     progress.failed(error instanceof Error ? error.message : String(error));
   }
-}
-
-/** Collects the start message and the listeners that follow it. */
-function receiveStart(): Promise<[SupervisorStart, Server[]]> {
-  return new Promise((resolve) => {
-    let start: SupervisorStart | undefined;
-    const listeners: Server[] = [];
-    process.on("message", (message: SupervisorStart | { type: "listener" }, handle) => {
-      if (message.type === "start") start = message;
-      else listeners.push(handle as Server);
-      if (start === undefined || listeners.length < start.listeners.length) return;
-      resolve([start, listeners]);
-    });
-  });
 }
 
 process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));

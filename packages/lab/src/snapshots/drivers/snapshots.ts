@@ -40,7 +40,7 @@ export interface SnapshotFacts {
   readonly boundVolumes: readonly string[];
 }
 
-const folderOf = ({ state }: LabPaths, name: string): string => `${state}/snapshots/${name}`;
+export const snapshotDirectory = ({ state }: LabPaths, name: string): string => `${state}/snapshots/${name}`;
 
 export interface SaveOptions {
   readonly lab: Lab;
@@ -53,34 +53,39 @@ export interface SaveOptions {
 
 /** Throws Error when there is one with this name. A save that fails leaves nothing. */
 export async function saveSnapshot(name: string, options: SaveOptions): Promise<void> {
-  const { paths } = options.lab;
-  if (!namePattern.test(name))
-    throw new Error(`Cannot name a snapshot ${JSON.stringify(name)}: must be small letters, digits, dots and dashes`);
-  const folder = folderOf(paths, name);
-  const checkFree = (): void => {
-    if (existsSync(folder))
-      throw new Error(`There is a snapshot ${name} already: \`lenj snapshot remove ${name}\` first, or choose another name`);
-  };
-  if (!isUnfinishedSnapshot(name, folder)) checkFree();
-  const draft = folderOf(paths, unfinishedSnapshot);
-  const exclusively = options.lab.config.backend === "process" ? whileLocked : whileFrozen;
-  await exclusively({ lock: paths.hosts, list: options.listWriters }, async () => {
-    for (const other of namesIn(folderOf(paths, "")))
-      if (isUnfinishedSnapshot(other, folderOf(paths, other))) removeOwnTree(folderOf(paths, other));
-    checkFree();
-    try {
-      await writeSnapshot(draft, options);
-      renameSync(draft, folder);
-    } finally {
-      removeOwnTree(draft);
-    }
-  }).catch((error: unknown) => {
+  const { config, paths } = options.lab;
+  checkNewName(paths, name);
+  const exclusively = config.backend === "process" ? whileLocked : whileFrozen;
+  const create = (): Promise<void> => createSnapshot(paths, name, (draft) => writeSnapshot(draft, options));
+  await exclusively({ lock: paths.hosts, list: options.listWriters }, create).catch((error: unknown) => {
     throw error instanceof FreezeBusyError ? new Error("Another snapshot of this lab is being saved. Try again when it is done.") : error;
   });
 }
 
+function checkNewName(paths: LabPaths, name: string): void {
+  if (!namePattern.test(name))
+    throw new Error(`Cannot name a snapshot ${JSON.stringify(name)}: must be small letters, digits, dots and dashes`);
+  const directory = snapshotDirectory(paths, name);
+  if (existsSync(directory) && !isUnfinishedSnapshot(name, directory))
+    throw new Error(`There is a snapshot ${name} already: \`lenj snapshot remove ${name}\` first, or choose another name`);
+}
+
+/** N1. `write` fills a new directory. The caller ensures that only one runs at a time. */
+export async function createSnapshot(paths: LabPaths, name: string, write: (draft: string) => Promise<void>): Promise<void> {
+  for (const other of namesIn(snapshotDirectory(paths, "")))
+    if (isUnfinishedSnapshot(other, snapshotDirectory(paths, other))) removeOwnTree(snapshotDirectory(paths, other));
+  checkNewName(paths, name);
+  const draft = snapshotDirectory(paths, unfinishedSnapshot);
+  try {
+    mkdirSync(draft, { recursive: true, mode: 0o700 });
+    await write(draft);
+    renameSync(draft, snapshotDirectory(paths, name));
+  } finally {
+    removeOwnTree(draft);
+  }
+}
+
 async function writeSnapshot(folder: string, { lab: { config, paths }, client, saveStore }: SaveOptions): Promise<void> {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
   await saveStore(`${folder}/store.db`);
   // What pods wrote to volumes and nodes with a file system of their own may be in memory yet.
   if (config.nodeDiskBytes !== undefined || namesIn(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk"))) await run("sync", []);
@@ -96,23 +101,23 @@ async function writeSnapshot(folder: string, { lab: { config, paths }, client, s
   writeFileSync(`${folder}/snapshot.json`, JSON.stringify(facts));
 }
 
-const hasSnapshot = (paths: LabPaths, name: string): boolean => namePattern.test(name) && isSnapshot(folderOf(paths, name));
+const hasSnapshot = (paths: LabPaths, name: string): boolean => namePattern.test(name) && isSnapshot(snapshotDirectory(paths, name));
 
 export function listSnapshots(paths: LabPaths): { name: string; savedAt: string }[] {
-  const names = namesIn(folderOf(paths, "")).filter((name) => hasSnapshot(paths, name));
+  const names = namesIn(snapshotDirectory(paths, "")).filter((name) => hasSnapshot(paths, name));
   return names.map((name) => ({ name, savedAt: readFacts(paths, name).savedAt })).sort((a, b) => (a.savedAt < b.savedAt ? -1 : 1));
 }
 
 export function removeSnapshot(paths: LabPaths, name: string): void {
   readFacts(paths, name);
   // Renamed first: a half-removed snapshot must not be listed, and the next save or purge removes the rest.
-  renameSync(folderOf(paths, name), folderOf(paths, `${unfinishedSnapshot}-${name}`));
-  removeOwnTree(folderOf(paths, `${unfinishedSnapshot}-${name}`));
+  renameSync(snapshotDirectory(paths, name), snapshotDirectory(paths, `${unfinishedSnapshot}-${name}`));
+  removeOwnTree(snapshotDirectory(paths, `${unfinishedSnapshot}-${name}`));
 }
 
 /** Throws Error, with the names that there are, for one that is not there. */
 export function readFacts(paths: LabPaths, name: string): SnapshotFacts {
-  const file = `${folderOf(paths, name)}/snapshot.json`;
+  const file = `${snapshotDirectory(paths, name)}/snapshot.json`;
   if (hasSnapshot(paths, name)) return JSON.parse(readFileSync(file, "utf8")) as SnapshotFacts;
   const names = listSnapshots(paths).map((one) => one.name);
   throw new Error(
@@ -123,7 +128,7 @@ export function readFacts(paths: LabPaths, name: string): SnapshotFacts {
 /** Takes a lab that is down back to a snapshot, with the configuration that it had then. */
 export async function rewindState({ config, paths }: Lab, name: string): Promise<void> {
   const then = { ...readFacts(paths, name).config, id: config.id, ports: config.ports };
-  const snapshot = folderOf(paths, name);
+  const snapshot = snapshotDirectory(paths, name);
   const rewound = `${paths.hosts}.rewound`;
   const status = await run(process.execPath, [ownProgram("store"), "snapshot", "status", `${snapshot}/store.db`, "--write-out=json"]);
   const { revision } = JSON.parse(status) as { revision: number };
@@ -167,7 +172,7 @@ export async function forkState({ paths }: Lab, name: string, fork: { readonly i
   try {
     for (const part of ["pki", "registry"]) await copyFolder(`${paths.state}/${part}`, `${draft}/${part}`);
     writeFileSync(`${draft}/store-founded`, "");
-    await layOut(folderOf(paths, name), forked, { target: `${draft}/hosts`, bump: revisionsSkipped });
+    await layOut(snapshotDirectory(paths, name), forked, { target: `${draft}/hosts`, bump: revisionsSkipped });
     for (const entry of namesIn(draft)) renameSync(`${draft}/${entry}`, `${state}/${entry}`);
     writeLab({ config: forked, paths: fork.paths });
     rmdirSync(draft);

@@ -16,6 +16,7 @@ import { clusterObjects } from "../../../topology/cluster-objects.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
 import { nodesOf } from "../../../topology/nodes.js";
+import { announceLocalRegistry } from "../../drivers/announce-registry.js";
 import { ensureObject } from "../../drivers/ensure-object.js";
 import type { LabSupervisor } from "../../supervision/drivers/lab-supervisor.js";
 
@@ -104,7 +105,7 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
       recordRevision(options.supervisor.paths, Number(resourceVersion));
     }),
   );
-  progress.step("api-server: answers");
+  progress.step("api-server: serving");
   // Releases the leases of a crashed start while the nodes come up.
   await controlPlaneLeads(options);
   await ensureClusterObjects(options);
@@ -116,9 +117,9 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   const isLost = ({ metadata }: corev1.Node): boolean =>
     metadata?.labels?.[groupLabel] !== undefined && !nodesOf(config).some(({ name }) => name === metadata.name);
   const names = nodes.filter((node) => !isInFleet(node, config) && !isLost(node)).map((node) => node.metadata?.name);
-  progress.step(`nodes: ${names.join(", ")}${fakes === 0 ? "" : ` and ${plural(fakes, "pretend node")}`} Ready`);
+  progress.step(`nodes: ${names.join(", ")}${fakes === 0 ? "" : ` and ${plural(fakes, "fake node")}`} Ready`);
   await until(options, () => controlPlaneLeads(options));
-  progress.step("scheduler and controller-manager: lead");
+  progress.step("scheduler and controller-manager: leaders elected");
   await until(options, () => storesSettle(options));
 }
 
@@ -164,6 +165,8 @@ export async function readStores(config: LabConfig): Promise<ReadonlyMap<string,
 async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   for (const entry of [...clusterObjects(), ...ingressObjects()])
     await until(options, () => succeeds(() => ensureObject(options.client, entry, { signal: options.signal })));
+  const { registry } = options.config.ports;
+  if (registry !== undefined) await until(options, () => succeeds(() => announceLocalRegistry(options.client, registry)));
 }
 
 export const isNodeReady = (node: corev1.Node): boolean =>
