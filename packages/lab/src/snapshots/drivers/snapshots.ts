@@ -89,7 +89,7 @@ async function writeSnapshot(folder: string, { lab: { config, paths }, client, s
   await saveStore(`${folder}/store.db`);
   // What pods wrote to volumes and nodes with a file system of their own may be in memory yet.
   if (config.nodeDiskBytes !== undefined || namesIn(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk"))) await run("sync", []);
-  for (const part of ["volumes", ...nodesOf(config).flatMap((node) => [`${node.name}/kubelet`, `${node.name}/lib`])])
+  for (const part of ["volumes", ...nodesOf(config).flatMap((node) => [`${node.name}/kubelet`, `${node.name}/lib`, `${node.name}/system`])])
     await copyFolder(`${paths.hosts}/${part}`, `${folder}/hosts/${part}`);
   const { items } = await client.list<corev1.PersistentVolume>(resources.persistentVolumes);
   const boundVolumes = items.filter((volume) => JSON.stringify(volume.spec).includes(`"${paths.hosts}/`));
