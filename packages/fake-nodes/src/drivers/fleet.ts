@@ -17,6 +17,8 @@ const leaseSeconds = 40;
 export interface FleetOptions {
   readonly kubeconfig: string;
   readonly nodeAddressRange: string;
+  /** Set if the fleet is one node with this address. It then gets every request. */
+  readonly nodeIp?: string;
   readonly port: number;
   readonly tlsCertFile: string;
   readonly tlsPrivateKeyFile: string;
@@ -52,7 +54,7 @@ export class FakeNodeFleet {
     const fleet = new FakeNodeFleet(options, ports, own, clientOf, new NodeWatch({ client: own, ...ports }));
     const tls = readTLSFiles({ certFile: options.tlsCertFile, keyFile: options.tlsPrivateKeyFile, caFile: options.clientCaFile });
     fleet.#server = await serveFakeNodes({ address: "0.0.0.0", port: options.port }, tls, (address) =>
-      [...fleet.nodes.values()].find((node) => node.options.addresses[0] === address),
+      [...fleet.nodes.values()].find((node) => options.nodeIp || node.options.addresses[0] === address),
     );
     return fleet;
   }
