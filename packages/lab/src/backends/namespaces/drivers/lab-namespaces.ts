@@ -1,7 +1,7 @@
-// Entering and leaving the lab's world: one set of namespaces that holds everything, with or without root.
+// Creates and removes the namespaces that hold a whole lab, with or without root.
 //
 // W1. Everything of a lab is in one pid namespace: ending its first process ends the lab, whatever state it was in.
-// W2. Outside of it a lab leaves only its state folder, its socket folder, cgroups, the guard routes and loop devices that pods
+// W2. Outside of it a lab leaves only its state directory, its socket directory, cgroups, the guard routes and loop devices that pods
 //     attached; `leaveWorld` removes all but the first, after a crash too.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -64,7 +64,7 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
   const PATH = `${process.env["PATH"] ?? "/usr/bin:/bin"}:/usr/sbin:/sbin`;
   // It calls nobody outside, and would parse the user's authorities at its start.
   const env = { ...process.env, PATH, ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };
-  // The shell is the first process of the world: it collects orphans while it waits for the supervisor, and ends with it.
+  // The shell is the first process of the PID namespace: it collects orphans while it waits for the supervisor, and ends with it.
   const mark = labMark(lab.config.id);
   const supervisor = [process.execPath, ...nodeArgs(["supervisor"], programFile("lab/dist/bin/supervise.js"))];
   const command = inDelegatedScope(mark, ...inNewNamespaces(["sh", "-c", '"$@" & wait $!', mark, ...supervisor]));
@@ -90,7 +90,7 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
   child.unref();
 }
 
-/** Ends what is left of the lab outside its state folder. Safe to call at any time, again and again. */
+/** Ends what is left of the lab outside its state directory. Safe to call at any time, again and again. */
 export async function leaveWorld(lab: Lab): Promise<void> {
   const pid = readLabPid(lab);
   if (pid !== undefined) {
@@ -104,7 +104,7 @@ export async function leaveWorld(lab: Lab): Promise<void> {
   if (isRoot()) await Promise.all([removeGuardRoutes(), detachLoopDevices(lab.paths.state)]);
 }
 
-/** A command line that runs another on the lab's network, with the machine's files. Throws Error when the lab is down. */
+/** A command line that runs another on the lab's network, with the host's files. Throws Error when the lab is down. */
 export function insideNetwork(lab: Lab, command: readonly string[]): string[] {
   const pid = readLabPid(lab);
   if (pid === undefined) throw new Error(`The lab in ${lab.paths.state} is not running: start it with \`lenj up\``);

@@ -1,9 +1,9 @@
-// The lab's supervisor: builds the world it runs in, keeps its processes alive, and answers the `lenj` command.
+// The lab's supervisor: creates its network and nodes, keeps its processes alive, and answers the `lenj` command.
 //
-// Owns:  the fabric, the capsules, every process, the registry and the relays. It runs in namespaces of the lab's own;
+// Owns:  the lab's network, the sandboxes, every process, the registry and the relays. It runs in namespaces of the lab's own;
 //        when its pid namespace ends, so does all of that.
-// L1. A node's processes run only while its capsule is on.
-// L2. State that outlives the supervisor is under the state folder; nothing else needs to be known to start again.
+// L1. A node's processes run only while its sandbox is on.
+// L2. State that outlives the supervisor is under the state directory; nothing else needs to be known to start again.
 
 import { mkdirSync } from "node:fs";
 import { sizeOf } from "@lenj/node-autoscaler/groups";
@@ -22,21 +22,21 @@ import { type Command, LabSupervisor, logFileOf, stopGraceMs } from "../../super
 import { Hardships } from "../faults/drivers/process-faults.js";
 import { Gateway } from "../network/drivers/gateway.js";
 import { ingressArgs, ingressProcess } from "../network/drivers/ingress.js";
-import { Fabric } from "../network/drivers/lab-network.js";
+import { BridgeNetwork } from "../network/drivers/lab-network.js";
 import { type CgroupLayout, detectCgroups, recordHierarchies } from "../nodes/drivers/cgroups.js";
 import { writeContainerdConfig } from "../nodes/drivers/containerd.js";
 import { prepareNodeDisk } from "../nodes/drivers/node-disk.js";
-import { Capsule } from "../nodes/drivers/node-sandbox.js";
+import { NodeSandbox } from "../nodes/drivers/node-sandbox.js";
 import { discardSingleOwnerImages, prepareWritableLayers } from "../nodes/drivers/runtime-storage.js";
 import { SupervisedProcess } from "./supervised-process.js";
 
 export class Supervisor extends LabSupervisor {
-  readonly #capsules = new Map<string, Capsule>();
+  readonly #sandboxes = new Map<string, NodeSandbox>();
   readonly #cgroups: CgroupLayout | undefined = detectCgroups();
   readonly hardships: Hardships;
   readonly gateway: Gateway;
   readonly ingress: Gateway;
-  #fabric: Fabric | undefined;
+  #network: BridgeNetwork | undefined;
   /** Hosts on other machines, by name. */
   readonly #machines = new Map<string, Host>();
   #onBuilt: () => void = () => {};
@@ -49,14 +49,14 @@ export class Supervisor extends LabSupervisor {
     this.hardships = new Hardships({
       pidOf: (name) => this.process(name).pid(),
       commandOn: (node, program, args) => ({
-        ...this.#capsuleOf(node).command(program, args),
+        ...this.#sandboxOf(node).command(program, args),
         env: processEnvironment(),
         entersPidNamespace: true,
       }),
       logFileOf: (name) => logFileOf(paths, name),
     });
-    this.gateway = new Gateway(this.#fabricProcess("gateway/proxy", "proxy", Gateway.argsOf(paths, config)));
-    this.ingress = new Gateway(this.#fabricProcess("ingress", "ingress", ingressArgs(paths, config)), ingressProcess);
+    this.gateway = new Gateway(this.#bridgeProcess("gateway/proxy", "proxy", Gateway.argsOf(paths, config)));
+    this.ingress = new Gateway(this.#bridgeProcess("ingress", "ingress", ingressArgs(paths, config)), ingressProcess);
   }
 
   get hasCgroups(): boolean {
@@ -67,19 +67,19 @@ export class Supervisor extends LabSupervisor {
     return [...this.topology.hosts, ...this.#machines.values()];
   }
 
-  protected get network(): Fabric | undefined {
-    return this.#fabric;
+  protected get network(): BridgeNetwork | undefined {
+    return this.#network;
   }
 
   isPoweredOn(node: string): boolean {
-    return this.#capsules.has(node);
+    return this.#sandboxes.has(node);
   }
 
   /** Makes the network, starts the control plane and powers the nodes on. */
   async buildWorld(): Promise<void> {
     // A private /run: the namespaces named in /run/netns are this lab's alone and go with it.
     await run("mount", ["-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"]);
-    for (const folder of ["/run/netns", volumeDirectory, `${this.paths.hosts}/volumes`]) mkdirSync(folder, { recursive: true });
+    for (const directory of ["/run/netns", volumeDirectory, `${this.paths.hosts}/volumes`]) mkdirSync(directory, { recursive: true });
     recordHierarchies(this.paths.hosts, this.#cgroups);
     discardSingleOwnerImages(this.paths.hosts);
     await run("mount", ["--bind", `${this.paths.hosts}/volumes`, volumeDirectory]);
@@ -87,7 +87,7 @@ export class Supervisor extends LabSupervisor {
       "-c",
       "echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding || true; echo 0 > /proc/sys/net/ipv4/conf/all/send_redirects; echo 0 > /proc/sys/net/ipv4/conf/default/send_redirects",
     ]);
-    this.#fabric = await Fabric.create(this.topology.hosts, {
+    this.#network = await BridgeNetwork.create(this.topology.hosts, {
       partAddress: this.config.member && remoteBridgeAddress(this.config.member.link),
       hasIPv6: this.config.hasIPv6 === true,
       hasOutside: this.config.hasOutside === true,
@@ -95,14 +95,14 @@ export class Supervisor extends LabSupervisor {
     // Everything waits for the control plane, which needs no node.
     for (const host of this.topology.hosts)
       if (host.kind === "control-plane") for (const process of this.processesOf(host.name)) process.start();
-    await Promise.all(this.topology.hosts.filter((host) => host.kind === "node").map((host) => this.#powerOnCapsule(host)));
+    await Promise.all(this.topology.hosts.filter((host) => host.kind === "node").map((host) => this.#powerOnSandbox(host)));
     this.#onBuilt();
   }
 
   /** Puts a link to another machine, which is in this namespace already, on the lab's network. Waits for that to be there. */
   async adoptMachine(host: Omit<Host, "kind">, link: string): Promise<void> {
     await this.#built;
-    await this.#fabric?.adopt(host.name, link);
+    await this.#network?.adopt(host.name, link);
     this.#machines.set(host.name, { ...host, kind: "machine" });
   }
 
@@ -115,21 +115,21 @@ export class Supervisor extends LabSupervisor {
 
   protected async stopNode(node: string, isGraceful: boolean): Promise<void> {
     if (isGraceful) await this.process(`${node}/kubelet`).stop(shutdownSeconds.total * 1_000 + stopGraceMs, "SIGPWR");
-    const capsule = this.#capsuleOf(node);
-    this.#capsules.delete(node);
+    const sandbox = this.#sandboxOf(node);
+    this.#sandboxes.delete(node);
     // First: the kernel would answer for programs that have ended, which no machine without power does.
-    await this.#fabric?.unplug(node);
+    await this.#network?.unplug(node);
     const stopping = this.processesOf(node).map((process) => process.stop(0));
-    await capsule.kill();
+    await sandbox.kill();
     await Promise.all(stopping);
-    await this.#fabric?.detach(node);
+    await this.#network?.detach(node);
   }
 
   protected async startNode(host: Host): Promise<void> {
     // A power on that failed half-way may have left its network.
-    await this.#fabric?.detach(host.name);
-    await this.#fabric?.attach(host);
-    await this.#powerOnCapsule(host);
+    await this.#network?.detach(host.name);
+    await this.#network?.attach(host);
+    await this.#powerOnSandbox(host);
   }
 
   protected override onStarted(name: string): void {
@@ -139,29 +139,29 @@ export class Supervisor extends LabSupervisor {
   protected override async stopProcesses(): Promise<void> {
     await Promise.all([this.gateway.close(), this.hardships.close()]);
     await super.stopProcesses();
-    await Promise.all([...this.#capsules.values()].map((capsule) => capsule.kill()));
-    this.#capsules.clear();
+    await Promise.all([...this.#sandboxes.values()].map((sandbox) => sandbox.kill()));
+    this.#sandboxes.clear();
   }
 
-  async #powerOnCapsule(host: Host): Promise<void> {
-    const folder = `${this.paths.hosts}/${host.name}`;
+  async #powerOnSandbox(host: Host): Promise<void> {
+    const directory = `${this.paths.hosts}/${host.name}`;
     const group = nodesOf(this.config).find(({ name }) => name === host.name)?.group;
     const limits = {
       ...(this.config.nodeMemoryBytes === undefined ? {} : { memoryBytes: this.config.nodeMemoryBytes }),
       ...(this.config.nodeCPUs === undefined ? {} : { cpus: this.config.nodeCPUs }),
       ...(group === undefined ? {} : sizeOf(group)),
     };
-    for (const name of ["runtime", "kubelet", "manifests", "log/pods"]) mkdirSync(`${folder}/${name}`, { recursive: true });
-    await prepareWritableLayers(folder);
-    if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(folder, this.config.nodeDiskBytes);
+    for (const name of ["runtime", "kubelet", "manifests", "log/pods"]) mkdirSync(`${directory}/${name}`, { recursive: true });
+    await prepareWritableLayers(directory);
+    if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(directory, this.config.nodeDiskBytes);
     if (this.config.containerRuntime === "containerd")
-      writeContainerdConfig(folder, `http://${addresses.address}:${addresses.registryPort}`);
-    const capsule = await Capsule.start({ labID: this.config.id, host, folder, cgroups: this.#cgroups, limits });
-    this.#capsules.set(host.name, capsule);
+      writeContainerdConfig(directory, `http://${addresses.address}:${addresses.registryPort}`);
+    const sandbox = await NodeSandbox.start({ labID: this.config.id, host, directory, cgroups: this.#cgroups, limits });
+    this.#sandboxes.set(host.name, sandbox);
   }
 
   /** On no host, but where the hosts meet. */
-  #fabricProcess(name: (typeof fabricProcesses)[number], kind: "proxy" | "ingress", flags: readonly string[]): SupervisedProcess {
+  #bridgeProcess(name: (typeof fabricProcesses)[number], kind: "proxy" | "ingress", flags: readonly string[]): SupervisedProcess {
     const args = [...nodeArgs([kind], ownProgram(kind)), ...flags];
     return new SupervisedProcess({
       spec: { name },
@@ -177,13 +177,13 @@ export class Supervisor extends LabSupervisor {
     if (host.kind === "control-plane") {
       return { program: "nsenter", args: [`--net=/run/netns/${host.name}`, "--", program, ...args], env, entersPidNamespace: false };
     }
-    return { ...this.#capsuleOf(host.name).command(program, args), env, entersPidNamespace: true };
+    return { ...this.#sandboxOf(host.name).command(program, args), env, entersPidNamespace: true };
   }
 
-  #capsuleOf(node: string): Capsule {
-    const capsule = this.#capsules.get(this.node(node).name);
-    if (capsule === undefined) throw new Error(`Cannot start anything on ${node}: it is powered off`);
-    return capsule;
+  #sandboxOf(node: string): NodeSandbox {
+    const sandbox = this.#sandboxes.get(this.node(node).name);
+    if (sandbox === undefined) throw new Error(`Cannot start anything on ${node}: it is powered off`);
+    return sandbox;
   }
 }
 

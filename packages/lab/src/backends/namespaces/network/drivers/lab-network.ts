@@ -2,7 +2,7 @@
 //
 // Owns:  the bridge, the hosts' namespaces (in a private /run/netns), and the rules that cut hosts off from each other.
 // Not:   what a node does inside its namespace.
-// F1. No interface leads out of the fabric but what the user asked for: links to other machines that joined, and the way out through this one,
+// F1. No interface leads out of the lab's network but what the user asked for: links to other machines that joined, and the way out through this one,
 //     without which no host has a default route.
 // F2. Every host hangs on the bridge by an interface of its own, so a cut between two hosts is one rule on a pair of interfaces.
 // F3. A slow link belongs to its host: it is as slow after the host was off and on again.
@@ -17,7 +17,7 @@ import { type HostFlow, parseFlows } from "../host-flows.js";
 /** Pairs of hosts beyond these are not counted. */
 const flowsMax = 65_535;
 
-export interface FabricOptions {
+export interface BridgeNetworkOptions {
   readonly partAddress?: string | undefined;
   readonly hasIPv6?: boolean;
   readonly hasOutside?: boolean;
@@ -32,7 +32,7 @@ interface LinkEnd {
 /** Arguments of `tc`, for the namespace of that end. */
 const at = ({ namespace }: LinkEnd, args: readonly string[]): string[] => [...(namespace === undefined ? [] : ["-n", namespace]), ...args];
 
-export class Fabric {
+export class BridgeNetwork {
   readonly #interfaces = new Map<string, string>();
   readonly #attached = new Set<string>();
   readonly #links = new Map<string, LinkQuality>();
@@ -45,10 +45,13 @@ export class Fabric {
 
   /**
    * Makes the bridge and the hosts' namespaces. The calling process must be in a network namespace of the lab's own. `partAddress`: the
-   * bridge's, where the rest of the fabric, with its registry and gateway, is on another machine.
+   * bridge's, where the rest of the lab's network, with its registry and gateway, is on another machine.
    */
-  static async create(hosts: readonly Host[], { partAddress, hasIPv6 = false, hasOutside = false }: FabricOptions = {}): Promise<Fabric> {
-    const created = new Fabric(hasIPv6, hasOutside);
+  static async create(
+    hosts: readonly Host[],
+    { partAddress, hasIPv6 = false, hasOutside = false }: BridgeNetworkOptions = {},
+  ): Promise<BridgeNetwork> {
+    const created = new BridgeNetwork(hasIPv6, hasOutside);
     const [address, length] = [addressIPv6Of(addressPlan.address), addressPlan.prefixLengthIPv6];
     const whole = [
       `addr add ${addressPlan.address}/${addressPlan.prefixLength} dev ${addressPlan.bridge}`,
@@ -211,7 +214,7 @@ export class Fabric {
     } catch (cause) {
       if (!isUnknownDiscipline(cause)) throw cause;
       const { delayMs, ...rest } = quality;
-      if (delayMs === undefined) throw new Error(`Cannot shape the link of ${name}: this machine's kernel has no sch_tbf`, { cause });
+      if (delayMs === undefined) throw new Error(`Cannot shape the link of ${name}: this host's kernel has no sch_tbf`, { cause });
       await this.#shapeEnd(name, end, rest);
       const line = await startDelayLine(end.device, delayMs, end.namespace);
       this.#delayLines.set(name, [...(this.#delayLines.get(name) ?? []), line]);

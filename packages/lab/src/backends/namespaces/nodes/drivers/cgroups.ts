@@ -72,8 +72,8 @@ export const recordHierarchies = (hosts: string, layout: CgroupLayout | undefine
 
 export const recordedHierarchies = (hosts: string): string[] => readSystemFile(`${hosts}/.cgroups`).match(/^\/sys\/fs\/cgroup\/.+/gm) ?? [];
 
-function isWritable(folder: string): boolean {
-  const probe = `${folder}/lenj-probe-${randomUUID()}`;
+function isWritable(directory: string): boolean {
+  const probe = `${directory}/lenj-probe-${randomUUID()}`;
   try {
     mkdirSync(probe);
     rmdirSync(probe);
@@ -83,70 +83,70 @@ function isWritable(folder: string): boolean {
   }
 }
 
-const labFolder = (hierarchy: string, labID: string): string => `${hierarchy}/lenj-${labID}`;
+const labDirectory = (hierarchy: string, labID: string): string => `${hierarchy}/lenj-${labID}`;
 
 /** Makes a node's groups with its limits. Returns the files into which a process writes its pid to join. */
 export function createNodeCgroup(layout: CgroupLayout, labID: string, node: string, limits: NodeLimits): string[] {
   return layout.hierarchies.map((hierarchy) => {
-    const lab = labFolder(hierarchy, labID);
-    const folder = `${lab}/${node}`;
+    const lab = labDirectory(hierarchy, labID);
+    const directory = `${lab}/${node}`;
     if (layout.version === 2) handControllersDown(hierarchy);
     mkdirSync(lab, { recursive: true });
     if (layout.version === 2) handControllersDown(lab);
     inheritCpuset(hierarchy, lab);
-    mkdirSync(folder, { recursive: true });
-    inheritCpuset(lab, folder);
-    if (layout.version === 1) limitV1(folder, limits);
-    else limitV2(folder, limits);
-    if (layout.version === 2) mkdirSync(`${folder}/init`, { recursive: true });
-    return `${folder}/cgroup.procs`;
+    mkdirSync(directory, { recursive: true });
+    inheritCpuset(lab, directory);
+    if (layout.version === 1) limitV1(directory, limits);
+    else limitV2(directory, limits);
+    if (layout.version === 2) mkdirSync(`${directory}/init`, { recursive: true });
+    return `${directory}/cgroup.procs`;
   });
 }
 
 /** In v2 a group that hands controllers down may hold no process: those of the node itself join by this file, below `joinFile`. */
 export const initFileOf = (joinFile: string): string => joinFile.replace(/cgroup\.procs$/, "init/cgroup.procs");
 
-/** A v1 cpuset group takes no process before its processors and memory nodes are set. */
-function inheritCpuset(parent: string, folder: string): void {
+/** A v1 cpuset group takes no process before its CPUs and memory nodes are set. */
+function inheritCpuset(parent: string, directory: string): void {
   for (const file of ["cpuset.cpus", "cpuset.mems"]) {
-    if (!existsSync(`${folder}/${file}`) || !folder.includes("/cpuset/")) continue;
-    writeFileSync(`${folder}/${file}`, readFileSync(`${parent}/${file}`, "utf8"));
+    if (!existsSync(`${directory}/${file}`) || !directory.includes("/cpuset/")) continue;
+    writeFileSync(`${directory}/${file}`, readFileSync(`${parent}/${file}`, "utf8"));
   }
 }
 
-function limitV1(folder: string, limits: NodeLimits): void {
-  if (limits.memoryBytes !== undefined && existsSync(`${folder}/memory.limit_in_bytes`))
-    writeFileSync(`${folder}/memory.limit_in_bytes`, String(limits.memoryBytes));
-  if (limits.cpus !== undefined && existsSync(`${folder}/cpu.cfs_quota_us`)) {
-    writeFileSync(`${folder}/cpu.cfs_quota_us`, String(Math.round(limits.cpus * 100_000)));
+function limitV1(directory: string, limits: NodeLimits): void {
+  if (limits.memoryBytes !== undefined && existsSync(`${directory}/memory.limit_in_bytes`))
+    writeFileSync(`${directory}/memory.limit_in_bytes`, String(limits.memoryBytes));
+  if (limits.cpus !== undefined && existsSync(`${directory}/cpu.cfs_quota_us`)) {
+    writeFileSync(`${directory}/cpu.cfs_quota_us`, String(Math.round(limits.cpus * 100_000)));
   }
 }
 
-function limitV2(folder: string, limits: NodeLimits): void {
+function limitV2(directory: string, limits: NodeLimits): void {
   for (const [controller, limit] of Object.entries({ memory: limits.memoryBytes, cpu: limits.cpus }))
-    if (limit !== undefined && !existsSync(`${folder}/${controller}.max`))
+    if (limit !== undefined && !existsSync(`${directory}/${controller}.max`))
       throw new Error(`Cannot limit a node: the ${controller} cgroup controller is not delegated to the lab. See \`lenj doctor\`.`);
-  if (limits.memoryBytes !== undefined) writeFileSync(`${folder}/memory.max`, String(limits.memoryBytes));
-  if (limits.cpus !== undefined) writeFileSync(`${folder}/cpu.max`, `${Math.round(limits.cpus * 100_000)} 100000`);
+  if (limits.memoryBytes !== undefined) writeFileSync(`${directory}/memory.max`, String(limits.memoryBytes));
+  if (limits.cpus !== undefined) writeFileSync(`${directory}/cpu.max`, `${Math.round(limits.cpus * 100_000)} 100000`);
 }
 
 /** Removes a node's groups, or the whole lab's. Groups that still hold dying processes are left for the next call; returns whether all went. */
 export function removeCgroups(labID: string, delegated: readonly string[] = [], node?: string): boolean {
   let removed = true;
   for (const hierarchy of new Set([...mountPoints(), ...delegated])) {
-    const folder = node === undefined ? labFolder(hierarchy, labID) : `${labFolder(hierarchy, labID)}/${node}`;
-    if (existsSync(folder)) removed = removeTree(folder) && removed;
+    const directory = node === undefined ? labDirectory(hierarchy, labID) : `${labDirectory(hierarchy, labID)}/${node}`;
+    if (existsSync(directory)) removed = removeTree(directory) && removed;
   }
   return removed;
 }
 
-function removeTree(folder: string): boolean {
+function removeTree(directory: string): boolean {
   try {
-    for (const entry of readdirSync(folder, { withFileTypes: true })) if (entry.isDirectory()) removeTree(`${folder}/${entry.name}`);
-    rmdirSync(folder);
+    for (const entry of readdirSync(directory, { withFileTypes: true })) if (entry.isDirectory()) removeTree(`${directory}/${entry.name}`);
+    rmdirSync(directory);
     return true;
   } catch {
     // systemd may be removing the same scope.
-    return !existsSync(folder);
+    return !existsSync(directory);
   }
 }

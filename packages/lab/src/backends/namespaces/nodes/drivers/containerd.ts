@@ -1,17 +1,17 @@
-// Configuration of one containerd in a node's capsule, for labs that use the machine's containerd instead of the embedded runtime.
+// Configuration of one containerd in a node's sandbox, for labs that use the host's containerd instead of the embedded runtime.
 import { mkdirSync, writeFileSync } from "node:fs";
 
-/** Writes containerd.toml, its registry hosts file and the CNI template into a node's folder. */
-export function writeContainerdConfig(folder: string, registryMirror: string): void {
-  mkdirSync(`${folder}/containerd/certs.d/_default`, { recursive: true });
-  mkdirSync(`${folder}/cni`, { recursive: true });
+/** Writes containerd.toml, its registry hosts file and the CNI template into a node's directory. */
+export function writeContainerdConfig(directory: string, registryMirror: string): void {
+  mkdirSync(`${directory}/containerd/certs.d/_default`, { recursive: true });
+  mkdirSync(`${directory}/cni`, { recursive: true });
   writeFileSync(
-    `${folder}/containerd/certs.d/_default/hosts.toml`,
+    `${directory}/containerd/certs.d/_default/hosts.toml`,
     `server = "${registryMirror}"\n[host."${registryMirror}"]\n  capabilities = ["pull", "resolve"]\n`,
   );
   // containerd writes the CNI configuration itself, once the kubelet tells it the node's pod range.
   writeFileSync(
-    `${folder}/cni-template.json`,
+    `${directory}/cni-template.json`,
     JSON.stringify({
       cniVersion: "0.3.1",
       name: "lenj",
@@ -26,9 +26,9 @@ export function writeContainerdConfig(folder: string, registryMirror: string): v
     }),
   );
   writeFileSync(
-    `${folder}/containerd.toml`,
+    `${directory}/containerd.toml`,
     `version = 2
-root = "${folder}/containerd/root"
+root = "${directory}/containerd/root"
 state = "/run/containerd/state"
 [grpc]
   address = "/run/containerd/containerd.sock"
@@ -42,9 +42,9 @@ state = "/run/containerd/state"
 [plugins."io.containerd.grpc.v1.cri".cni]
   bin_dir = "/usr/lib/cni"
   conf_dir = "/run/cni-conf"
-  conf_template = "${folder}/cni-template.json"
+  conf_template = "${directory}/cni-template.json"
 [plugins."io.containerd.grpc.v1.cri".registry]
-  config_path = "${folder}/containerd/certs.d"
+  config_path = "${directory}/containerd/certs.d"
 [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
   runtime_type = "io.containerd.runc.v2"
 `,

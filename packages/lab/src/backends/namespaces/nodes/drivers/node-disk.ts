@@ -1,12 +1,12 @@
-// A node's own disk (`lenj up --node-disk`): a file system in a file, which the node's init mounts as the kubelet's folder.
+// A node's own disk (`lenj up --node-disk`): a file system in a file, which the node's init mounts as the kubelet's directory.
 //
-// F1. The file has its name only when it is formatted. It takes of the machine's disk what was written to it, not its size.
+// F1. The file has its name only when it is formatted. It takes of the host's disk what was written to it, not its size.
 import { closeSync, existsSync, ftruncateSync, openSync, renameSync } from "node:fs";
 import { run } from "../../../../host/drivers/run.js";
 
-/** Before each power on. In the kubelet's folder, as capsule-init.sh has it: snapshots of the lab take that along. */
-export async function prepareNodeDisk(folder: string, sizeBytes: number): Promise<void> {
-  const file = `${folder}/kubelet/lenj-node.disk`;
+/** Before each power on. In the kubelet's directory, as node-init.sh has it: snapshots of the lab take that along. */
+export async function prepareNodeDisk(directory: string, sizeBytes: number): Promise<void> {
+  const file = `${directory}/kubelet/lenj-node.disk`;
   if (existsSync(file)) return;
   const blank = openSync(`${file}.new`, "w", 0o600);
   try {

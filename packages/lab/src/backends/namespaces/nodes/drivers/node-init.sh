@@ -1,5 +1,5 @@
 # First process of a node: its own mounts, then reaping orphans until it is killed.
-# Arguments: node name, cgroup version (0 for none), folder for node-local files, file that says ready.
+# Arguments: node name, cgroup version (0 for none), directory for node-local files, file that says ready.
 set -e
 # In a user namespace only the program may set it; elsewhere the program may be missing.
 hostname "$1" 2>/dev/null || echo "$1" > /proc/sys/kernel/hostname || true
@@ -32,10 +32,10 @@ if [ -e "$3/kubelet/lenj-node.disk" ]; then
 else
   mount --bind "$3/kubelet" /var/lib/kubelet
 fi
-# Mounts travel between the node and containers that ask for it. None reaches the machine: this namespace began as a private copy.
+# Mounts travel between the node and containers that ask for it. None reaches the host: this namespace began as a private copy.
 mount --make-rshared /
 echo 1 > /proc/sys/net/ipv4/ip_forward
-# What the machine learned of the network before the node was powered on does not apply.
+# What the host learned of the network before the node was powered on does not apply.
 echo 0 > /proc/sys/net/ipv4/conf/all/rp_filter || true
 : > "$4"
 # The shell collects every orphan of the node while it waits for its own child.

@@ -1,19 +1,19 @@
 // A node's own /var/lib: manifests of storage and device drivers look for the kubelet there, and keep the node's data beside it.
 //
-// V1. What the machine has in its /var/lib stays in reach, by links to where the node's init shows it. What pods add is the node's alone.
+// V1. What the host has in its /var/lib stays in reach, by links to where the node's init shows it. What pods add is the node's alone.
 import { mkdirSync, readdirSync, readlinkSync, symlinkSync, unlinkSync } from "node:fs";
 
-/** As capsule-init.sh has it. */
+/** As node-init.sh has it. */
 const machineLib = "/run/lenj/machine-lib";
 
 /** Before each power on. */
-export function prepareNodeLib(folder: string): void {
-  mkdirSync(`${folder}/kubelet`, { recursive: true });
+export function prepareNodeLib(directory: string): void {
+  mkdirSync(`${directory}/kubelet`, { recursive: true });
   const own = new Set<string>();
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    const path = `${folder}/${entry.name}`;
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const path = `${directory}/${entry.name}`;
     if (entry.isSymbolicLink() && readlinkSync(path).startsWith(machineLib)) unlinkSync(path);
     else own.add(entry.name);
   }
-  for (const name of readdirSync("/var/lib")) if (!own.has(name)) symlinkSync(`${machineLib}/${name}`, `${folder}/${name}`);
+  for (const name of readdirSync("/var/lib")) if (!own.has(name)) symlinkSync(`${machineLib}/${name}`, `${directory}/${name}`);
 }

@@ -5,18 +5,18 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import type { Host } from "../../../../topology/spec.js";
 import { createNodeCgroup, detectCgroups, removeCgroups } from "./cgroups.js";
-import { Capsule } from "./node-sandbox.js";
+import { NodeSandbox } from "./node-sandbox.js";
 
 it("hands all controllers to the groups of its pods, and leaves no group behind", async () => {
-  const state = mkdtempSync(`${tmpdir()}/lenj-capsule-`);
-  const [labID, name, folder] = ["capsule-test", "lenj-capsule-test", `${state}/node`];
-  mkdirSync(folder);
+  const state = mkdtempSync(`${tmpdir()}/lenj-sandbox-`);
+  const [labID, name, directory] = ["sandbox-test", "lenj-sandbox-test", `${state}/node`];
+  mkdirSync(directory);
   execFileSync("ip", ["netns", "add", name]);
   try {
-    const capsule = await Capsule.start({ labID, host: { name } as Host, folder, cgroups: detectCgroups(), limits: {} });
-    const { program, args } = capsule.command("sh", ["-c", "cd /sys/fs/cgroup; mkdir pods; cat pods/cgroup.type pods/cgroup.controllers"]);
+    const sandbox = await NodeSandbox.start({ labID, host: { name } as Host, directory, cgroups: detectCgroups(), limits: {} });
+    const { program, args } = sandbox.command("sh", ["-c", "cd /sys/fs/cgroup; mkdir pods; cat pods/cgroup.type pods/cgroup.controllers"]);
     const words = execFileSync(program, args, { encoding: "utf8" }).trim().split(/\s/);
-    await capsule.kill();
+    await sandbox.kill();
     expect(words).toEqual(expect.arrayContaining(["domain", "cpu", "cpuset", "memory", "pids", "io"]));
     expect(existsSync(`/sys/fs/cgroup/lenj-${labID}/${name}`)).toBe(false);
   } finally {

@@ -1,9 +1,9 @@
-// A node on one machine: its own mount, pid, uts, ipc, cgroup and network namespaces with an init of its own.
+// A node on one host: its own mount, pid, uts, ipc, cgroup and network namespaces with an init of its own.
 //
 // Owns:  the init process and what is inside its namespaces; the node's cgroups.
 // Not:   the network namespace (see addressPlan.ts) and which processes run in the node (see supervisor.ts).
 // C1. Killing the init ends every process and mount of the node at once, as pulling the plug does.
-// C2. What the node had in its folder on disk stays for the next power on.
+// C2. What the node had in its directory on disk stays for the next power on.
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -14,21 +14,21 @@ import { prepareNodeLib } from "./node-lib.js";
 const initScript = fileURLToPath(new URL("../../../../../src/backends/namespaces/nodes/drivers/node-init.sh", import.meta.url));
 const readyTimeoutMs = 60_000;
 
-export interface CapsuleOptions {
+export interface NodeSandboxOptions {
   readonly labID: string;
   readonly host: Host;
-  /** The node's folder on disk. */
-  readonly folder: string;
+  /** The node's directory on disk. */
+  readonly directory: string;
   readonly cgroups: CgroupLayout | undefined;
   readonly limits: NodeLimits;
 }
 
-export class Capsule {
+export class NodeSandbox {
   readonly #init: ChildProcess;
   readonly #ended: Promise<void>;
 
   private constructor(
-    readonly options: CapsuleOptions,
+    readonly options: NodeSandboxOptions,
     readonly joinFiles: readonly string[],
     init: ChildProcess,
   ) {
@@ -37,10 +37,10 @@ export class Capsule {
   }
 
   /** Powers the node on; resolves when its mounts are in place. The host's network namespace must exist. */
-  static async start(options: CapsuleOptions): Promise<Capsule> {
-    const { host, folder, cgroups } = options;
-    prepareNodeLib(`${folder}/lib`);
-    const readyFile = `${folder}/.ready`;
+  static async start(options: NodeSandboxOptions): Promise<NodeSandbox> {
+    const { host, directory, cgroups } = options;
+    prepareNodeLib(`${directory}/lib`);
+    const readyFile = `${directory}/.ready`;
     rmSync(readyFile, { force: true });
     const joinFiles = cgroups === undefined ? [] : createNodeCgroup(cgroups, options.labID, host.name, options.limits);
     const controllers = cgroups?.version === 1 ? cgroups.hierarchies.map(nameOf) : [];
@@ -55,13 +55,13 @@ export class Capsule {
         ...["unshare", "--cgroup", "sh", "-c", joinScript, "lenj-join", cgroups?.version === 2 ? joinFiles.map(initFileOf).join(" ") : ""],
         ...["nsenter", `--net=/run/netns/${host.name}`, "--"],
         ...["unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child=SIGKILL", "--mount-proc", "--propagation", "private"],
-        ...["sh", initScript, host.name, String(cgroups?.version ?? 0), folder, readyFile, controllers.join(" ")],
+        ...["sh", initScript, host.name, String(cgroups?.version ?? 0), directory, readyFile, controllers.join(" ")],
       ],
       { stdio: ["ignore", "ignore", "inherit"] },
     );
-    const capsule = new Capsule(options, joinFiles, init);
-    await capsule.#waitReady(readyFile);
-    return capsule;
+    const sandbox = new NodeSandbox(options, joinFiles, init);
+    await sandbox.#waitReady(readyFile);
+    return sandbox;
   }
 
   /** Command line that runs a program inside the node. */
