@@ -11,8 +11,10 @@ import { run, tryRun } from "../../../../host/drivers/run.js";
 import { addressIPv6Of, addressPlan } from "../../../../topology/addresses.js";
 import type { Host } from "../../../../topology/spec.js";
 import { type DelayLine, startDelayLine } from "../../../netem/drivers/delay-line.js";
-import { formatLossRules, isUnknownDiscipline, planShaping } from "../../../netem/link-plan.js";
+import { isUnknownDiscipline, planShaping } from "../../../netem/link-plan.js";
+import { bridgePort } from "../filter-rules.js";
 import { type HostFlow, parseFlows } from "../host-flows.js";
+import { PacketFilter } from "./packet-filter.js";
 
 /** Pairs of hosts beyond these are not counted. */
 const flowsMax = 65_535;
@@ -41,6 +43,7 @@ export class BridgeNetwork {
   private constructor(
     readonly hasIPv6: boolean,
     readonly hasOutside: boolean,
+    private readonly filter: PacketFilter,
   ) {}
 
   /**
@@ -51,7 +54,7 @@ export class BridgeNetwork {
     hosts: readonly Host[],
     { partAddress, hasIPv6 = false, hasOutside = false }: BridgeNetworkOptions = {},
   ): Promise<BridgeNetwork> {
-    const created = new BridgeNetwork(hasIPv6, hasOutside);
+    const created = new BridgeNetwork(hasIPv6, hasOutside, await PacketFilter.create());
     const [address, length] = [addressIPv6Of(addressPlan.address), addressPlan.prefixLengthIPv6];
     const whole = [
       `addr add ${addressPlan.address}/${addressPlan.prefixLength} dev ${addressPlan.bridge}`,
@@ -72,22 +75,11 @@ export class BridgeNetwork {
     await run("ip", ["-batch", "-"], {
       input: [
         "link set lo up",
-        `link add ${addressPlan.bridge} type bridge forward_delay 0`,
+        `link add ${addressPlan.bridge} ${created.filter.addressOption(bridgePort)} type bridge forward_delay 0`,
         ...(partAddress === undefined
           ? whole
           : [`addr add ${partAddress}/${addressPlan.prefixLength} dev ${addressPlan.bridge}`, `link set ${addressPlan.bridge} up`]),
       ].join("\n"),
-    });
-    await run("nft", ["-f", "-"], {
-      input: `table bridge lenj {
-  set blocked { type ifname . ifname; }
-  set unheard { type ifname; }
-  set unreached { type ifname; }
-  chain input { type filter hook input priority 0; policy accept; iifname @unheard drop; }
-  chain output { type filter hook output priority 0; policy accept; oifname @unreached drop; }
-  chain loss { }
-  chain forward { type filter hook forward priority 0; policy accept; iifname . oifname @blocked drop; jump loss; }
-}`,
     });
     // What gets through, counted by pair of interfaces. Kernels that cannot do so have a lab without it.
     await tryRun("nft", ["-f", "-"], {
@@ -105,10 +97,12 @@ export class BridgeNetwork {
     if (!this.#interfaces.has(host.name)) this.#interfaces.set(host.name, `h${this.#interfaces.size}`);
     const link = this.#interface(host.name);
     await run("ip", ["netns", "add", host.name]);
+    await this.filter.onAttached(link, host.name);
     await run("ip", ["-batch", "-"], {
-      input: [`link add ${link} type veth peer name eth0 netns ${host.name}`, `link set ${link} master ${addressPlan.bridge} up`].join(
-        "\n",
-      ),
+      input: [
+        `link add ${link} type veth peer name eth0 ${this.filter.addressOption(link)} netns ${host.name}`,
+        `link set ${link} master ${addressPlan.bridge} up`,
+      ].join("\n"),
     });
     const isNode = host.kind === "node";
     await run("ip", ["-n", host.name, "-batch", "-"], {
@@ -141,6 +135,7 @@ export class BridgeNetwork {
   async detach(name: string): Promise<void> {
     if (!this.#interfaces.has(name)) return;
     this.#attached.delete(name);
+    await this.filter.onDetached(this.#interface(name));
     await this.#closeDelayLines(name);
     await tryRun("ip", ["link", "del", this.#interface(name)]);
     await tryRun("ip", ["netns", "del", name]);
@@ -153,26 +148,22 @@ export class BridgeNetwork {
 
   /** Drops everything that `a` sends to `b`. */
   async cut(a: string, b: string): Promise<void> {
-    await this.#element("add", a, b);
+    await this.filter.setBlocked(this.#interface(a), this.#interface(b), true);
   }
 
   /** Lets what `a` sends to `b` through again. */
   async heal(a: string, b: string): Promise<void> {
-    await this.#element("add", a, b);
-    await this.#element("delete", a, b);
+    await this.filter.setBlocked(this.#interface(a), this.#interface(b), false);
   }
 
-  async healAll(): Promise<void> {
-    await run("nft", ["flush", "set", "bridge", "lenj", "blocked"]);
+  healAll(): Promise<void> {
+    return this.filter.unblockHosts();
   }
 
-  /** Drops the traffic between a host and the bridge's own address, where the ingress, load balancers and experiments send from. */
+  /** Drops the traffic between a host and the bridge's own address. */
   async setIsolated(name: string, mode: "both-ways" | "one-way" | undefined): Promise<void> {
-    const element = (verb: string, set: string): string => `${verb} element bridge lenj ${set} { "${this.#interface(name)}" }`;
-    const sets = { unheard: mode !== undefined, unreached: mode === "both-ways" };
-    // Deleting an element that is absent fails, so it is added first.
-    const commands = Object.entries(sets).flatMap(([set, isIn]) => [element("add", set), ...(isIn ? [] : [element("delete", set)])]);
-    await run("nft", ["-f", "-"], { input: commands.join("\n") });
+    await this.filter.setBlocked(this.#interface(name), bridgePort, mode !== undefined);
+    await this.filter.setBlocked(bridgePort, this.#interface(name), mode === "both-ways");
   }
 
   /** What each host sent to each other one since it was attached, in bytes; empty where the kernel does not count it. */
@@ -194,7 +185,7 @@ export class BridgeNetwork {
     const losses = [...this.#links].flatMap(([host, { lossPercent }]) =>
       lossPercent === undefined ? [] : [[this.#interface(host), lossPercent] as const],
     );
-    await run("nft", ["-f", "-"], { input: formatLossRules(new Map(losses)) });
+    await this.filter.setLoss(new Map(losses));
   }
 
   /** Links that are worse than they were made. */
@@ -236,11 +227,6 @@ export class BridgeNetwork {
   async routePods(podCIDRs: readonly string[], nodeAddress: string): Promise<void> {
     for (const podCIDR of podCIDRs)
       await run("ip", ["route", "replace", podCIDR, "via", podCIDR.includes(":") ? addressIPv6Of(nodeAddress) : nodeAddress]);
-  }
-
-  #element(verb: "add" | "delete", a: string, b: string): Promise<string> {
-    const [left, right] = [this.#interface(a), this.#interface(b)];
-    return run("nft", [verb, "element", "bridge", "lenj", "blocked", `{ "${left}" . "${right}" }`]);
   }
 
   #interface(host: string): string {
