@@ -44,7 +44,9 @@ export class PodVolumes implements PodVolumesPort {
           ready.set(volume.name, await this.#execute(step, facts, signal));
         } catch (error) {
           if (signal.aborted) throw error;
-          (step.verb === "refresh" ? stale : missing).push(new VolumeError(volume.name, (error as Error).message, { cause: error }));
+          (step.verb === "refresh" ? stale : missing).push(
+            new VolumeError(volume.name, describeFailure(error as NodeJS.ErrnoException), { cause: error }),
+          );
         }
       }
     };
@@ -109,4 +111,11 @@ export class PodVolumes implements PodVolumesPort {
     const directory = `${this.place.directoryOf(podUID(facts.pod))}/kubernetes.io~${plugin}/${volume.name}`;
     return { volume, facts, directory, signal };
   }
+}
+
+function describeFailure({ code, syscall, message }: NodeJS.ErrnoException): string {
+  const isUnmapped = code === "EINVAL" && syscall?.endsWith("chown") === true;
+  return isUnmapped
+    ? `${message}: the pod's runAsUser or fsGroup is outside this rootless node's subordinate IDs. See \`lenj doctor\``
+    : message;
 }
