@@ -249,7 +249,7 @@ describeLab("a lab", () => {
     try {
       const up = await lenj("up", "--nodes", "2", "--store-replicas", "1");
       expect({ code: up.code, stderr: up.stderr }).toEqual({ code: 0, stderr: "" });
-      expect(up.stdout).toContain("Without root: no cgroup limits");
+      expect(up.stdout).toMatch(/lacks subordinate IDs .* and cgroup delegation .*\n.*sudo usermod --add-subuids /);
       const lab = new Lab(`${home}/lab`);
       await runPods(lab);
       const lacking = await lab.must(["get", "node", "node-1", "-o", 'jsonpath={.status.conditions[?(@.status=="False")].type}']);

@@ -4,6 +4,7 @@ import { Command } from "commander";
 import { addCompletion } from "./completion.js";
 import { ProgramContext } from "./context.js";
 import { addDashboard } from "./dashboard.js";
+import { addDoctor } from "./doctor.js";
 import { addDown } from "./down.js";
 import { addEnv } from "./env.js";
 import { addEnvtest } from "./envtest.js";
@@ -21,6 +22,7 @@ import { addLogs } from "./logs.js";
 import { addPlace } from "./place.js";
 import { addRewind } from "./rewind.js";
 import { addScale } from "./scale.js";
+import { addShell } from "./shell.js";
 import { addSnapshot } from "./snapshot.js";
 import { addStatus } from "./status.js";
 import { addStore } from "./store.js";
@@ -29,11 +31,11 @@ import { addUp } from "./up.js";
 import { addWhy } from "./why.js";
 
 const groups: Readonly<Record<string, readonly ((program: Command, context: ProgramContext) => void)[]>> = {
-  "Lab lifecycle:": [addUp, addDown, addList, addScale, addToken, addJoin],
+  "Lab lifecycle:": [addUp, addDown, addDoctor, addList, addScale, addToken, addJoin],
   "Inspection:": [addStatus, addDashboard, addEvents, addLogs, addWhy, addPlace],
   "Fault injection:": [addFaults, addExperiment],
   "Snapshots:": [addSnapshot, addRewind, addFork],
-  "Cluster access:": [addKubectl, addKubeconfig, addEnv, addImage, addStore],
+  "Cluster access:": [addKubectl, addKubeconfig, addEnv, addShell, addImage, addStore],
   "Other:": [addExamples, addEnvtest, addCompletion],
 };
 

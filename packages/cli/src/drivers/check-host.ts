@@ -1,19 +1,43 @@
-// Checks that this host can run a lab. As root, installs the missing system packages.
-import { isRoot, probeWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { installMissing, missingCommands } from "@lenj/lab/host/drivers/system-packages";
-import { describeMissing, describeNamespaceProblem, describePlatformProblem, rootlessLimits } from "@lenj/lab/host/requirements";
+// Checks that this host can run the namespaces backend, and offers to install missing system packages.
+import { createInterface } from "node:readline";
+import { findProgram } from "@lenj/base/programs";
+import { diagnose, type HostFacts, isBlocking, summarize } from "@lenj/lab/host/diagnosis";
+import { probeHost } from "@lenj/lab/host/drivers/probes";
+import { tryRun } from "@lenj/lab/host/drivers/run";
+import { installCommand, requiredCommands } from "@lenj/lab/host/requirements";
 import type { Progress } from "./follow-start.js";
+import { runInForeground } from "./foreground.js";
 
-/** Throws Error that lists everything that is missing. */
+/** Says in two lines what a lab will lack and how to add it. Throws them as an Error if the backend cannot run. */
 export async function checkHost(say: Progress): Promise<void> {
-  const unsupported = describePlatformProblem(process.platform);
-  if (unsupported !== undefined) throw new Error(unsupported);
-  if (isRoot()) await installMissing(say);
-  const missing = missingCommands();
-  for (const optional of missing.filter(({ isOptional }) => isOptional)) say(`continuing anyway: ${describeMissing(optional)}`);
-  const required = missing.filter(({ isOptional }) => !isOptional);
-  if (required.length > 0) throw new Error(required.map(describeMissing).join("\n"));
-  const namespaces = await probeWorld();
-  if (!namespaces.ok) throw new Error(describeNamespaceProblem(isRoot(), namespaces.error));
-  if (!isRoot()) say(rootlessLimits);
+  const host = await probeHost();
+  const checks = diagnose((await offerInstall(host, say)) ? await probeHost() : host);
+  const lines = summarize(checks);
+  if (checks.some(isBlocking)) throw new Error(lines.join("\n"));
+  for (const line of lines) say(line);
+}
+
+/** Optional commands are installed only together with required ones. Without a terminal, only root installs. Returns whether it tried. */
+async function offerInstall(host: HostFacts, say: Progress): Promise<boolean> {
+  const command = installCommand(host, host.missingCommands);
+  if (command === undefined || !host.missingCommands.some((name) => requiredCommands.includes(name))) return false;
+  if (process.stdin.isTTY && process.stdout.isTTY) {
+    if (!host.isRoot && findProgram("sudo") === undefined) return false;
+    if (!(await confirm(`Lenj needs system packages to run containers. Run \`${command}\`? [y/N] `))) return false;
+    await runInForeground(["sh", "-c", command]);
+    return true;
+  }
+  if (!host.isRoot) return false;
+  say(`installing system packages: ${command}`);
+  const { code, stderr } = await tryRun("sh", ["-c", command], { env: { ...process.env, DEBIAN_FRONTEND: "noninteractive" } });
+  if (code !== 0) say(`the installation failed: ${stderr.trim().split("\n").at(-1)}`);
+  return true;
+}
+
+async function confirm(question: string): Promise<boolean> {
+  process.stdout.write(question);
+  const lines = createInterface({ input: process.stdin, terminal: false });
+  const answer = await new Promise<string>((resolve) => lines.once("line", resolve).once("close", () => resolve("")));
+  lines.close();
+  return /^y(es)?$/i.test(answer.trim());
 }

@@ -7,6 +7,8 @@ import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
 import { enterWorld, leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { closeOutside, openOutside, writeResolvConf } from "@lenj/lab/backends/namespaces/network/drivers/outside";
+import { checkMounts } from "@lenj/lab/backends/namespaces/nodes/drivers/node-mounts";
+import { unfitFileSystemAt } from "@lenj/lab/backends/namespaces/nodes/drivers/runtime-storage";
 import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
 import { finishRewind } from "@lenj/lab/snapshots/drivers/snapshots";
 import { type Lab, readLabPid, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
@@ -29,9 +31,12 @@ async function start(request: StartRequest): Promise<Lab> {
     await closeOutside(existing);
     finishRewind(existing.paths);
   }
+  checkMounts(request.config);
   const { ports, listeners } = await openListeners(request);
   try {
     const lab = await saveLab(request, ports);
+    const unfit = unfitFileSystemAt(lab.paths.state);
+    if (unfit !== undefined) say(`the state directory is on ${unfit}, so writable layers are kept in memory (choose another with --state)`);
     const processes = groupByProcess(planTopology(lab.config, lab.paths).processes);
     say(`starting ${processes.length} processes (a few seconds, longer on a busy host)`);
     if (lab.config.hasOutside === true) writeResolvConf(lab.paths);

@@ -1,40 +1,43 @@
-// What a lab requires of the host, and the messages for what is missing. Pure.
+// The commands that a lab needs, and how each distribution installs them. Pure.
 
-/** A command that must be on the PATH, and the Debian package that provides it. */
-export interface RequiredCommand {
-  readonly command: string;
-  readonly debianPackage: string;
-  readonly purpose: string;
-  /** A lab works without it. It is installed only together with required commands. */
-  readonly isOptional?: true;
+export const requiredCommands: readonly string[] = ["ip", "nft", "unshare", "nsenter", "mount", "pivot_root"];
+
+interface Distribution {
+  readonly install: readonly string[];
+  /** By command, where they differ from Debian's. */
+  readonly packages?: Readonly<Record<string, string>>;
 }
 
-export const requiredCommands: readonly RequiredCommand[] = [
-  { command: "ip", debianPackage: "iproute2", purpose: "create the lab's network" },
-  { command: "nft", debianPackage: "nftables", purpose: "make Services reachable" },
-  { command: "conntrack", debianPackage: "conntrack", purpose: "show traffic on the dashboard", isOptional: true },
-  { command: "unshare", debianPackage: "util-linux", purpose: "create the namespaces of the lab and its nodes" },
-  { command: "nsenter", debianPackage: "util-linux", purpose: "start processes in the lab's namespaces" },
-  { command: "mount", debianPackage: "mount", purpose: "mount the nodes' file systems" },
-  { command: "sh", debianPackage: "dash", purpose: "run a node's init process" },
-];
+const debianPackages: Readonly<Record<string, string>> = {
+  ip: "iproute2",
+  nft: "nftables",
+  unshare: "util-linux",
+  nsenter: "util-linux",
+  pivot_root: "util-linux",
+  newuidmap: "uidmap",
+};
+const elsewhere = { mount: "util-linux", conntrack: "conntrack-tools", newuidmap: "shadow" };
 
-export const describeMissing = ({ command, debianPackage, purpose }: RequiredCommand): string =>
-  `The command "${command}" is missing (Debian package ${debianPackage}). It is needed to ${purpose}.`;
+/** By ID or ID_LIKE in os-release(5). */
+const distributions: Readonly<Record<string, Distribution>> = {
+  debian: { install: ["apt-get update", "apt-get install -y --no-install-recommends"] },
+  fedora: { install: ["dnf install -y"], packages: { ...elsewhere, ip: "iproute iproute-tc", newuidmap: "shadow-utils" } },
+  suse: { install: ["zypper install -y"], packages: elsewhere },
+  arch: { install: ["pacman -S --needed --noconfirm"], packages: elsewhere },
+  alpine: { install: ["apk add"], packages: { ...elsewhere, newuidmap: "shadow-subids" } },
+};
 
-export const describePlatformProblem = (platform: string): string | undefined =>
-  platform === "linux"
-    ? undefined
-    : `Cannot run a lab on ${platform}: it needs Linux namespaces. Use a Linux VM or the Compose lab (deploy/README.md).`;
-
-/** `error` is the kernel's message. */
-export function describeNamespaceProblem(isRoot: boolean, error: string): string {
-  const problem = isRoot
-    ? "Cannot create network, mount and PID namespaces (the capability CAP_SYS_ADMIN is missing)"
-    : "Cannot create a user namespace (user.max_user_namespaces, kernel.unprivileged_userns_clone or an AppArmor policy forbids it)";
-  return `${problem}: ${error.trim()}. ${isRoot ? "Grant the capability" : "Run as root, allow user namespaces"}, or use the Compose lab (deploy/README.md).`;
+export interface Installer {
+  /** The content of /etc/os-release. */
+  readonly osRelease: string;
+  readonly isRoot: boolean;
 }
 
-/** Printed when a rootless lab starts. */
-export const rootlessLimits =
-  "Without root: no cgroup limits or usage metrics for containers, and every container runs as one user ID (runAsUser other than 0 fails).";
+/** The shell command that installs `commands`. Undefined on an unknown distribution. */
+export function installCommand({ osRelease, isRoot }: Installer, commands: readonly string[]): string | undefined {
+  const ids = [...osRelease.matchAll(/^ID(?:_LIKE)?=(.*)$/gm)].flatMap(([, value = ""]) => value.match(/[\w-]+/g) ?? []);
+  const [distribution] = ids.flatMap((id) => distributions[id === "ubuntu" ? "debian" : id] ?? []);
+  if (distribution === undefined) return undefined;
+  const packages = new Set(commands.map((command) => distribution.packages?.[command] ?? debianPackages[command] ?? command));
+  return `${distribution.install.map((step) => (isRoot ? step : `sudo ${step}`)).join(" && ")} ${[...packages].join(" ")}`;
+}

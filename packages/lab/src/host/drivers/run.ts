@@ -40,3 +40,6 @@ export function tryRun(program: string, args: readonly string[], options: RunOpt
     child.once("close", (code) => resolve({ code: code ?? -1, stdout, stderr }));
   });
 }
+
+/** An ordinary user's PATH often lacks the directories of nft and tc. */
+export const systemPath = (): string => `${process.env["PATH"] ?? "/usr/bin:/bin"}:/usr/sbin:/sbin`;

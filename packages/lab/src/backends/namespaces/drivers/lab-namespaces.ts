@@ -10,15 +10,17 @@ import { createServer, type Server } from "node:net";
 import { programFile } from "@lenj/base/programs";
 import type { SupervisorStart } from "../../../api/control.js";
 import { nodeArgs } from "../../../host/drivers/own-programs.js";
-import { tryRun } from "../../../host/drivers/run.js";
+import { descendantsOf } from "../../../host/drivers/process-tree.js";
+import { systemPath } from "../../../host/drivers/run.js";
 import { inDelegatedScope } from "../../../host/drivers/systemd-scope.js";
-import { asLabRoot, isRoot } from "../../../host/drivers/user-namespace.js";
+import { asLabRoot, isRoot, readSystemFile } from "../../../host/drivers/user-namespace.js";
 import { type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
 import { podRangesOf } from "../../../topology/addresses.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
 import { addGuardRoutes, removeGuardRoutes } from "../network/drivers/guard-routes.js";
 import { recordedHierarchies, removeCgroups } from "../nodes/drivers/cgroups.js";
 import { detachLoopDevices } from "../nodes/drivers/loop-devices.js";
+import { nodeNamespaces } from "../nodes/drivers/node-sandbox.js";
 
 export { isRoot };
 
@@ -60,10 +62,8 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
   mkdirSync(lab.paths.logs, { recursive: true });
   if (isRoot()) await addGuardRoutes(podRangesOf(lab.config));
   const log = openSync(`${lab.paths.logs}/supervisor.log`, "a");
-  // An ordinary user's PATH often lacks the directories of nft and tc.
-  const PATH = `${process.env["PATH"] ?? "/usr/bin:/bin"}:/usr/sbin:/sbin`;
   // It calls nobody outside, and would parse the user's authorities at its start.
-  const env = { ...process.env, PATH, ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };
+  const env = { ...process.env, PATH: systemPath(), ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };
   // The shell is the first process of the PID namespace: it collects orphans while it waits for the supervisor, and ends with it.
   const mark = labMark(lab.config.id);
   const supervisor = [process.execPath, ...nodeArgs(["supervisor"], programFile("lab/dist/bin/supervise.js"))];
@@ -108,11 +108,16 @@ export async function leaveWorld(lab: Lab): Promise<void> {
 export function insideNetwork(lab: Lab, command: readonly string[]): string[] {
   const pid = readLabPid(lab);
   if (pid === undefined) throw new Error(`The lab in ${lab.paths.state} is not running: start it with \`lenj up\``);
-  return ["nsenter", `--target=${pid}`, ...(isRoot() ? [] : ["--user", "--preserve-credentials"]), "--net", "--", ...command];
+  return ["nsenter", `--target=${pid}`, ...userOptions(), "--net", "--", ...command];
 }
 
-/** Whether the kernel lets this user make a world; else its words. */
-export async function probeWorld(): Promise<{ ok: true } | { ok: false; error: string }> {
-  const result = await tryRun(...inNewNamespaces(["sh", "-c", "mount -t tmpfs tmpfs /run && ip link add lenj-probe type bridge"]));
-  return result.code === 0 ? { ok: true } : { ok: false, error: result.stderr };
+/** A command line that runs another on a node. Undefined unless the node is running on this host. */
+export function insideNode(lab: Lab, node: string, command: readonly string[]): string[] | undefined {
+  const root = readLabPid(lab);
+  const init = (root === undefined ? [] : descendantsOf(root)).find(
+    ({ pid, nestedPids }) => nestedPids[1] === 1 && readSystemFile(`/proc/${pid}/cmdline`).includes(`/node-init.sh\0${node}\0`),
+  );
+  return init && ["nsenter", `--target=${init.pid}`, ...userOptions(), ...nodeNamespaces, "--", ...command];
 }
+
+const userOptions = (): string[] => (isRoot() ? [] : ["--user", "--preserve-credentials"]);

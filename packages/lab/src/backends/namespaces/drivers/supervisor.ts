@@ -156,7 +156,7 @@ export class Supervisor extends LabSupervisor {
     if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(directory, this.config.nodeDiskBytes);
     if (this.config.containerRuntime === "containerd")
       writeContainerdConfig(directory, `http://${addresses.address}:${addresses.registryPort}`);
-    const sandbox = await NodeSandbox.start({ labID: this.config.id, host, directory, cgroups: this.#cgroups, limits });
+    const sandbox = await NodeSandbox.start({ labID: this.config.id, host, directory, cgroups: this.#cgroups, limits, files: this.config });
     this.#sandboxes.set(host.name, sandbox);
   }
 

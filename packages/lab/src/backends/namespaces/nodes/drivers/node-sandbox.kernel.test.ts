@@ -13,7 +13,14 @@ it("hands all controllers to the groups of its pods, and leaves no group behind"
   mkdirSync(directory);
   execFileSync("ip", ["netns", "add", name]);
   try {
-    const sandbox = await NodeSandbox.start({ labID, host: { name } as Host, directory, cgroups: detectCgroups(), limits: {} });
+    const sandbox = await NodeSandbox.start({
+      labID,
+      host: { name } as Host,
+      directory,
+      cgroups: detectCgroups(),
+      limits: {},
+      files: { containerRuntime: "embedded" },
+    });
     const { program, args } = sandbox.command("sh", ["-c", "cd /sys/fs/cgroup; mkdir pods; cat pods/cgroup.type pods/cgroup.controllers"]);
     const words = execFileSync(program, args, { encoding: "utf8" }).trim().split(/\s/);
     await sandbox.kill();

@@ -10,9 +10,13 @@ import { fileURLToPath } from "node:url";
 import type { Host } from "../../../../topology/spec.js";
 import { type CgroupLayout, createNodeCgroup, initFileOf, type NodeLimits, nameOf, removeCgroups } from "./cgroups.js";
 import { prepareNodeLib } from "./node-lib.js";
+import { type NodeFiles, planMounts, planRoot } from "./node-mounts.js";
 
 const initScript = fileURLToPath(new URL("../../../../../src/backends/namespaces/nodes/drivers/node-init.sh", import.meta.url));
 const readyTimeoutMs = 60_000;
+
+/** Options of nsenter. Entering the mount namespace also changes to the node's root directory. */
+export const nodeNamespaces: readonly string[] = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"];
 
 export interface NodeSandboxOptions {
   readonly labID: string;
@@ -21,6 +25,7 @@ export interface NodeSandboxOptions {
   readonly directory: string;
   readonly cgroups: CgroupLayout | undefined;
   readonly limits: NodeLimits;
+  readonly files: NodeFiles;
 }
 
 export class NodeSandbox {
@@ -38,8 +43,8 @@ export class NodeSandbox {
 
   /** Powers the node on; resolves when its mounts are in place. The host's network namespace must exist. */
   static async start(options: NodeSandboxOptions): Promise<NodeSandbox> {
-    const { host, directory, cgroups } = options;
-    prepareNodeLib(`${directory}/lib`);
+    const { host, directory, cgroups, files } = options;
+    prepareNodeLib(`${directory}/lib`, files.isolateNodes === true);
     const readyFile = `${directory}/.ready`;
     rmSync(readyFile, { force: true });
     const joinFiles = cgroups === undefined ? [] : createNodeCgroup(cgroups, options.labID, host.name, options.limits);
@@ -56,6 +61,7 @@ export class NodeSandbox {
         ...["nsenter", `--net=/run/netns/${host.name}`, "--"],
         ...["unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child=SIGKILL", "--mount-proc", "--propagation", "private"],
         ...["sh", initScript, host.name, String(cgroups?.version ?? 0), directory, readyFile, controllers.join(" ")],
+        ...[planRoot(files), planMounts(files, directory)],
       ],
       { stdio: ["ignore", "ignore", "inherit"] },
     );
@@ -98,7 +104,8 @@ export class NodeSandbox {
       if (this.#init.exitCode !== null || performance.now() > deadlineMs) {
         this.#init.kill("SIGKILL");
         throw new Error(
-          `Cannot power on ${this.options.host.name}: its init ${this.#init.exitCode === null ? "did not get ready" : `ended with code ${this.#init.exitCode}`}`,
+          `Cannot power on ${this.options.host.name}: its init ${this.#init.exitCode === null ? "did not get ready" : `ended with code ${this.#init.exitCode}`}. ` +
+            `See supervisor.log. If the node's system files were changed, reset them by moving ${this.options.directory}/system away.`,
         );
       }
       await new Promise((resolve) => setTimeout(resolve, 5));
@@ -118,12 +125,11 @@ export function enterCommand(
   joinFiles: readonly string[],
   command: readonly string[],
 ): { program: string; args: string[] } {
-  const namespaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"];
   return {
     program: "sh",
     args: [
       ...["-c", joinScript, "lenj-join", joinFiles.join(" ")],
-      ...["nsenter", `--target=${initPid}`, ...namespaces, "--wd=/", "--no-fork", "--"],
+      ...["nsenter", `--target=${initPid}`, ...nodeNamespaces, "--no-fork", "--"],
       ...["sh", "-c", waitScript, "lenj-wait", ...command],
     ],
   };

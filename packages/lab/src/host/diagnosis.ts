@@ -1,0 +1,134 @@
+// Turns the results of probing a host into what it lacks, what follows from that, and the fix. Pure.
+import { type Installer, installCommand, requiredCommands } from "./requirements.js";
+
+export type KernelFeature = "namespaces" | "links" | "nftables" | "bridgeFamily" | "overlay";
+
+export interface HostFacts extends Installer {
+  readonly platform: string;
+  readonly missingCommands: readonly string[];
+  /** Why each probe failed. */
+  readonly errors: Readonly<Partial<Record<KernelFeature | "subordinateIDs", string>>>;
+  /** Kernel settings that forbid user namespaces, each with the value that allows them. */
+  readonly neededSysctls: readonly string[];
+  /** Set if the user has no subordinate IDs. */
+  readonly freeIDRange?: string;
+  readonly controllers: readonly string[];
+  readonly hasCgroup2: boolean;
+  readonly hasSystemd: boolean;
+  readonly isWSL: boolean;
+  /** The state directory's file system, if it cannot hold writable layers. */
+  readonly unfitFileSystem?: string | undefined;
+}
+
+export interface Check {
+  readonly feature: string;
+  readonly problem?: { readonly cause: string; readonly effect: string; readonly fix: string };
+}
+
+const blocks = "the namespaces backend cannot run";
+const useCompose = "install Docker and run `lenj up --backend compose`";
+
+export const isBlocking = ({ problem }: Check): boolean => problem?.effect === blocks;
+
+const check = (feature: string, cause: string | undefined | false, effect: string, fix: string): Check =>
+  cause === undefined || cause === false ? { feature } : { feature, problem: { cause, effect, fix } };
+const install = (host: HostFacts, commands: readonly string[]): string =>
+  installCommand(host, commands) ?? `install ${commands.join(", ")}`;
+const sudo = (host: HostFacts, command: string): string => (host.isRoot ? command : `sudo ${command}`);
+
+/** Features that cannot be tried because an earlier one is missing are left out. */
+export function diagnose(host: HostFacts): Check[] {
+  const { platform, errors, missingCommands, unfitFileSystem } = host;
+  if (platform !== "linux") {
+    const name = { darwin: "macOS", win32: "Windows" }[platform] ?? platform;
+    return [check("Linux namespaces", `it runs ${name}`, blocks, platform === "win32" ? `use WSL2, or ${useCompose}` : useCompose)];
+  }
+  const missing = missingCommands.filter((name) => requiredCommands.includes(name));
+  const commands = check(
+    "system commands",
+    missing.length > 0 && `${missing.join(", ")} not found`,
+    blocks,
+    install(host, missingCommands),
+  );
+  if (isBlocking(commands)) return [commands];
+  const namespaces = check(host.isRoot ? "namespaces" : "user namespaces", errors.namespaces, blocks, namespacesFix(host));
+  if (isBlocking(namespaces)) return [commands, namespaces];
+  const lacking = ["cpu", "memory"].filter((name) => !host.controllers.includes(name));
+  return [
+    commands,
+    namespaces,
+    check("bridge and veth interfaces", errors.links, blocks, sudo(host, "modprobe -a bridge veth")),
+    check("nftables with NAT", errors.nftables, blocks, sudo(host, "modprobe -a nf_tables nft_chain_nat nft_masq nft_numgen")),
+    check("overlay mounts", errors.overlay, blocks, `${sudo(host, "modprobe overlay")} (rootless labs need Linux 5.11)`),
+    ...(host.isRoot ? [] : [check("subordinate IDs", errors.subordinateIDs, "runAsUser and images such as nginx fail", idsFix(host))]),
+    check(
+      "cgroup delegation",
+      lacking.length > 0 && `no writable cgroup has the ${lacking.join(" or ")} controller`,
+      lacking.includes("memory") ? "no resource limits or usage metrics" : "no CPU limits",
+      cgroupsFix(host),
+    ),
+    check(
+      "the nftables bridge family",
+      errors.bridgeFamily,
+      "no traffic counters between hosts, and no partitions of remote hosts",
+      "use a kernel with CONFIG_NF_TABLES_BRIDGE",
+    ),
+    check(
+      "disk storage for writable layers",
+      unfitFileSystem !== undefined && `the state directory is on ${unfitFileSystem}`,
+      "what containers write outside volumes is kept in memory",
+      "choose a directory on ext4, XFS or Btrfs with --state",
+    ),
+  ];
+}
+
+function namespacesFix(host: HostFacts): string {
+  if (host.isRoot) return "grant CAP_SYS_ADMIN, for example by starting this container with --privileged";
+  if (host.neededSysctls.length > 0) return `sudo sysctl -w ${host.neededSysctls.join(" ")}`;
+  return `run as root (in a container: with --privileged), or ${useCompose}`;
+}
+
+function idsFix(host: HostFacts): string {
+  const range = host.freeIDRange;
+  const steps = [
+    ...(host.missingCommands.includes("newuidmap") ? [install(host, ["newuidmap"])] : []),
+    ...(range === undefined ? [] : [`sudo usermod --add-subuids ${range} --add-subgids ${range} "$(id -un)"`]),
+  ];
+  return steps.join(" && ") || "log in with your primary group, and check that newuidmap and newgidmap are setuid root";
+}
+
+function cgroupsFix({ isRoot, hasCgroup2, hasSystemd, isWSL, controllers }: HostFacts): string {
+  if (isRoot) return "mount /sys/fs/cgroup writable; start a container with --privileged --cgroupns=host";
+  if (!hasSystemd) return isWSL ? "set systemd=true under [boot] in /etc/wsl.conf" : "run `lenj up` as root";
+  if (!hasCgroup2)
+    return isWSL ? "set kernelCommandLine=cgroup_no_v1=all in .wslconfig" : "boot with systemd.unified_cgroup_hierarchy=1 for cgroup v2";
+  if (!controllers.includes("memory")) return 'sudo loginctl enable-linger "$(id -un)" && export XDG_RUNTIME_DIR="/run/user/$(id -u)"';
+  const file = "/etc/systemd/system/user@.service.d/delegate.conf";
+  return `printf '[Service]\\nDelegate=cpu cpuset io memory pids\\n' | sudo install -Dm644 /dev/stdin ${file} && sudo systemctl daemon-reload`;
+}
+
+export function diagnoseDocker({ platform }: HostFacts, error: string | undefined): Check {
+  const onLinux = /permission denied/i.test(error ?? "")
+    ? 'sudo usermod -aG docker "$(id -un)", then log in again'
+    : /daemon/i.test(error ?? "")
+      ? "sudo systemctl start docker"
+      : "install Docker Engine and its Compose plugin";
+  return check(
+    "Docker with Compose",
+    error,
+    "the compose backend cannot run",
+    platform === "linux" ? onLinux : "install and start Docker Desktop",
+  );
+}
+
+/** Two lines, or none if nothing is missing: what the host lacks, and the fix for the most important part. */
+export function summarize(checks: readonly Check[]): string[] {
+  const blocking = checks.find(isBlocking);
+  const missing = (blocking ? [blocking] : checks).flatMap(({ feature, problem }) => (problem ? { feature, ...problem } : []));
+  const [first] = missing;
+  if (first === undefined) return [];
+  return [
+    `This host lacks ${missing.map(({ feature, cause, effect }) => `${feature} (${blocking ? cause : effect})`).join(" and ")}.`,
+    `${missing.length === 1 ? "Fix" : "`lenj doctor` shows every fix. The first"}: ${first.fix}`,
+  ];
+}

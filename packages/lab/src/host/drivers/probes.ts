@@ -1,0 +1,90 @@
+// Tries the features that labs use. Kernel features are tried in temporary namespaces, so nothing on the host changes.
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { release } from "node:os";
+import { findProgram } from "@lenj/base/programs";
+import { inNewNamespaces } from "../../backends/namespaces/drivers/lab-namespaces.js";
+import { bridgeTable } from "../../backends/namespaces/network/filter-rules.js";
+import { probeControllers } from "../../backends/namespaces/nodes/drivers/cgroups.js";
+import { unfitFileSystemAt } from "../../backends/namespaces/nodes/drivers/runtime-storage.js";
+import type { HostFacts, KernelFeature } from "../diagnosis.js";
+import { requiredCommands } from "../requirements.js";
+import { freeIDRange } from "../subordinate-ids.js";
+import { systemPath, tryRun } from "./run.js";
+import { isRoot, probeSubordinateIDs, readSystemFile } from "./user-namespace.js";
+
+const dockerMsMax = 30_000;
+
+const kernelProbes: Readonly<Record<Exclude<KernelFeature, "namespaces">, string>> = {
+  links: "ip link add lenj-bridge type bridge && ip link add lenj-a type veth peer name lenj-b",
+  nftables: "echo 'table ip lenj { chain out { type nat hook postrouting priority 0; numgen random mod 2 0 masquerade; }; }' | nft -f -",
+  bridgeFamily: `echo '${bridgeTable}' | nft -f -`,
+  overlay: "cd /run && mkdir lower upper work && mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work lenj-probe /run/lower",
+};
+
+/** The first is Ubuntu's since 24.04, and the second is Debian's. */
+const restrictions = [
+  { name: "kernel.apparmor_restrict_unprivileged_userns", forbids: "1", allows: "0" },
+  { name: "kernel.unprivileged_userns_clone", forbids: "0", allows: "1" },
+  { name: "user.max_user_namespaces", forbids: "0", allows: "15000" },
+];
+
+const firstLine = (text: string): string => text.trim().split("\n")[0] || "failed";
+
+/** `state` is the absolute path of a state directory to check too. */
+export async function probeHost(state?: string): Promise<HostFacts> {
+  const isLinux = process.platform === "linux";
+  const commands = isLinux ? [...requiredCommands, "conntrack", ...(isRoot() ? [] : ["newuidmap"])] : [];
+  const ids = isLinux && !isRoot() ? probeSubordinateIDs() : undefined;
+  return {
+    platform: process.platform,
+    isRoot: isRoot(),
+    osRelease: readSystemFile("/etc/os-release"),
+    missingCommands: commands.filter((name) => findProgram(name) === undefined),
+    errors: {
+      ...(isLinux && (await probeKernel())),
+      ...(ids?.state === "failed" && { subordinateIDs: firstLine(ids.error) }),
+      ...(ids?.state === "no-range" && { subordinateIDs: "this user has no range in /etc/subuid and /etc/subgid" }),
+    },
+    ...(ids?.state === "no-range" && { freeIDRange: freeIDRange(["/etc/subuid", "/etc/subgid"].map(readSystemFile).join("\n")) }),
+    neededSysctls: restrictions
+      .filter(({ name, forbids }) => readSystemFile(`/proc/sys/${name.replace(".", "/")}`).trim() === forbids)
+      .map(({ name, allows }) => `${name}=${allows}`),
+    controllers: isLinux ? probeControllers() : [],
+    hasCgroup2: existsSync("/sys/fs/cgroup/cgroup.controllers"),
+    hasSystemd: existsSync("/run/systemd/system"),
+    isWSL: /microsoft/i.test(release()),
+    unfitFileSystem: isLinux && state !== undefined ? unfitFileSystemAt(state) : undefined,
+  };
+}
+
+async function probeKernel(): Promise<HostFacts["errors"]> {
+  const script = [
+    "mount -t tmpfs tmpfs /run && mount -t sysfs sysfs /sys || exit",
+    ...Object.entries(kernelProbes).map(([name, probe]) => `{ out=$( { ${probe}; } 2>&1 ) || echo "${name} $out" | head -n 1; } &`),
+    "wait",
+  ].join("\n");
+  const { code, stdout, stderr } = await tryRun(...inNewNamespaces(["sh", "-c", script]), { env: { ...process.env, PATH: systemPath() } });
+  if (code !== 0) return { namespaces: firstLine(stderr) };
+  return Object.fromEntries([...stdout.matchAll(/^(\w+) (?:.*Error: )?(.*)$/gm)].map(([, name, error = ""]) => [name, firstLine(error)]));
+}
+
+/** Resolves with the reason if Docker or Compose cannot be used. */
+export async function probeDocker(): Promise<string | undefined> {
+  const errorOf = (program: string, ...args: string[]): Promise<string | undefined> =>
+    new Promise((resolve) => {
+      execFile(program, args, { timeout: dockerMsMax }, (error, _, stderr) =>
+        resolve(
+          error === null
+            ? undefined
+            : error.code === "ENOENT"
+              ? `${program} not found`
+              : firstLine(stderr || "the daemon does not respond"),
+        ),
+      );
+    });
+  return (
+    (await errorOf("docker", "version")) ??
+    ((await errorOf("docker", "compose", "version")) && (await errorOf("docker-compose", "version")))
+  );
+}
