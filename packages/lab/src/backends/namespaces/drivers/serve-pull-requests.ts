@@ -1,6 +1,6 @@
 // On the host, pulls the images that a lab's nodes ask for.
 import type { PullRequest } from "@lenj/images";
-import { pullForNode } from "@lenj/images/pull";
+import { openUserCache, pullForNode } from "@lenj/images/pull";
 import { ImageStore } from "@lenj/images/store";
 import { type LabChannel, supervisorMethods } from "../../../api/drivers/lab-channel.js";
 
@@ -14,7 +14,7 @@ export async function pullWanted(channel: LabChannel, say: (text: string) => voi
     const { name, login } = request;
     say(`pulling ${name}${login === undefined ? "" : " with a pod's credentials"}`);
     const onProgress = (text: string): void => say(`${name}: ${text}`);
-    const result = await pullForNode(request, { store, signal: new AbortController().signal, onProgress });
+    const result = await pullForNode(request, { store, cache: openUserCache(), signal: new AbortController().signal, onProgress });
     say("manifest" in result ? `pulled ${name}: ${result.manifest.digest}` : `cannot pull ${name}: ${result.message}`);
     const sent = "manifest" in result ? result : { ...result, message: result.message.slice(0, messageLengthMax) };
     await channel.call(supervisorMethods.reportPull, { id, resultJson: JSON.stringify(sent) });
