@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describeNeeding, eventually, labNeeds, type Need } from "@lenj/base/testing";
 
@@ -73,11 +74,16 @@ const kubectlProgram = findKubectl();
 /** What most end-to-end tests need. */
 export const e2eNeeds: readonly Need[] = ["root", ...labNeeds, "kubectl"];
 
+/** The start of a command line that runs another as a user with subordinate IDs and delegated cgroups. The user becomes the owner of `home`. */
+export const asOrdinaryUser = (home: string): string[] => ["sh", `${repository}packages/e2e/as-user.sh`, home];
+
 /** Set when a file is run alone: then it takes the lab down itself. */
 let sharedInThisFile: { readonly lab: Lab; readonly state: string } | undefined;
 
 export class Lab {
   kubeconfig: string;
+  /** Precedes each `lenj` command line. */
+  prefix: readonly string[] = [];
 
   /** `directory`, where the lab has one of its own, goes with the lab. */
   constructor(
@@ -90,7 +96,7 @@ export class Lab {
   /** The lab that the files of one worker share, one after the other; brought up by its first user, taken down by the test command (or by the file itself when run alone). */
   static async shared(): Promise<Lab> {
     const state = process.env["LENJ_E2E_STATE"] ?? mkdtempSync(`${tmpdir()}/lenj-e2e-`);
-    const lab = new Lab(`${state}/lab-${process.env["JEST_WORKER_ID"]}`);
+    const lab = new Lab(`${state}/lab-${process.env["JEST_WORKER_ID"]}`).#rootlessIfRequested();
     // One that does not come up in time is taken down, too.
     if (process.env["LENJ_E2E_STATE"] === undefined) sharedInThisFile = { lab, state };
     await lab.up();
@@ -102,9 +108,14 @@ export class Lab {
   /** A lab of the test's own. */
   static async own(...args: string[]): Promise<Lab> {
     const directory = mkdtempSync(`${tmpdir()}/lenj-e2e-own-`);
-    const lab = new Lab(`${directory}/lab`, directory);
+    const lab = new Lab(`${directory}/lab`, directory).#rootlessIfRequested();
     await lab.up(...args);
     return lab;
+  }
+
+  #rootlessIfRequested(): this {
+    if (process.env["LENJ_E2E_ROOTLESS"] === "1") this.prefix = asOrdinaryUser(dirname(this.state));
+    return this;
   }
 
   async up(...args: string[]): Promise<void> {
@@ -119,7 +130,8 @@ export class Lab {
   }
 
   lenj(...args: string[]): Promise<Outcome> {
-    return run(process.execPath, [lenjProgram, "--state", this.state, ...args], { timeoutMs: 180_000 });
+    const [program = "", ...rest] = [...this.prefix, process.execPath, lenjProgram, "--state", this.state, ...args];
+    return run(program, rest, { timeoutMs: 180_000 });
   }
 
   async mustLenj(...args: string[]): Promise<string> {
