@@ -11,14 +11,15 @@ export interface Drops {
   readonly lossPercent: ReadonlyMap<string, number>;
 }
 
+/** The chains run before br_netfilter, which has priority 0 and skips other hooks of that priority, depending on their order. */
 export const bridgeTable = `table bridge lenj {
   set blocked { type ifname . ifname; }
   set unheard { type ifname; }
   set unreached { type ifname; }
-  chain input { type filter hook input priority 0; policy accept; iifname @unheard drop; }
-  chain output { type filter hook output priority 0; policy accept; oifname @unreached drop; }
+  chain input { type filter hook input priority -200; policy accept; iifname @unheard drop; }
+  chain output { type filter hook output priority -200; policy accept; oifname @unreached drop; }
   chain loss { }
-  chain forward { type filter hook forward priority 0; policy accept; iifname . oifname @blocked drop; jump loss; }
+  chain forward { type filter hook forward priority -200; policy accept; iifname . oifname @blocked drop; jump loss; }
 }`;
 
 /** Replaces the content of `bridgeTable` in one transaction. */
