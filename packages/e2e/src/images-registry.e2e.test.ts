@@ -1,8 +1,9 @@
 // Pods pull from real registries on loopback through a lab with pull-through. No other registry is ever named.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { itNeeding } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import { busyboxLayer, FaultyProxy, type PushedImage, packFiles, RealRegistry, registryLogin } from "@lenj/runtime/testing";
 import { describeLab, eventually, Lab, lenjProgram, run } from "./lab.js";
@@ -47,7 +48,7 @@ describeLab("images from a registry", () => {
     proxy = await FaultyProxy.start(open.host);
     lab = new Lab(`${directory}/lab`);
     mkdirSync(`${directory}/docker`);
-    const env = { ...process.env, LENJ_PULL_THROUGH: "", DOCKER_CONFIG: `${directory}/docker` };
+    const env = { ...process.env, LENJ_PULL_THROUGH: "", LENJ_CACHE: `${directory}/cache`, DOCKER_CONFIG: `${directory}/docker` };
     const up = await run(process.execPath, [lenjProgram, "--state", lab.state, "up", "--compact", "--nodes", "1"], {
       env,
       timeoutMs: 200_000,
@@ -68,6 +69,32 @@ describeLab("images from a registry", () => {
     await push("app:dev", "two");
     expect(await outputOf(await start(image, "IfNotPresent"))).toBe("one");
     expect(await outputOf(await start(image, "Always"))).toBe("two");
+  });
+
+  itNeeding(["skopeo"], "are pushed to the registry that the cluster announces, and listed, pruned and removed", async () => {
+    const hosting = await lab.must(["-n", "kube-public", "get", "configmap", "local-registry-hosting", "-o", "jsonpath={.data.*}"]);
+    const registry = /^host: "(localhost:\d+)"$/m.exec(hosting)?.[1];
+    const image = `${registry}/team/app:dev`;
+    const reader = new Reader(lab);
+    try {
+      for (const says of ["one", "two"]) {
+        await push("built:1", says);
+        await reader.type(`skopeo copy --src-tls-verify=false --dest-tls-verify=false docker://${open.host}/built:1 docker://${image}`);
+        expect(await outputOf(await start(image, "Always"))).toBe(says);
+      }
+      const pruned = await reader.type("lenj image prune");
+      expect(pruned.split(`${registry}/team/app@sha256:`)).toHaveLength(2);
+      expect(pruned).toContain(`${open.host}/app:dev`);
+      expect(await reader.type("lenj image list")).toContain(image);
+      await reader.type(`lenj image remove ${image}`);
+      expect(await warningOf(await start(image, "Always"))).toContain("team/app has no dev");
+      await reader.type(`export LENJ_CACHE=${directory}/cache`);
+      expect(readdirSync(`${directory}/cache/lenj-images/blobs`)).not.toEqual([]);
+      await reader.type("lenj image prune --cache");
+      expect(readdirSync(`${directory}/cache`)).toEqual([]);
+    } finally {
+      await reader.close();
+    }
   });
 
   it("need the right imagePullSecret, also when the node has the image", async () => {

@@ -337,3 +337,19 @@ describe("TLS", () => {
     expect(await pullOnNode(`${registry.host}/mutual:1`)).toBe(digest);
   });
 });
+
+it("takes an image from the user's cache after its lab is gone, also without the registry", async () => {
+  const image = await push("cached:1");
+  const name = `${proxy.host}/cached:1`;
+  const cache = new ImageStore(`${directory}/cache`);
+  const pullInNewLab = async () => {
+    rmSync(`${directory}/lab`, { recursive: true, force: true });
+    const lab = new ImageStore(`${directory}/lab`);
+    await pullForNode({ name }, { store: lab, cache, signal, onProgress: () => {} });
+    return lab.manifestsOf(lab.names()[name]?.digest ?? "");
+  };
+  expect([await pullInNewLab(), await pullInNewLab()]).toEqual([[image.digest], [image.digest]]);
+  expect(requestsFor(image)).toHaveLength(1);
+  await proxy.close();
+  expect(await pullInNewLab()).toEqual([image.digest]);
+});
