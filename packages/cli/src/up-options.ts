@@ -1,10 +1,12 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
 import { plural } from "@lenj/lab/text/plural";
-import type { ContainerRuntime, LabConfig, NodeMount } from "@lenj/lab/topology/config";
+import { runsEtcd } from "@lenj/lab/topology/component-settings";
+import type { Components, ContainerRuntime, LabConfig, NodeMount } from "@lenj/lab/topology/config";
 import { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "@lenj/lab/topology/group-nodes";
 import { type ClockOptions, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
 import { formatPublishedPort, type PublishedPort } from "@lenj/lab/topology/published-port";
 import type { IPFamily } from "./arguments.js";
+import { mergeComponents } from "./lab-file/components.js";
 
 export type Backend = "namespaces" | "process" | "compose";
 
@@ -34,6 +36,13 @@ export interface UpFlags extends ClockOptions {
   readonly mount?: readonly NodeMount[];
   readonly port?: number;
   readonly registryPort?: number;
+  readonly ingressPort?: number;
+  readonly ingressTlsPort?: number;
+  /** From the file. It replaces the remembered settings, and the next two are added. */
+  readonly components?: Components;
+  readonly componentArg?: Components;
+  readonly componentBinary?: Components;
+  readonly resetComponents?: boolean;
   readonly publish?: readonly PublishedPort[];
   readonly ipFamilies?: readonly IPFamily[];
   readonly egress?: boolean;
@@ -52,6 +61,18 @@ const nodeDiskBytesMin = 16 * 2 ** 20;
 
 const familiesOf = ({ hasIPv6 }: LabConfig): string => (hasIPv6 === true ? "ipv4,ipv6" : "ipv4");
 
+function componentsOf(flags: UpFlags, last: LabConfig | undefined): Components | undefined {
+  const base = flags.components ?? (flags.resetComponents === true ? {} : last?.components);
+  const merged = mergeComponents(base, flags.componentArg, flags.componentBinary);
+  return Object.keys(merged).length === 0 ? undefined : merged;
+}
+
+const formatComponents = (components: Components = {}): string =>
+  Object.entries(components)
+    .flatMap(([name, { args = [], binary = "" }]) => [...args, binary].map((setting) => `${name}:${setting}`))
+    .sort()
+    .join("\n");
+
 /** The flags whose values differ from the configuration, each with the lab's value where that is short. */
 function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string> {
   const { apiservers = 1, dnsReplicas = 1, pretendNodes = 0, nodeGroups = [], published = [] } = config;
@@ -63,6 +84,9 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["dns-replicas", flags.dnsReplicas, dnsReplicas, plural(dnsReplicas, "DNS replica")],
     ["port", flags.port, config.ports.apiserver, `port ${config.ports.apiserver}`],
     ["registry-port", flags.registryPort, config.ports.registry],
+    ["ingress-port", flags.ingressPort, config.ports.ingress?.[0]],
+    ["ingress-tls-port", flags.ingressTlsPort, config.ports.ingress?.[1]],
+    ["components", formatComponents(componentsOf(flags, config)), formatComponents(config.components), "different component settings"],
     ["isolate-nodes", flags.isolateNodes, config.isolateNodes ?? false],
     ["mount", JSON.stringify(flags.mount), JSON.stringify(config.mounts ?? [])],
     ["container-runtime", flags.containerRuntime, config.containerRuntime, `the ${config.containerRuntime} runtime`],
@@ -114,6 +138,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     backend: backend === "process" ? backend : undefined,
     containers: backend === "compose" || undefined,
     isolateNodes: (flags.isolateNodes ?? last?.isolateNodes) || undefined,
+    components: componentsOf(flags, last),
     mounts: flags.mount ?? last?.mounts,
     nodes: flags.nodes ?? last?.nodes ?? (backend === "compose" ? 2 : 3),
     storeReplicas: last?.storeReplicas ?? flags.storeReplicas ?? (isCompact ? 1 : 3),
@@ -136,6 +161,10 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     grpcDriver: flags.grpcDriver ?? last?.grpcDriver,
     joinAddress: last?.joinAddress,
   });
+  if (last !== undefined && runsEtcd(config) !== runsEtcd(last))
+    throw new Error("Cannot switch between Lenj's store and etcd: their data formats differ. To start over, run `lenj down --purge`.");
+  if (config.clock !== undefined && Object.values(config.components ?? {}).some(({ binary }) => binary !== undefined))
+    throw new Error("--clock needs Lenj's own components: upstream binaries always use the host's time.");
   if (config.clock !== undefined && flags.containerRuntime === "containerd")
     throw new Error("--clock needs the embedded runtime: containerd always uses the host's time.");
   if (flags.nodeDisk !== undefined && !host.isRoot) throw new Error("--node-disk needs root to mount disks. Run `lenj up` as root.");

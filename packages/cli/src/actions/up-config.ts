@@ -1,8 +1,13 @@
-// `lenj up --config`: the command's options from a file.
+// The options of `lenj up` from its file, and the paths in options.
+import { dirname, resolve } from "node:path";
+import { findProgram } from "@lenj/base/programs";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import type { Command } from "commander";
 import { formerNames } from "../deprecated.js";
-import { readSettings, type Setting } from "../settings-file.js";
+import { mapPaths, readComponents } from "../lab-file/components.js";
+import { hasFlag } from "../lab-file/drivers/check-components.js";
+import { convertForeignFile } from "../lab-file/foreign-file.js";
+import { readSettings, type Setting } from "../lab-file/settings-file.js";
 import type { UpFlags } from "../up-options.js";
 
 const lists: Readonly<Record<string, Setting["list"]>> = {
@@ -11,11 +16,12 @@ const lists: Readonly<Record<string, Setting["list"]>> = {
   "node-group": "repeated",
   "ip-families": "joined",
 };
+const flagsOnly = ["--config", "--component-arg", "--component-binary", "--reset-components"];
 const fileBytesMax = 64 * 1024;
 
 /** Parses each key like the flag of the same name. */
 export function readUpConfig(file: string, command: Command): UpFlags {
-  const options = command.options.filter(({ long, negate, hidden }) => long !== "--config" && !negate && !hidden);
+  const options = command.options.filter(({ long, negate, hidden }) => !flagsOnly.includes(long ?? "") && !negate && !hidden);
   const settings = options.map(
     (option): Setting => ({
       name: option.name(),
@@ -25,7 +31,26 @@ export function readUpConfig(file: string, command: Command): UpFlags {
       parse: (text, previous) => (option.parseArg === undefined ? text : option.parseArg(text, previous)),
     }),
   );
-  const values = readSettings(file, readUserText(file, fileBytesMax), settings);
-  const given = options.filter((option) => values.has(option.name()));
-  return Object.fromEntries(given.map((option) => [option.attributeName(), values.get(option.name())]));
+  settings.push({ name: "components", isSwitch: false, parse: readComponents, read: readComponents });
+  const text = readUserText(file, fileBytesMax);
+  const foreign = convertForeignFile(file, text, { isRoot: process.getuid?.() === 0, hasFlag }, process.env);
+  if (foreign !== undefined && foreign.ignored.length > 0)
+    process.stderr.write(`Warning: Lenj ignores these ${foreign.tool} settings in ${file}:\n  ${foreign.ignored.join("\n  ")}\n`);
+  const values = readSettings(file, foreign === undefined ? text : JSON.stringify(foreign.options), settings);
+  const attributeOf = (name: string): string => options.find((option) => option.name() === name)?.attributeName() ?? name;
+  const flags: UpFlags = Object.fromEntries([...values].map(([name, value]) => [attributeOf(name), value]));
+  // kind resolves paths against the working directory.
+  return withAbsolutePaths(flags, foreign === undefined ? dirname(file) : ".");
+}
+
+/** A binary without a slash is looked up on the PATH. */
+export function withAbsolutePaths(flags: UpFlags, directory: string): UpFlags {
+  const absolute = (path: string): string => resolve(directory, path);
+  const locate = (binary: string): string => (binary.includes("/") ? undefined : findProgram(binary)) ?? absolute(binary);
+  const result = { ...flags };
+  for (const key of ["components", "componentArg", "componentBinary"] as const)
+    if (flags[key] !== undefined) result[key] = mapPaths(flags[key], absolute, locate);
+  if (flags.mount !== undefined)
+    result.mount = flags.mount.map((mount) => ({ ...mount, hostPath: absolute(mount.hostPath), nodePath: absolute(mount.nodePath) }));
+  return result;
 }

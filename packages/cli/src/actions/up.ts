@@ -4,13 +4,15 @@ import { SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import { isRoot } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { detectCgroups } from "@lenj/lab/backends/namespaces/nodes/drivers/cgroups";
+import { probeControllers } from "@lenj/lab/backends/namespaces/nodes/drivers/cgroups";
+import { finishRestore } from "@lenj/lab/snapshots/drivers/restore-backup";
 import { findLab, kubeconfigVariableOf, type Lab, labPaths } from "@lenj/lab/state/drivers/lab-state";
 import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { quoteForShell } from "@lenj/lab/text/shell";
+import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
 import { chooseBackend, launcherOf } from "../launchers/choose.js";
-import { backendOf, checkUnchanged, planConfig, type UpFlags } from "../up-options.js";
+import { backendOf, checkUnchanged, type PlannedConfig, planConfig, type UpFlags } from "../up-options.js";
 import { hasExamples } from "./examples.js";
 
 type UpOptions = UpFlags & { readonly state: string };
@@ -37,14 +39,22 @@ async function start({ state, ...flags }: UpOptions, existing: Lab | undefined, 
   const config = planConfig({ backend, ...flags }, existing?.config, {
     isRoot: isRoot(),
     hasMkfs: findProgram("mkfs.ext4") !== undefined,
-    hasCgroups: backend === "namespaces" && detectCgroups() !== undefined,
+    hasCgroups: backend === "namespaces" && probeControllers().includes("memory"),
     cpus: availableParallelism(),
     memoryBytes: totalmem(),
     nowMs: new SystemClock().wallMs(),
   });
+  if (existing !== undefined && backend !== "compose") finishRestore(existing.paths);
   // Every process of the lab inherits the variable.
   if (config.grpcDriver !== undefined) process.env[grpcDriverVariable] = config.grpcDriver;
-  return (await launcherOf(backend)).start({ state, flags, config, existing, say });
+  return (await launcherOf(backend)).start({ state, flags, config: await withCheckedComponents(config, state), existing, say });
+}
+
+async function withCheckedComponents(config: PlannedConfig, state: string): Promise<PlannedConfig> {
+  if (config.components === undefined) return config;
+  const { checkComponents } = await import("../lab-file/drivers/check-components.js");
+  const { processes } = planTopology({ ...config, id: "", ports: { apiserver: 0, grpc: 0, stores: [] } }, labPaths(state));
+  return { ...config, components: checkComponents(config.components, processes) };
 }
 
 function printNextSteps(lab: Lab): void {

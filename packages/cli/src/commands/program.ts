@@ -20,6 +20,7 @@ import { addKubectl } from "./kubectl.js";
 import { addList } from "./list.js";
 import { addLogs } from "./logs.js";
 import { addPlace } from "./place.js";
+import { addRestore } from "./restore.js";
 import { addRewind } from "./rewind.js";
 import { addScale } from "./scale.js";
 import { addShell } from "./shell.js";
@@ -34,7 +35,7 @@ const groups: Readonly<Record<string, readonly ((program: Command, context: Prog
   "Lab lifecycle:": [addUp, addDown, addDoctor, addList, addScale, addToken, addJoin],
   "Inspection:": [addStatus, addDashboard, addEvents, addLogs, addWhy, addPlace],
   "Fault injection:": [addFaults, addExperiment],
-  "Snapshots:": [addSnapshot, addRewind, addFork],
+  "Snapshots:": [addSnapshot, addRewind, addFork, addRestore],
   "Cluster access:": [addKubectl, addKubeconfig, addEnv, addShell, addImage, addStore],
   "Other:": [addExamples, addEnvtest, addCompletion],
 };

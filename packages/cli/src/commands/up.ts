@@ -18,6 +18,7 @@ import {
   parseTimeMs,
 } from "../arguments.js";
 import { addDeprecatedOptions } from "../deprecated.js";
+import { parseComponentArg, parseComponentBinary } from "../lab-file/components.js";
 import type { UpFlags } from "../up-options.js";
 import type { ProgramContext } from "./context.js";
 
@@ -27,10 +28,13 @@ export function addUp(program: Command, context: ProgramContext): void {
     .summary("start the lab and wait until it is ready")
     .description(
       "Start the lab, creating it if necessary, and wait until it is ready. Options are remembered for later starts. " +
-        "As root, missing system packages are installed with apt-get.\n\n" +
+        "`lenj doctor` shows what this host lacks.\n\n" +
         "Exits with 1 if the API does not work, a required process keeps exiting, or the disk is full. The lab keeps trying until `lenj down`.",
     )
-    .option("--config <file>", "YAML file whose keys are these flag names, such as `node-memory: 2Gi`; flags override the file")
+    .option(
+      "--config <file>",
+      "YAML file whose keys are these flag names, such as `node-memory: 2Gi`, or a kind or k3d configuration; flags override the file",
+    )
     .option(
       "--backend <name>",
       "namespaces (Linux; real containers), process (any host; fake nodes) or compose (Docker; real containers); fixed at creation " +
@@ -47,7 +51,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option(
       "--node-group <group>",
       "autoscaled node group, such as small,max=5,cpu=2,memory=4Gi; further settings: min=1, idle=10s, label:disk=ssd, " +
-        "taint:gpu=yes:NoSchedule, kind=real (needs root; otherwise the nodes are fake). Repeatable; `none` removes all groups",
+        "taint:gpu=yes:NoSchedule, kind=real (needs cgroups; otherwise the nodes are fake). Repeatable; `none` removes all groups",
       parseGroups,
     )
     .option(
@@ -88,6 +92,8 @@ export function addUp(program: Command, context: ProgramContext): void {
       "port of the image registry on 127.0.0.1 (default: 9500, or a free port if that is in use)",
       parsePort,
     )
+    .option("--ingress-port <port>", "HTTP port of Ingresses and Gateways on 127.0.0.1 (default: 9080, or a free port)", parsePort)
+    .option("--ingress-tls-port <port>", "HTTPS port of Ingresses and Gateways on 127.0.0.1 (default: 9443, or a free port)", parsePort)
     .option(
       "--publish <mapping>",
       "publish a Service on 127.0.0.1 as PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:shop/web:80. Repeatable",
@@ -105,6 +111,18 @@ export function addUp(program: Command, context: ProgramContext): void {
       "gRPC transport of all components: lean (Lenj's own) or grpc-js (default: $LENJ_GRPC_DRIVER, or each component's default)",
       oneOf("lean", "grpc-js"),
     )
+    .optionsGroup("Components:")
+    .option(
+      "--component-arg <setting>",
+      "pass a flag to a component, as COMPONENT:--FLAG=VALUE, such as kubelet:--max-pods=20 or node-1/kubelet:--v=4. Repeatable",
+      parseComponentArg,
+    )
+    .option(
+      "--component-binary <setting>",
+      "replace a component with its upstream binary, as COMPONENT:PATH, such as scheduler:./kube-scheduler. Repeatable",
+      parseComponentBinary,
+    )
+    .option("--reset-components", "forget the component flags and binaries of earlier starts")
     .optionsGroup("Clock:")
     .option(
       "--clock <rate>",
@@ -114,9 +132,11 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option("--clock-start <time>", "initial time of a new lab's clock, such as 2025-03-09T04:00:00Z (default: now)", parseTimeMs)
     .action(async (flags: UpFlags, command: Command) => {
       const fromFile = flags.config === undefined ? {} : (await import("../actions/up-config.js")).readUpConfig(flags.config, command);
+      const hasPaths = (flags.mount ?? flags.componentArg ?? flags.componentBinary) !== undefined;
+      const given = hasPaths ? (await import("../actions/up-config.js")).withAbsolutePaths(flags, ".") : flags;
       const fromEnvironment = process.env["LENJ_PULL_THROUGH"] === "off" ? { pullThrough: false } : {};
       const { up } = await importBundled("cli/dist/actions/up.js", () => import("../actions/up.js"));
-      await up({ ...fromEnvironment, ...fromFile, ...flags, state: context.state() });
+      await up({ ...fromEnvironment, ...fromFile, ...given, state: context.state() });
     });
   addDeprecatedOptions(up);
 }

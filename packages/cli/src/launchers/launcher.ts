@@ -64,7 +64,15 @@ export interface Listeners {
 export async function openListeners({ config, flags, existing }: StartRequest): Promise<Listeners> {
   const last = existing?.config.ports;
   const listeners: { name: string; server: Server }[] = [];
+  const requested = [
+    ["apiserver", flags.port, "--port"],
+    ["registry", flags.registryPort, "--registry-port"],
+    ["ingress-http", flags.ingressPort, "--ingress-port"],
+    ["ingress-https", flags.ingressTlsPort, "--ingress-tls-port"],
+  ] as const;
   const open = async (name: string, preferred: number, flag?: string): Promise<number> => {
+    const opened = flag === undefined ? listeners.find((listener) => listener.name === name) : undefined;
+    if (opened !== undefined) return (opened.server.address() as AddressInfo).port;
     const server = await listenLocally(preferred).catch((error: Error) => {
       if (flag === undefined) return listenLocally(0);
       throw new Error(`Cannot start the lab: ${error.message}. Choose another port with ${flag}.`, { cause: error });
@@ -75,14 +83,14 @@ export async function openListeners({ config, flags, existing }: StartRequest): 
   try {
     // First, so that no default takes a port that the user asked for.
     for (const { port } of config.published ?? []) await open(publishedListener(port), port, "--publish");
-    const apiserver = await open("apiserver", flags.port ?? last?.apiserver ?? 6443, flags.port === undefined ? undefined : "--port");
+    for (const [name, port, flag] of requested) if (port !== undefined) await open(name, port, flag);
+    const apiserver = await open("apiserver", last?.apiserver ?? 6443);
     const grpc = await open("grpc", last?.grpc ?? 0);
     const labApi = await open("lab-api", last?.labApi ?? 0);
     const stores: number[] = [];
     for (const n of ordinals(config.storeReplicas)) stores.push(await open(`store-${n}`, last?.stores[n - 1] ?? 0));
     if (config.backend === "process") return { ports: { apiserver, grpc, labApi, stores }, listeners };
-    const registryFlag = flags.registryPort === undefined ? undefined : "--registry-port";
-    const registry = await open("registry", flags.registryPort ?? last?.registry ?? 9500, registryFlag);
+    const registry = await open("registry", last?.registry ?? 9500);
     const [http = 9080, https = 9443] = last?.ingress ?? [];
     const ingress = [await open("ingress-http", http), await open("ingress-https", https)] as const;
     return { ports: { apiserver, grpc, labApi, stores, ingress, registry }, listeners };

@@ -30,8 +30,9 @@ export function parseStoreStatus(metrics: string): StoreStatus {
     ...new Set(samples(name).flatMap(({ labels, value }) => (value > 0 ? [labels[label] ?? ""] : []))),
   ];
   const fsync = quantile(samples("etcd_disk_wal_fsync_duration_seconds_bucket"), 0.99);
+  const [etcdRole] = samples("etcd_server_is_leader").map(({ value }) => (value === 1 ? "leader" : "follower"));
   return {
-    role: named("lenj_store_raft_role", "role")[0] ?? "unknown",
+    role: named("lenj_store_raft_role", "role")[0] ?? etcdRole ?? "unknown",
     hasLeader: total("etcd_server_has_leader") === 1,
     term: total("etcd_server_raft_term"),
     commit: total("etcd_server_proposals_committed_total"),

@@ -60,12 +60,25 @@ export interface LabConfig {
   /** Nodes see none of the user's directories except `mounts`. */
   readonly isolateNodes?: true;
   readonly mounts?: readonly NodeMount[];
+  readonly components?: Components;
   /** Components share processes. */
   readonly isCompact?: true;
   /** Where other machines find this lab, to join it. */
   readonly joinAddress?: { readonly address: string; readonly port: number };
   /** It is no lab of its own: this machine has one node of another machine's. */
   readonly member?: Member;
+}
+
+/** By kind ("kubelet") or by process name ("node-1/kubelet"). */
+export type Components = Readonly<Record<string, ComponentSettings>>;
+
+export interface ComponentSettings {
+  /** "--flag=value", with absolute paths. They replace the lab's own values of these flags. */
+  readonly args?: readonly string[];
+  /** The absolute path of the upstream binary to run instead. */
+  readonly binary?: string;
+  /** The lab leaves these flags out, because they would override the user's configuration file. */
+  readonly omittedFlags?: readonly string[];
 }
 
 /** A path of the host that every node sees. Both paths are absolute. */

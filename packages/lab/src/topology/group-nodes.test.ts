@@ -29,7 +29,7 @@ describe("real nodes of groups", () => {
 
   it.each([
     ["work,kind=real,cpu=4,memory=8Gi", true, undefined],
-    ["work,kind=real", false, "only root"],
+    ["work,kind=real", false, "need cgroups"],
     ["node,kind=real", true, "node-1 is the name of one of the lab's own hosts"],
     ["work,kind=real,cpu=5", true, "the machine's 4 processors"],
     ["work,kind=real,memory=9Gi", true, "the machine's 8192Mi of memory"],

@@ -27,7 +27,7 @@ export function realGroupsProblem(groups: readonly NodeGroup[], machine: HostCap
     const { cpus, memoryBytes } = sizeOf(group);
     const said = `node group ${group.name}`;
     if (takenNames.includes(group.name)) return `${said}: ${group.name}-1 is the name of one of the lab's own hosts; choose another`;
-    if (!machine.hasCgroups) return `${said}: real nodes get their size by control groups, which only root can make`;
+    if (!machine.hasCgroups) return `${said}: real nodes need cgroups for their size. See \`lenj doctor\`.`;
     if (cpus > machine.cpus) return `${said}: a real node cannot have more than the machine's ${machine.cpus} processors`;
     if (memoryBytes > machine.memoryBytes)
       return `${said}: a real node cannot have more than the machine's ${Math.floor(machine.memoryBytes / 2 ** 20)}Mi of memory`;

@@ -14,6 +14,7 @@ import {
   storeAddress,
 } from "./addresses.js";
 import { compacted } from "./compact.js";
+import { withComponentSettings } from "./component-settings.js";
 import type { LabConfig, LabPaths } from "./config.js";
 import {
   apiserverProcess,
@@ -60,7 +61,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...(config.pretendNodes === undefined ? [] : [fakeNodesProcess(config.pretendNodes, paths)]),
     ...(config.nodeGroups === undefined ? [] : [autoscalerProcess(config.nodeGroups, paths)]),
   ];
-  const topology = { hosts, processes: withClock(processes, config) };
+  const topology = { hosts, processes: withClock(withComponentSettings(processes, config, paths), config) };
   return config.isCompact === true ? compacted(topology) : topology;
 }
 

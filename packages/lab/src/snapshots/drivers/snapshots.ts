@@ -11,7 +11,6 @@ import type { AddressInfo } from "node:net";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isRoot, listenLocally } from "../../backends/namespaces/drivers/lab-namespaces.js";
-import { ownProgram } from "../../host/drivers/own-programs.js";
 import { run, tryRun } from "../../host/drivers/run.js";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";
 import { type Lab, writeLab } from "../../state/drivers/lab-state.js";
@@ -23,12 +22,12 @@ import {
   removeOwnTree,
   unfinishedSnapshot,
 } from "../../state/drivers/state-directory.js";
-import { recordRevision, revisionsSkipped, unseenRevision } from "../../state/drivers/store-revision.js";
-import { ordinals, storeAddress, storePorts } from "../../topology/addresses.js";
+import { revisionsSkipped } from "../../state/drivers/store-revision.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { nodesOf } from "../../topology/nodes.js";
 import type { PublishedPort } from "../../topology/published-port.js";
 import { FreezeBusyError, whileFrozen, whileLocked } from "./freeze.js";
+import { checkOwnStore, reserveRevisions, restoreMembers } from "./store-members.js";
 
 const unfinishedFork = ".lenj-unfinished-fork";
 const namePattern = /^[a-z0-9][a-z0-9.-]{0,62}$/;
@@ -54,6 +53,7 @@ export interface SaveOptions {
 /** Throws Error when there is one with this name. A save that fails leaves nothing. */
 export async function saveSnapshot(name: string, options: SaveOptions): Promise<void> {
   const { config, paths } = options.lab;
+  checkOwnStore(config);
   checkNewName(paths, name);
   const exclusively = config.backend === "process" ? whileLocked : whileFrozen;
   const create = (): Promise<void> => createSnapshot(paths, name, (draft) => writeSnapshot(draft, options));
@@ -64,7 +64,7 @@ export async function saveSnapshot(name: string, options: SaveOptions): Promise<
 
 function checkNewName(paths: LabPaths, name: string): void {
   if (!namePattern.test(name))
-    throw new Error(`Cannot name a snapshot ${JSON.stringify(name)}: must be small letters, digits, dots and dashes`);
+    throw new Error(`Cannot name a snapshot ${JSON.stringify(name)}: must be lowercase letters, digits, dots and dashes`);
   const directory = snapshotDirectory(paths, name);
   if (existsSync(directory) && !isUnfinishedSnapshot(name, directory))
     throw new Error(`There is a snapshot ${name} already: \`lenj snapshot remove ${name}\` first, or choose another name`);
@@ -130,13 +130,10 @@ export async function rewindState({ config, paths }: Lab, name: string): Promise
   const then = { ...readFacts(paths, name).config, id: config.id, ports: config.ports };
   const snapshot = snapshotDirectory(paths, name);
   const rewound = `${paths.hosts}.rewound`;
-  const status = await run(process.execPath, [ownProgram("store"), "snapshot", "status", `${snapshot}/store.db`, "--write-out=json"]);
-  const { revision } = JSON.parse(status) as { revision: number };
-  const next = Math.max(unseenRevision(paths), revision + revisionsSkipped);
-  recordRevision(paths, next);
+  const bump = await reserveRevisions(`${snapshot}/store.db`, paths);
   finishRewind(paths);
   try {
-    await layOut(snapshot, then, { target: rewound, bump: next - revision });
+    await layOut(snapshot, then, { target: rewound, bump });
     // Static pod manifests are the user's files, and in no snapshot.
     for (const host of namesIn(paths.hosts)) await copyFolder(`${paths.hosts}/${host}/manifests`, `${rewound}/${host}/manifests`);
     // Unpacked images are the same at any time.
@@ -192,16 +189,7 @@ async function atFreePorts(published: readonly PublishedPort[]): Promise<Publish
 }
 
 async function layOut(snapshot: string, config: LabConfig, { target, bump }: { target: string; bump: number }): Promise<void> {
-  mkdirSync(target, { recursive: true });
-  const peerOf = (n: number): string => `https://${storeAddress(n)}:${storePorts.peer}`;
-  const cluster = ordinals(config.storeReplicas).map((n) => `store-${n}=${peerOf(n)}`);
-  for (const n of ordinals(config.storeReplicas)) {
-    await run(process.execPath, [
-      ...[ownProgram("store"), "restore", `${snapshot}/store.db`, `--name=store-${n}`, `--data-dir=${target}/store-${n}`],
-      ...[`--initial-cluster=${cluster.join(",")}`, `--initial-cluster-token=${config.id}`, `--initial-advertise-peer-urls=${peerOf(n)}`],
-      ...[`--bump-revision=${bump}`, "--mark-compacted"],
-    ]);
-  }
+  await restoreMembers(`${snapshot}/store.db`, config, { target, bump });
   await copyFolder(`${snapshot}/hosts`, target);
 }
 

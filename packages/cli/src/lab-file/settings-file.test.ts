@@ -1,4 +1,4 @@
-import { parseBytes, parseCount, parseIPFamilies, parsePublished, parseSeconds, parseTimeMs } from "./arguments.js";
+import { parseBytes, parseCount, parseIPFamilies, parsePublished, parseSeconds, parseTimeMs } from "../arguments.js";
 import { readSettings, type Setting } from "./settings-file.js";
 
 const settings: Setting[] = [
@@ -41,10 +41,7 @@ describe("a file of settings", () => {
   it("refuses a list where one value belongs", () =>
     expect(() => read("nodes: [1, 2, 3]")).toThrow("lab.yaml:1: nodes must be a single value, not a list"));
 
-  it("recognizes the files of other tools", () => {
-    expect(() => read("kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n")).toThrow(
-      /configuration file of kind.*docs\/concepts\/differences.md/,
-    );
+  it("recognizes a manifest", () => {
     expect(() => read("kind: Pod\napiVersion: v1\n")).toThrow("Kubernetes manifest (Pod)");
   });
 

@@ -10,6 +10,8 @@ export interface Setting {
   readonly isSwitch: boolean;
   /** How a YAML list is read: as a repeated flag, or as one value with commas. Absent: a list is refused. */
   readonly list?: "repeated" | "joined" | undefined;
+  /** Reads a structured value, in place of `parse`. */
+  readonly read?: (given: unknown) => unknown;
   /** The flag's parser; `previous` is the result for the preceding items of a list. Throws Error for an invalid value. */
   readonly parse: (text: string, previous: unknown) => unknown;
 }
@@ -25,7 +27,7 @@ export function readSettings(file: string, text: string, settings: readonly Sett
   if (value !== null && (typeof value !== "object" || Array.isArray(value)))
     throw new Error(`${file}:1: must be a mapping, such as nodes: 3`);
   const entries = Object.entries(value ?? {});
-  const foreign = describeForeignFile(Object.fromEntries(entries));
+  const foreign = describeManifest(Object.fromEntries(entries));
   if (foreign !== undefined) throw new Error(`${file}: ${foreign}`);
   const names = settings.map((one) => one.name);
   let hasUnknownKey = false;
@@ -48,12 +50,9 @@ export function readSettings(file: string, text: string, settings: readonly Sett
   return values;
 }
 
-function describeForeignFile({ apiVersion, kind }: Readonly<Record<string, unknown>>): string | undefined {
+function describeManifest({ apiVersion, kind }: Readonly<Record<string, unknown>>): string | undefined {
   if (typeof apiVersion !== "string") return undefined;
-  const tool = apiVersion.startsWith("kind.") ? "kind" : apiVersion.startsWith("k3d.") ? "k3d" : undefined;
-  return tool === undefined
-    ? `this is a Kubernetes manifest (${String(kind)}), not a file of options. Apply it with kubectl once the lab is up.`
-    : `this is a configuration file of ${tool}. Lenj's keys are the flag names of \`lenj up\`; docs/concepts/differences.md lists the equivalents.`;
+  return `this is a Kubernetes manifest (${String(kind)}), not a file of options. Apply it with kubectl once the lab is up.`;
 }
 
 function parseFile(file: string, text: string): YAMLDocument {
@@ -64,7 +63,8 @@ function parseFile(file: string, text: string): YAMLDocument {
   }
 }
 
-function readValue({ isSwitch, list, parse }: Setting, given: unknown): unknown {
+function readValue({ isSwitch, list, parse, read }: Setting, given: unknown): unknown {
+  if (read !== undefined) return read(given);
   if (isSwitch) {
     if (typeof given !== "boolean") throw new Error("must be true or false");
     return given;

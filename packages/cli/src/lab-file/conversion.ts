@@ -1,0 +1,86 @@
+// Builds Lenj's options from another tool's configuration. Pure.
+//
+// V1. A converter deletes from the document what it has converted. Whatever remains is reported, so nothing is ignored silently.
+import { isPathFlag } from "./components.js";
+import { isMapping, type Mapping } from "./yaml-values.js";
+
+export interface ConversionHost {
+  /** Whether the user can listen on ports below 1024. */
+  readonly isRoot: boolean;
+  hasFlag(component: string, flag: string): boolean;
+}
+
+/** A path, and where it is mounted. */
+export type Bind = readonly [source: string, target: string];
+
+/** The source of a path that is in one of the mounts. */
+export function sourceOf(path: string, binds: readonly Bind[]): string | undefined {
+  const trimmed = binds.map(([source, target]): Bind => [source, target.replace(/\/+$/, "")]);
+  const [found] = trimmed.filter(([, target]) => `${path}/`.startsWith(`${target}/`)).sort((a, b) => b[1].length - a[1].length);
+  return found && `${found[0]}${path.slice(found[1].length)}`;
+}
+
+/** V1: deletes the keys if they were converted. */
+export function consume(isConverted: boolean, from: Mapping, ...keys: string[]): void {
+  if (isConverted) for (const key of keys) delete from[key];
+}
+
+/** The paths of all values that are left in a document. */
+export function remainingPaths(value: unknown, path = ""): string[] {
+  if (Array.isArray(value)) return value.flatMap((item, index) => remainingPaths(item, `${path}[${index}]`));
+  if (!isMapping(value)) return value === null || value === undefined ? [] : [path];
+  return Object.entries(value).flatMap(([key, item]) => remainingPaths(item, path === "" ? key : `${path}.${key}`));
+}
+
+/** They would cut a component off from the rest of the lab. */
+const wiringFlags =
+  /^(bind-address|advertise-address|secure-port|listen-.*|etcd-servers|data-dir|service-cluster-ip-range|cluster-cidr|node-ip)$/;
+
+/** Each method returns whether Lenj has an equivalent. */
+export class Conversion {
+  readonly #publish: string[] = [];
+  readonly #mounts: string[] = [];
+  readonly #components: Record<string, { args: Record<string, string[]> }> = {};
+  /** The keys of a lab's file. */
+  readonly options: Mapping = { publish: this.#publish, mount: this.#mounts, components: this.#components };
+
+  constructor(private readonly host: ConversionHost) {}
+
+  set(option: string, value: unknown): boolean {
+    this.options[option] ??= value;
+    return this.options[option] === value;
+  }
+
+  setControlPlane(count: number): void {
+    this.set("apiservers", Math.max(count, 1));
+    this.set("store-replicas", count >= 5 ? 5 : count >= 3 ? 3 : 1);
+  }
+
+  addPort(hostPort: number, nodePort: number): boolean {
+    if (!(hostPort >= (this.host.isRoot ? 1 : 1024))) return false;
+    if (nodePort === 80 || nodePort === 443) return this.set(nodePort === 80 ? "ingress-port" : "ingress-tls-port", hostPort);
+    if (!(nodePort >= 30_000 && nodePort <= 32_767)) return false;
+    this.#publish.push(`${hostPort}:${nodePort}`);
+    return true;
+  }
+
+  /** All nodes of a lab have the same mounts. */
+  addMount([source, target]: Bind, isReadOnly: boolean): boolean {
+    if (!/^[./][^:]*$/.test(source) || !/^\/[^:]+$/.test(target)) return false;
+    const mount = `${source}:${target}${isReadOnly ? ":ro" : ""}`;
+    if (!this.#mounts.some((other) => other.split(":")[1] === target)) this.#mounts.push(mount);
+    return this.#mounts.includes(mount);
+  }
+
+  /** `onHost` finds a path of the other tool's container on the host. Any other path means nothing here. */
+  addFlag(component: string, flag: string, value: string, onHost: (path: string) => string | undefined = () => undefined): boolean {
+    if (wiringFlags.test(flag) || !this.host.hasFlag(component, flag)) return false;
+    const converted = isPathFlag(flag) && value !== "-" ? onHost(value) : value;
+    // The audit events then go to the API server's own log.
+    const used = converted ?? (flag === "audit-log-path" ? "-" : undefined);
+    if (used === undefined) return false;
+    const args = this.#components[component]?.args;
+    this.#components[component] = { args: { ...args, [flag]: [...new Set([...(args?.[flag] ?? []), used])] } };
+    return converted !== undefined;
+  }
+}

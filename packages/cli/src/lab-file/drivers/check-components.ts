@@ -1,0 +1,58 @@
+// Checks the settings of components before a lab starts, so that a mistake is an error and not a process that keeps exiting.
+import { execFileSync } from "node:child_process";
+import { existsSync, statSync } from "node:fs";
+import { parseYAML } from "@lenj/apimachinery/yaml";
+import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
+import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { flagOf, isReplaceable, kindOfComponent } from "@lenj/lab/topology/component-settings";
+import type { ComponentSettings, Components } from "@lenj/lab/topology/config";
+import type { ProcessSpec } from "@lenj/lab/topology/spec";
+import { flagValueOf } from "../components.js";
+import { kubeletFlagOf } from "../kind.js";
+import { mappingOf } from "../yaml-values.js";
+
+const helpOfKind = new Map<string, string>();
+
+/** Whether Lenj's component lists the flag in its help. */
+export function hasFlag(component: string, flag: string): boolean {
+  const kind = kindOfComponent(component) ?? component;
+  const help = helpOfKind.get(kind) ?? execFileSync(process.execPath, [ownProgram(kind), "--help"], { encoding: "utf8" });
+  helpOfKind.set(kind, help);
+  return [...help.matchAll(/^ {1,6}--([\w-]+)/gm)].some(([, name]) => name === flag);
+}
+
+/** Throws Error for the first problem. Returns the settings with the `omittedFlags` of today's configuration files. */
+export function checkComponents(components: Components, processes: readonly ProcessSpec[]): Components {
+  const check = ([name, settings]: [string, ComponentSettings]): [string, ComponentSettings] => {
+    try {
+      const matching = processes.filter((spec) => spec.name === name || spec.kind === name);
+      return [name, checkComponent(name, settings, matching)];
+    } catch (error) {
+      const hint = "Settings are remembered until `lenj up --reset-components`.";
+      throw new Error(`Cannot configure ${name}: ${(error as Error).message}. ${hint}`, { cause: error });
+    }
+  };
+  return Object.fromEntries(Object.entries(components).map(check));
+}
+
+function checkComponent(name: string, settings: ComponentSettings, matching: readonly ProcessSpec[]): ComponentSettings {
+  const { args = [], binary } = settings;
+  const [spec] = matching;
+  if (spec === undefined) throw new Error("the lab has no such process");
+  if (binary !== undefined) {
+    if (!isReplaceable(spec.kind))
+      throw new Error(`its binary cannot be replaced${spec.kind === "runtime" ? ", except with --container-runtime containerd" : ""}`);
+    if (spec.kind === "store" && name !== "store") throw new Error('all members must run the same binary, so set it for "store"');
+    const file = statSync(binary, { throwIfNoEntry: false });
+    if (file?.isFile() !== true || (file.mode & 0o111) === 0) throw new Error(`${binary} is not an executable file`);
+  }
+  for (const [flag, value] of args.map((arg) => [flagOf(arg), flagValueOf(arg)] as const)) {
+    if (spec.program === undefined && !hasFlag(name, flag)) throw new Error(`unknown flag --${flag} (see docs/reference/components.md)`);
+    if (/(file|config)$/.test(flag) && value !== "" && !existsSync(value))
+      throw new Error(`the file of --${flag} does not exist: ${value}`);
+  }
+  const file = flagValueOf(args.findLast((arg) => flagOf(arg) === "config") ?? "");
+  if (spec.kind !== "kubelet" || file === "") return settings;
+  const fields = Object.keys(mappingOf(parseYAML(readUserText(file)).value));
+  return { ...settings, omittedFlags: fields.flatMap((field) => kubeletFlagOf(field) ?? []) };
+}

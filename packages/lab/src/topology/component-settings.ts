@@ -1,0 +1,84 @@
+// Applies the user's flags and replacement binaries to the processes of a lab. Pure.
+import type { ComponentSettings, LabConfig, LabPaths } from "./config.js";
+import type { ProcessKind, ProcessSpec } from "./spec.js";
+
+export const configurableKinds = ["store", "apiserver", "scheduler", "controller-manager", "dns", "kubelet", "runtime", "proxy"] as const;
+
+/** The kind of a component's name: "kubelet", "node-1/kubelet" or "store-2". */
+export const kindOfComponent = (name: string): ProcessKind | undefined =>
+  configurableKinds.find((kind) => kind === name.replace(/^[\w.-]+\/|-\d+$/, ""));
+
+export const flagOf = (arg: string): string => /^--?([^=]*)/.exec(arg)?.[1] ?? arg;
+
+/** `added` replace the arguments of the same flags. */
+export const overrideArgs = (args: readonly string[], added: readonly string[]): string[] => [
+  ...withoutFlags(args, added.map(flagOf)),
+  ...added,
+];
+
+const withoutFlags = (args: readonly string[], flags: readonly string[]): string[] => args.filter((arg) => !flags.includes(flagOf(arg)));
+
+interface UpstreamFlags {
+  /** Flags that only Lenj's component has. */
+  readonly without: readonly string[];
+  /** Where upstream's defaults differ, or would change the host. `directory` belongs to the process's host. */
+  readonly added: (directory: string) => readonly string[];
+}
+
+const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
+  store: { without: [], added: () => [] },
+  apiserver: {
+    without: ["component-health-urls", "grpc-port"],
+    // Its host has no proxy, so it must call the endpoints of webhooks directly.
+    added: () => ["--allow-privileged", "--enable-aggregator-routing"],
+  },
+  scheduler: { without: [], added: () => [] },
+  "controller-manager": {
+    without: ["load-balancer-range", "volume-folder"],
+    added: (directory) => [`--flex-volume-plugin-dir=${directory}/volume-plugins`],
+  },
+  kubelet: {
+    without: ["shutdown-grace-period", "shutdown-grace-period-critical-pods", "preloaded-images-url"],
+    added: () => [
+      "--anonymous-auth=false",
+      "--authentication-token-webhook",
+      "--authorization-mode=Webhook",
+      "--read-only-port=0",
+      "--fail-swap-on=false",
+      "--fail-cgroupv1=false",
+      "--feature-gates=KubeletInUserNamespace=true",
+      "--volume-plugin-dir=/var/lib/kubelet/volume-plugins",
+    ],
+  },
+  proxy: {
+    without: ["dns-addresses", "ingress-addresses"],
+    added: () => ["--proxy-mode=nftables", "--conntrack-max-per-core=0"],
+  },
+};
+
+export const runsEtcd = ({ components }: Pick<LabConfig, "components">): boolean => components?.["store"]?.binary !== undefined;
+
+export const isReplaceable = (kind: ProcessKind): boolean => kind in upstreamFlags;
+
+/** The settings of a process's name override those of its kind. */
+export function withComponentSettings(processes: readonly ProcessSpec[], { components }: LabConfig, paths: LabPaths): ProcessSpec[] {
+  return processes.flatMap((spec) => {
+    const { args = [], binary, omittedFlags = [] } = mergeSettings(components?.[spec.kind], components?.[spec.name]);
+    const own = withoutFlags(spec.args, omittedFlags);
+    const upstream = upstreamFlags[spec.kind];
+    if (binary === undefined || upstream === undefined) return [{ ...spec, args: overrideArgs(own, args) }];
+    const base = [...withoutFlags(own, upstream.without), ...upstream.added(`${paths.hosts}/${spec.host}`)];
+    return [{ ...spec, program: binary, args: overrideArgs(base, args) }, ...(spec.kind === "proxy" ? [routesProcess(spec)] : [])];
+  });
+}
+
+export function mergeSettings(base: ComponentSettings = {}, added: ComponentSettings = {}): ComponentSettings {
+  return { ...base, ...added, args: overrideArgs(base.args ?? [], added.args ?? []) };
+}
+
+/** kube-proxy creates no routes to the pods of other nodes. */
+function routesProcess(proxy: ProcessSpec): ProcessSpec {
+  const health = "127.0.0.1:10356";
+  const args = ["--proxy-mode=routes", `--healthz-bind-address=${health}`, "--metrics-bind-address=127.0.0.1:10349"];
+  return { ...proxy, name: `${proxy.host}/routes`, health, args: overrideArgs(proxy.args, args) };
+}
