@@ -1,22 +1,30 @@
 // Makes the package `lenj` inside a clone that npm packs: `npm install git+https://...` runs this. Elsewhere it does nothing.
 // Nobody reads type errors there, so that nothing is compiled but translated, in seconds.
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isInstalled, step, translateAll } from "./setup.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
+const unpacked = `${root}dist/install`;
 
 // `npx lenj` in a checkout prepares it as well, and is to run what is built there, or to hear that nothing is.
 const isRunInCheckout = process.env.npm_command === "exec" && isInstalled();
 if (process.env.npm_package_resolved !== undefined && !isRunInCheckout && existsSync(`${root}node_modules/esbuild`)) {
   await translateAll();
-  const folder = mkdtempSync(`${tmpdir()}/lenj-prepare-`);
-  try {
-    step(process.execPath, ["scripts/dist/package.js", folder, "lenj"]);
-    mkdirSync(`${root}dist/install`, { recursive: true });
-    step("tar", ["-xzf", `${folder}/${readdirSync(folder)[0]}`, "--strip-components=1", "-C", "dist/install"]);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+  rmSync(unpacked, { recursive: true, force: true });
+  step(process.execPath, ["scripts/dist/package.js", unpacked, "lenj", "--unpacked"]);
+  // npm also prepares a directory of the user's that is installed by its path. Only npm's own temporary clone may be overwritten.
+  if (/[\\/]_cacache[\\/]tmp[\\/]git-clone\w+[\\/]$/.test(root)) replaceSources();
+}
+
+/** Gives the clone the files of the tarball. npm has already read `bin`, so that stays. */
+function replaceSources() {
+  const readManifest = (directory) => JSON.parse(readFileSync(`${directory}/package.json`, "utf8"));
+  const files = readdirSync(unpacked);
+  const manifest = { ...readManifest(unpacked), bin: readManifest(root).bin, files };
+  for (const name of files) {
+    rmSync(`${root}${name}`, { recursive: true, force: true });
+    cpSync(`${unpacked}/${name}`, `${root}${name}`, { recursive: true });
   }
+  writeFileSync(`${root}package.json`, `${JSON.stringify(manifest, null, 2)}\n`);
 }

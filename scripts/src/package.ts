@@ -1,5 +1,6 @@
 // `npm run package [folder] [names]`: makes the packages that people install, as tarballs in dist/ or the folder given. Clients for other
-// languages are made when they are named: `npm run package dist go python`.
+// languages are made when they are named: `npm run package dist go python`. With `--unpacked`, the files of one named package
+// are written instead of its tarball.
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -77,7 +78,8 @@ const recipes: readonly Recipe[] = [
 const [folder = `${root}dist`, ...wanted] = process.argv.slice(2);
 const target = resolve(folder);
 mkdirSync(target, { recursive: true });
-for (const recipe of recipes) if (wanted.length === 0 || wanted.includes(recipe.name)) await make(recipe);
+for (const recipe of recipes)
+  if (wanted.length === 0 || wanted.includes(recipe.name)) await (wanted.includes("--unpacked") ? layOut(recipe, target) : make(recipe));
 for (const [language, makeClient] of Object.entries(languages))
   if (wanted.includes(language)) report(makeClient(target, readManifest(root).version));
 
@@ -85,18 +87,24 @@ function report(file: string): void {
   process.stdout.write(`${file} ${(statSync(file).size / 1e6).toFixed(1)} MB\n`);
 }
 
-async function make(recipe: Recipe): Promise<void> {
+async function layOut(recipe: Recipe, stage: string): Promise<void> {
   const { bin = {}, exports: doors = {}, hasRequire = false, programs = [], assets } = recipe;
+  const outside = hasRequire
+    ? await bundleDoors(Object.values(doors), stage)
+    : await bundle([...new Set([...Object.values(bin), ...Object.values(doors), ...programs])], stage);
+  copyDeclarations(Object.values(doors).map(declarationsOf), stage);
+  for (const asset of [...assets, "LICENSE"])
+    cpSync(`${root}${asset}`, `${stage}/${placeOf(asset)}`, { recursive: true, filter: isNeeded });
+  writeFileSync(`${stage}/package.json`, `${JSON.stringify(manifestOf(recipe, outside), null, 2)}\n`);
+}
+
+async function make(recipe: Recipe): Promise<void> {
   const stage = mkdtempSync(`${tmpdir()}/lenj-package-`);
   try {
-    const outside = hasRequire
-      ? await bundleDoors(Object.values(doors), stage)
-      : await bundle([...new Set([...Object.values(bin), ...Object.values(doors), ...programs])], stage);
-    copyDeclarations(Object.values(doors).map(declarationsOf), stage);
-    for (const asset of [...assets, "LICENSE"])
-      cpSync(`${root}${asset}`, `${stage}/${placeOf(asset)}`, { recursive: true, filter: isNeeded });
-    writeFileSync(`${stage}/package.json`, `${JSON.stringify(manifestOf(recipe, outside), null, 2)}\n`);
-    const packed = spawnSync("npm", ["pack", "--silent", "--pack-destination", target], { cwd: stage, encoding: "utf8" });
+    await layOut(recipe, stage);
+    // On Windows, npm is a batch file, which only a shell runs.
+    const env = { ...process.env, npm_config_pack_destination: target };
+    const packed = spawnSync("npm pack --silent", { shell: true, env, cwd: stage, encoding: "utf8" });
     if (packed.status !== 0) throw new Error(`npm pack of ${recipe.name} failed: ${packed.stderr}`);
     report(`${target}/${packed.stdout.trim()}`);
   } finally {
@@ -106,7 +114,7 @@ async function make(recipe: Recipe): Promise<void> {
 
 /** Tests and what compilers leave for each other stay behind. */
 function isNeeded(path: string): boolean {
-  return !/\.test\.[jt]s$|\/dist\/.*\.(?:map|d\.ts)$/.test(path);
+  return !/\.test\.[jt]s$|[\\/]dist[\\/].*\.(?:map|d\.ts)$/.test(path);
 }
 
 function manifestOf({ name, description, keywords, bin, exports: doors = {}, hasRequire }: Recipe, outside: readonly string[]): object {

@@ -87,7 +87,17 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
       expect(run(`${other}/node_modules/.bin/lenj`, "--version")).toMatch(/^\d+\.\d+\.\d+\n$/);
       expect(run(`${other}/node_modules/.bin/lenj`, "store", "--help")).toContain("Usage");
       expect(readdirSync(`${other}/node_modules`).sort()).toEqual(expect.arrayContaining(["bcrypt", "classic-level", "lenj"]));
-      expect(readFileSync(`${other}/node_modules/lenj/dist/install/THIRD_PARTY_NOTICES.txt`, "utf8")).toContain("@grpc/grpc-js");
+      expect(readFileSync(`${other}/node_modules/lenj/THIRD_PARTY_NOTICES.txt`, "utf8")).toContain("@grpc/grpc-js");
+      const commandsIn = (project: string): string[] =>
+        readdirSync(`${project}/node_modules/.bin`).filter((name) => name.startsWith("lenj"));
+      expect(commandsIn(other)).toEqual(commandsIn(folder));
+      expect(run(`${other}/node_modules/.bin/lenj-store`, "--help")).toContain("Usage");
+      // The names of chunks have hashes, which depend on the compiler.
+      const filesIn = (project: string): string[] =>
+        readdirSync(`${project}/node_modules/lenj`, { recursive: true, encoding: "utf8" })
+          .filter((path) => !/^(packages\/chunks|node_modules|scripts)\b/.test(path))
+          .sort();
+      expect(filesIn(other)).toEqual(filesIn(folder));
       expect(readdirSync(`${other}/node_modules`).length).toBeLessThan(30);
     } finally {
       for (const made of [source, other]) rmSync(made, { recursive: true, force: true });
