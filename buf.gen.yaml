@@ -1,7 +1,7 @@
 # Wire types of etcd, Raft, CRI, KMS, node plugins and lenj.api. The Kubernetes types come from our own generator (JSON form).
 version: v2
 plugins:
-  - local: protoc-gen-ts_proto
+  - local: [node, node_modules/ts-proto/protoc-gen-ts_proto]
     out: packages/proto/src/gen/wire
     strategy: all
     opt:

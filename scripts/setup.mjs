@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { invalidateStaleOutput } from "./stale-output.mjs";
 import { sourcesOf, translate } from "./translate.mjs";
@@ -11,6 +11,8 @@ import { sourcesOf, translate } from "./translate.mjs";
 const root = fileURLToPath(new URL("..", import.meta.url));
 const installStamp = `${root}node_modules/.lenj-installed`;
 const translatedStamp = `${root}dist/translated`;
+const tsc = `${root}node_modules/typescript/bin/tsc`;
+const isWindows = process.platform === "win32";
 const say = (text) => process.stdout.write(`[setup] ${text}\n`);
 const secondsSince = (startedMs) => ((performance.now() - startedMs) / 1000).toFixed(1);
 const packageFolders = () =>
@@ -30,21 +32,21 @@ export function setUp(only = []) {
   const startedMs = performance.now();
   if (!isCompiled()) say("generating and compiling (half a minute the first time, seconds later)");
   invalidateStaleOutput(`${root}scripts`);
-  step(`${root}node_modules/.bin/tsc`, ["-b", "scripts"]);
+  step(process.execPath, [tsc, "-b", "scripts"]);
   step(process.execPath, [`${root}scripts/dist/generate.js`]);
   const projects = withReferences([
     ...only,
     ...referencesOf(".").filter((project) => only.length === 0 || only.includes(project.replace(/\/src\/.*/, ""))),
   ]);
   for (const folder of packageFolders()) if (projects.has(folder)) invalidateStaleOutput(`${root}${folder}`);
-  step(`${root}node_modules/.bin/tsc`, ["-b", ...projects]);
+  step(process.execPath, [tsc, "-b", ...projects]);
   if (only.length === 0) makePrograms();
   say(`generated and compiled (${secondsSince(startedMs)} s)`);
 }
 
 function referencesOf(project) {
   const { references = [] } = JSON.parse(readFileSync(`${root}${project}/tsconfig.json`, "utf8"));
-  return references.map(({ path }) => join(project, path));
+  return references.map(({ path }) => posix.join(project, path));
 }
 
 function withReferences(projects) {
@@ -98,14 +100,7 @@ function install(extent) {
     const isFirst = !existsSync(`${root}node_modules/.package-lock.json`);
     say(`installing dependencies${isFirst ? " with npm ci" : ""}`);
     const part = extent === "all" || existsSync(`${root}node_modules/jest`) ? "--include=dev" : "--omit=dev";
-    step("npm", [
-      ...(isFirst ? ["ci"] : ["install", "--no-save"]),
-      part,
-      "--prefer-offline",
-      "--no-audit",
-      "--no-fund",
-      "--loglevel=error",
-    ]);
+    npm([...(isFirst ? ["ci"] : ["install", "--no-save"]), part, "--prefer-offline", "--no-audit", "--no-fund", "--loglevel=error"]);
     writeFileSync(installStamp, wanted);
   }
   linkPackages();
@@ -125,7 +120,8 @@ function linkPackages() {
       if (existsSync(`${link}/package.json`)) continue;
       mkdirSync(dirname(link), { recursive: true });
       rmSync(link, { force: true });
-      symlinkSync(`../../${folder}`, link);
+      // On Windows, a junction needs no privilege. Other systems ignore the type.
+      symlinkSync(`../../${folder}`, link, "junction");
     }
   }
 }
@@ -141,12 +137,16 @@ function linkPrograms() {
       if (!existsSync(path)) continue;
       chmodSync(path, 0o755);
       const link = `${root}node_modules/.bin/${name}`;
-      if (existsSync(link)) continue;
+      if (isWindows) writeFileSync(`${link}.cmd`, `@node "%~dp0../../packages/${folder}/${program}" %*\r\n`);
+      if (isWindows || existsSync(link)) continue;
       rmSync(link, { force: true });
       symlinkSync(`../../packages/${folder}/${program}`, link);
     }
   }
 }
+
+/** On Windows, npm is a batch file, which only a shell runs. `args` are not quoted. */
+const npm = (args) => step(`npm ${args.join(" ")}`, [], { shell: true });
 
 export function step(command, args, options = {}) {
   const result = spawnSync(command, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"], ...options });

@@ -33,7 +33,7 @@ const parts = [
   { name: "k8s", inputs: ["proto/k8s", "buf.yaml", "scripts/dist"], run: generateKubernetes },
 ];
 
-const bufOptions = { cwd: root, env: { ...process.env, PATH: `${root}node_modules/.bin:${process.env["PATH"] ?? ""}` } };
+const bufScript = join(root, "node_modules/@bufbuild/buf/bin/buf");
 
 await Promise.all(
   parts.map(async (part) => {
@@ -48,7 +48,7 @@ await Promise.all(
 async function generateWire(target: string): Promise<void> {
   rmSync(target, { recursive: true, force: true });
   // Half of all the work, in a process of its own: the other parts are made meanwhile.
-  const [code] = (await once(spawn("buf", ["generate"], { ...bufOptions, stdio: "inherit" }), "exit")) as [number | null];
+  const [code] = (await once(spawn(process.execPath, [bufScript, "generate"], { cwd: root, stdio: "inherit" }), "exit")) as [number | null];
   if (code !== 0) process.exit(code ?? 1);
   // What the JSON gateway needs to know of etcd's messages.
   const image = buf(["build", "--path", "proto/etcd", "--as-file-descriptor-set", "--exclude-source-info", "-o", "-#format=binpb"]);
@@ -81,7 +81,11 @@ function generateKubernetes(target: string): void {
 
 /** Runs buf at the root and returns what it printed; exits with its status when it fails. */
 function buf(args: string[]): Buffer {
-  const result = spawnSync("buf", args, { ...bufOptions, stdio: ["ignore", "pipe", "inherit"], maxBuffer: 64 << 20 });
+  const result = spawnSync(process.execPath, [bufScript, ...args], {
+    cwd: root,
+    stdio: ["ignore", "pipe", "inherit"],
+    maxBuffer: 64 << 20,
+  });
   if (result.status !== 0) process.exit(result.status ?? 1);
   return result.stdout;
 }

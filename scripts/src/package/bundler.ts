@@ -3,7 +3,7 @@
 // A bundle keeps the checkout's layout (packages/<name>/dist/main.js): what a file looks for beside itself is found there.
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, relative } from "node:path";
+import { dirname, relative, sep } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type BuildOptions, build, type Metafile, type PluginBuild } from "esbuild";
 import { wrapped } from "./code-cache.js";
@@ -75,17 +75,15 @@ module.exports=cache.isMainWorld(globalThis)?cache.runCached(code,"${idOf(`${pla
 export async function bundlePrograms(mains: readonly string[], starters: readonly string[], doors: readonly string[]): Promise<void> {
   const entries = [...mains, ...doors];
   const inCheckout = (banner: string): string => banner.replace(baseOf, '.replace(/\\/dist\\/programs\\/.*$/,"/")');
-  const place = (path: string): string => relative(root, path);
-  const programs = new Set(mains.map((entry) => `${root}${entry}`));
   await buildCached(entries, programsFolder, inCheckout(cjsBanner), (building) =>
-    keepPlaces(building, place, (path, text) => (programs.has(path) ? inFunction(text) : text)),
+    keepPlaces(building, placeOf, (path, text) => (mains.includes(placeOf(path)) ? inFunction(text) : text)),
   );
   await build({
     ...small,
     format: "esm",
     banner: { js: inCheckout(esmBanner) },
     ...optionsOf(starters, programsFolder),
-    plugins: [{ name: "places", setup: (building) => keepPlaces(building, place) }],
+    plugins: [{ name: "places", setup: (building) => keepPlaces(building, placeOf) }],
   });
   for (const entry of entries) {
     const place = `${programsFolder}${entry.replace(/\.js$/, "")}`;
@@ -165,6 +163,8 @@ function inFunction(text: string): string {
 }
 
 const idOf = (file: string): string => createHash("sha256").update(readFileSync(file)).digest("hex").slice(0, 12);
+/** In the checkout, with forward slashes on every system. */
+const placeOf = (path: string): string => relative(root, path).replaceAll(sep, "/");
 const nameOf = (place: string): string => place.slice(place.lastIndexOf("/") + 1);
 const upFrom = (entry: string): string => "../".repeat(entry.split("/").length - 1);
 
@@ -174,14 +174,14 @@ function keepPlaces(
   placeOutside: (path: string) => string,
   change: (path: string, text: string) => string = (_, text) => text,
 ): void {
-  building.onLoad({ filter: /\/packages\/[^/]+\/dist\/.*\.js$/ }, ({ path }) => ({
+  building.onLoad({ filter: /[\\/]packages[\\/][^\\/]+[\\/]dist[\\/].*\.js$/ }, ({ path }) => ({
     loader: "js",
     contents: change(path, readFileSync(path, "utf8"))
       // Loaded when it is first needed, which a bundle does by itself.
       .replaceAll("requireNow(", "require(")
-      .replaceAll("import.meta.url", `(__base+${JSON.stringify(relative(root, path))})`),
+      .replaceAll("import.meta.url", `(__base+${JSON.stringify(placeOf(path))})`),
   }));
-  building.onLoad({ filter: /\/node_modules\/(@grpc\/|grpc-).*\.js$/ }, ({ path }) => ({
+  building.onLoad({ filter: /[\\/]node_modules[\\/](@grpc[\\/]|grpc-).*\.js$/ }, ({ path }) => ({
     loader: "js",
     contents: readFileSync(path, "utf8").replaceAll("__dirname", `__pathOf(__base+${JSON.stringify(placeOutside(dirname(path)))})`),
   }));
@@ -189,5 +189,5 @@ function keepPlaces(
 
 /** Where a package lays files of an outside package that are read at run time. */
 export function vendored(path: string): string {
-  return path.replace(/^.*\/node_modules\//, "packages/vendor/");
+  return path.replaceAll(sep, "/").replace(/^.*\/node_modules\//, "packages/vendor/");
 }

@@ -1,6 +1,6 @@
 // The TypeScript declarations of a package's doors, with all that they refer to, in the checkout's layout.
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative } from "node:path/posix";
 import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
