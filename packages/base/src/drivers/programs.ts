@@ -2,8 +2,10 @@
 //
 // A build ends with a bundle of each program (dist/programs), which starts with a fifth of the work of its compiled files. Whoever compiles a
 // single package afterwards gets the compiled files again.
+
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { delimiter } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const packages = fileURLToPath(new URL("../../../", import.meta.url));
@@ -53,9 +55,9 @@ function changedMs(path: string): number {
 
 /** The full path of an executable on the PATH or in the sbin directories. */
 export function findProgram(name: string): string | undefined {
-  const directories = [...(process.env["PATH"] ?? "").split(":"), "/usr/sbin", "/sbin"];
+  const directories = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin", "/sbin"];
   return directories
-    .map((directory) => `${directory}/${name}`)
+    .map((directory) => `${directory}/${name}${process.platform === "win32" ? ".exe" : ""}`)
     .find((path) => {
       try {
         accessSync(path, constants.X_OK);

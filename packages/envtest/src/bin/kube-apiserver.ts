@@ -1,11 +1,13 @@
 // `kube-apiserver` as envtest starts it, with whatever flags of upstream's a project adds.
 import { pathToFileURL } from "node:url";
 import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
+import { exitWithBatchFile } from "../drivers/batch-file.js";
 import { apiserverUsage, isAskedForHelp } from "../drivers/usage.js";
 import { splitFlags } from "../known-flags.js";
 
 if (isAskedForHelp(process.argv)) process.stdout.write(apiserverUsage);
 else {
+  exitWithBatchFile();
   const [{ apiserverFlags }, { parseFlags }] = await Promise.all([import("@lenj/apiserver/options"), import("@lenj/component-base")]);
   const { known, unknown } = splitFlags(process.argv.slice(2), new Set([...Object.keys(apiserverFlags), "v", "log-format", "version"]));
   for (const flag of unknown.filter((argument) => argument.startsWith("-")))
