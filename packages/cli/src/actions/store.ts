@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { readStatus } from "@lenj/lab/api/drivers/connect";
 import { insideNetwork } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
+import { agentEnvironment } from "@lenj/lab/backends/process/drivers/agent-protocol";
 import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { ordinals, storeAddress, storePorts } from "@lenj/lab/topology/addresses";
@@ -20,7 +21,7 @@ export async function storeCommand(args: readonly string[], state: string): Prom
   return needsEndpoints(args) && existsSync(`${state}/lab.json`) ? await inLab(own, args, state) : own;
 }
 
-/** Runs the command in the lab's network namespace, where the members' advertised addresses are reachable. */
+/** Runs the command on the lab's network, where the members' advertised addresses are reachable. */
 async function inLab(command: readonly string[], args: readonly string[], state: string): Promise<string[]> {
   const lab = readOwnLab(state);
   const { processes } = await readStatus(lab);
@@ -28,6 +29,13 @@ async function inLab(command: readonly string[], args: readonly string[], state:
     processes.some(({ name, store }) => name === `store-${n}` && store?.hasLeader === true),
   );
   if (healthy.length === 0) throw new Error("No store replica is responding with a leader. See `lenj status`.");
-  const servers = healthy.map((n) => `https://${storeAddress(n)}:${storePorts.client}`);
-  return insideNetwork(lab, [...command, ...endpointArguments(args, servers, lab.paths)]);
+  const { containers, backend, ports } = lab.config;
+  // Only the published ports of a Compose lab are reachable on every host.
+  const servers = healthy.map(
+    (n) => `https://${containers ? `127.0.0.1:${ports.stores[n - 1]}` : `${storeAddress(n)}:${storePorts.client}`}`,
+  );
+  const whole = [...command, ...endpointArguments(args, servers, lab.paths)];
+  // The command inherits the environment.
+  if (backend === "process") Object.assign(process.env, agentEnvironment(lab.paths));
+  return containers || backend === "process" ? whole : insideNetwork(lab, whole);
 }

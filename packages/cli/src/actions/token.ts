@@ -29,6 +29,8 @@ export interface TokenOptions {
 export async function createToken({ state, address, ttlMs }: TokenOptions): Promise<void> {
   const lab = readOwnLab(state);
   refuseContainers(lab, "docker compose up -d --scale node=1");
+  if (lab.config.backend === "process")
+    throw new Error("Other hosts cannot join a lab of the process backend. Add fake nodes with `lenj scale nodes`.");
   if (!isRoot()) throw new Error("Connecting the lab's network to another host needs root. Run `lenj up` and this command as root.");
   // Throws if the lab is down.
   await readStatus(lab);
