@@ -8,8 +8,8 @@ export interface Dashboard {
 }
 
 /** Of the lab in `state`. */
-export async function startDashboard(state: string): Promise<Dashboard> {
-  const program = spawn(process.execPath, [lenjProgram, "--state", state, "dashboard"], { stdio: ["ignore", "pipe", "inherit"] });
+export async function startDashboard(state: string, lenj: string = lenjProgram): Promise<Dashboard> {
+  const program = spawn(process.execPath, [lenj, "--state", state, "dashboard"], { stdio: ["ignore", "pipe", "inherit"] });
   let said = "";
   program.stdout.on("data", (text: Buffer) => {
     said += text.toString();
