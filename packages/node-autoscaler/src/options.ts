@@ -3,16 +3,19 @@ import { durationFlag, type FlagValues, intFlag, stringFlag } from "@lenj/compon
 import { type NodeGroup, parseNodeGroup } from "./core/node-group.js";
 
 export const autoscalerFlags = {
-  kubeconfig: stringFlag("Path of a kubeconfig file of somebody who may act for nodes; its gRPC server is used"),
+  kubeconfig: stringFlag("Path to the kubeconfig of a user who may impersonate nodes; its gRPC endpoint is used"),
   "node-groups": stringFlag(
-    "Groups, separated by spaces, each a name with limits and what a node has: small,max=5,cpu=2,memory=4Gi large,max=2,cpu=16,label:disk=ssd,taint:big=yes:NoSchedule",
+    "Node groups, separated by spaces, each with a name, limits and node resources: small,max=5,cpu=2,memory=4Gi large,max=2,cpu=16,label:disk=ssd,taint:big=yes:NoSchedule",
   ),
-  "supervisor-socket": stringFlag("Socket of the lab's supervisor, which makes the nodes of groups with kind=real"),
-  "scale-down-unneeded-time": durationFlag("How long a node must not have been needed before it goes", 60_000),
-  "node-address-range": stringFlag("Where the nodes' addresses are taken from; this host answers at all of them", "10.200.192.0/18"),
-  port: intFlag("Port of the nodes' servers", 10250),
+  "supervisor-socket": stringFlag("Socket of the lab's supervisor, which creates the nodes of groups with kind=real"),
+  "scale-down-unneeded-time": durationFlag("How long a node must be unneeded before it is removed", 60_000),
+  "node-address-range": stringFlag(
+    "CIDR that the node addresses are allocated from; every address must be local to this host",
+    "10.200.192.0/18",
+  ),
+  port: intFlag("Port of the kubelet API of all nodes", 10250),
   "client-ca-file": stringFlag("CA that signs client certificates accepted on --port"),
-  "tls-cert-file": stringFlag("Serving certificate, good for all addresses of the nodes"),
+  "tls-cert-file": stringFlag("Serving certificate, valid for every node address"),
   "tls-private-key-file": stringFlag("Key of the serving certificate"),
   "healthz-bind-address": stringFlag("Address of the health endpoint", "127.0.0.1"),
   "healthz-port": intFlag("Port of the health endpoint", 10248),

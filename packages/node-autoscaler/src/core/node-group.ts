@@ -10,7 +10,7 @@ export interface NodeGroup {
   readonly capacity: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly corev1.Taint[];
-  /** Its nodes run their pods. Absent: they pretend to. */
+  /** Whether its nodes run containers. Default: they are fake nodes. */
   readonly isReal?: true;
   /** How long one of its nodes must not have been needed before it goes. Absent: as the autoscaler has it. */
   readonly idleMs?: number;
@@ -46,7 +46,7 @@ export function parseNodeGroup(text: string): NodeGroup {
   const fail = (problem: string): never => {
     throw new Error(`node group ${JSON.stringify(text)}: ${problem}`);
   };
-  if (!/^[a-z0-9]([a-z0-9-]{0,30}[a-z0-9])?$/.test(name)) fail("it begins with its name, of small letters, digits and hyphens");
+  if (!/^[a-z0-9]([a-z0-9-]{0,30}[a-z0-9])?$/.test(name)) fail("it must begin with a name of lowercase letters, digits and hyphens");
   const limits = { min: 0, max: defaultMax };
   const isReal = settings.includes("kind=real");
   let idleMs: number | undefined;
@@ -59,7 +59,8 @@ export function parseNodeGroup(text: string): NodeGroup {
       if (!/^\d+$/.test(value) || Number(value) > nodesMax) fail(`${key} must be a number from 0 to ${nodesMax}`);
       limits[key] = Number(value);
     } else if (key === "kind") {
-      if (value !== (isReal ? "real" : "pretend")) fail("kind must be either real or pretend");
+      // "pretend" is a deprecated alias of "fake".
+      if (!(isReal ? ["real"] : ["fake", "pretend"]).includes(value)) fail("kind must be either real or fake");
     } else if (key === "idle") idleMs = parseIdleMs(value) ?? fail("idle must be a duration, such as 30s or 5m");
     else if (key.startsWith("label:")) labels[key.slice("label:".length)] = value;
     else if (key.startsWith("taint:")) {
@@ -72,7 +73,7 @@ export function parseNodeGroup(text: string): NodeGroup {
     }
   }
   for (const key of [...Object.keys(labels), ...taints.map((taint) => taint.key ?? "")])
-    if (isQualifiedName(key).length > 0) fail(`${JSON.stringify(key)} is no name of a label or taint`);
+    if (isQualifiedName(key).length > 0) fail(`${JSON.stringify(key)} is not a valid label or taint key`);
   if (limits.min > limits.max) fail("min is greater than max");
   const problem = isReal ? (realCapacityProblem(capacity) ?? realLabelProblem(labels, taints)) : undefined;
   if (problem !== undefined) fail(problem);
@@ -115,9 +116,9 @@ function realLabelProblem(labels: NodeGroup["labels"], taints: NodeGroup["taints
   const isKubernetes = (key: string): boolean => /(^|\.)(kubernetes|k8s)\.io\//.test(key);
   const isOwn = (key: string): boolean => /^(node\.kubernetes\.io\/.*|topology\.kubernetes\.io\/(zone|region))$/.test(key);
   const foreign = Object.keys(labels).find((key) => key === pretendLabel || key === groupLabel || (isKubernetes(key) && !isOwn(key)));
-  if (foreign !== undefined) return `real nodes may not give themselves the label ${foreign}`;
+  if (foreign !== undefined) return `real nodes may not register with the label ${foreign}`;
   const wrong = [...Object.values(labels), ...taints.map(({ value = "" }) => value)].find((value) => isLabelValue(value).length > 0);
-  return wrong === undefined ? undefined : `${JSON.stringify(wrong)} is no value of a label or taint`;
+  return wrong === undefined ? undefined : `${JSON.stringify(wrong)} is not a valid label or taint value`;
 }
 
 function isQuantity(text: string): boolean {

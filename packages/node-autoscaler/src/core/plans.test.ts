@@ -31,13 +31,13 @@ describe("parseNodeGroup()", () => {
   });
 
   it.each([
-    ["max=3", "it begins with its name"],
+    ["max=3", "it must begin with a name"],
     ["a,big", '"big" is not key=value'],
     ["a,max=-1", "max must be a number from 0 to 1000"],
     ["a,min=3,max=2", "min is greater than max"],
     ["a,cpu=many", '"many" is not a quantity'],
     ["a,taint:gpu=yes", "must be one of NoSchedule"],
-    ["a,label:no good=1", "is no name of a label or taint"],
+    ["a,label:no good=1", "is not a valid label or taint key"],
   ])("refuses %s", (text, problem) => expect(() => parseNodeGroup(text)).toThrow(problem));
 });
 
@@ -98,7 +98,7 @@ describe("findUnneeded()", () => {
 });
 
 describe("a group of real nodes", () => {
-  it("counts with the memory that a kubelet leaves to pods, and does not say that it pretends", () => {
+  it("counts with the memory that a kubelet leaves to pods, and is not labelled as fake", () => {
     const group = parseNodeGroup("work,kind=real,memory=600Mi,idle=2m");
     expect(group).toMatchObject({ isReal: true, idleMs: 120_000 });
     const { metadata, status } = templateNode(group, "work-1");
@@ -107,11 +107,16 @@ describe("a group of real nodes", () => {
   });
 
   it.each([
-    ["a,kind=virtual", "kind must be either real or pretend"],
+    ["a,kind=virtual", "kind must be either real or fake"],
     ["a,idle=10", "idle must be a duration"],
     ["a,example.com/gpu=1,kind=real", "real nodes cannot be given example.com/gpu"],
     ["a,kind=real,memory=100Mi", "real nodes need at least memory=512Mi"],
-    ["a,kind=real,label:node-role.kubernetes.io/big=yes", "may not give themselves the label node-role.kubernetes.io/big"],
-    ["a,kind=real,label:disk=no good", '"no good" is no value of a label'],
+    ["a,kind=real,label:node-role.kubernetes.io/big=yes", "may not register with the label node-role.kubernetes.io/big"],
+    ["a,kind=real,label:disk=no good", '"no good" is not a valid label or taint value'],
   ])("refuses %s", (text, problem) => expect(() => parseNodeGroup(text)).toThrow(problem));
+});
+
+it.each(["fake", "pretend"])("accepts kind=%s as the default kind of a node group", (kind) => {
+  expect(parseNodeGroup(`a,kind=${kind}`)).toEqual(parseNodeGroup("a"));
+  expect(() => parseNodeGroup(`a,kind=${kind},kind=real`)).toThrow("kind must be either real or fake");
 });
