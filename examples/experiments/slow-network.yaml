@@ -1,7 +1,7 @@
 name: A slow and lossy network
 description: >-
-  A follower of the store gets a bad link, then the leader does. Writes need a majority, so one slow follower costs nothing; a slow leader
-  costs everybody.
+  A follower of the store gets a bad link, then the leader does. Writes need a quorum, so one slow follower adds no latency,
+  but a slow leader delays every write.
 load:
   writes: { clients: 4 }
 duration: 40s

@@ -216,7 +216,9 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
       isStopping = true;
       await tasks.close();
       const deadline = startDeadline(clock, leaveTimeoutMs);
-      await background?.leave(deadline.signal).catch((error: unknown) => logger.warn("Cannot leave the kubernetes service", { error }));
+      await background
+        ?.leave(deadline.signal)
+        .catch((error: unknown) => logger.warn("Cannot remove this server from the endpoints of the kubernetes Service", { error }));
       deadline.cancel();
       if (settings.shutdownDelayMs > 0) await delay(clock, settings.shutdownDelayMs);
     })());
@@ -289,7 +291,7 @@ function registerHealth(
   if (storage.checkKeys !== undefined) health.register("kms-providers", () => storage.checkKeys?.());
   health.register("log", () => {});
   health.register("informer-sync", () => {
-    if (!state.feed.isWarm) throw new Error("caches are not filled yet");
+    if (!state.feed.isWarm) throw new Error("caches are not synced yet");
   }, ["readyz"]);
   health.register("shutdown", () => {
     if (state.isStopping()) throw new Error("process is shutting down");

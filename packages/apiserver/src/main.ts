@@ -23,7 +23,7 @@ import { type ServerSettings, type ServerTLS, startServer } from "./server.js";
 
 await runComponent({
   name: "lenj-apiserver",
-  description: "The Kubernetes API over REST and gRPC, kept in an etcd v3 store.",
+  description: "Serves the Kubernetes API over REST and gRPC, backed by an etcd v3 store.",
   flags: apiserverFlags,
   validate: (options) => validateOptions(options),
   start,

@@ -172,7 +172,7 @@ export function validateOptions(options: APIServerOptions): string[] {
   if (options.oidcIssuerUrl !== "" && !options.oidcIssuerUrl.startsWith("https://"))
     problems.push("--oidc-issuer-url must be an https URL");
   if (options.oidcIssuerUrl !== "" && options.authenticationConfig !== "")
-    problems.push("--authentication-config and the --oidc flags exclude each other");
+    problems.push("--authentication-config and the --oidc flags are mutually exclusive");
   for (const [flag, value] of [
     ["buffer-size", options.auditWebhookBatchBufferSize],
     ["max-size", options.auditWebhookBatchMaxSize],

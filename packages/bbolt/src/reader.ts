@@ -90,7 +90,7 @@ export class BoltReader {
     const { value } = entry;
     if (!entry.isBucket || value.length < bucketHeaderBytes) throw damaged(heldBy, "an entry holds no bucket");
     const root = readPageID(value, 0);
-    if (root === 0 && value.length < bucketHeaderBytes + pageHeaderBytes) throw damaged(heldBy, "an inline bucket is cut short");
+    if (root === 0 && value.length < bucketHeaderBytes + pageHeaderBytes) throw damaged(heldBy, "an inline bucket is truncated");
     return {
       root,
       sequence: value.readBigUInt64LE(8),
@@ -154,8 +154,8 @@ export class BoltReader {
     if ((id + 1) * pageSizeBytes > this.file.sizeBytes) throw damaged(id, "the file ends before it");
     const head = await this.file.read(id * pageSizeBytes, pageSizeBytes);
     const header = readPageHeader(head);
-    if (header.id !== id) throw damaged(id, `it says that it is page ${header.id}`);
-    if (id + header.overflow >= highWater) throw damaged(id, `its ${header.overflow} overflow pages pass the ${highWater} pages in use`);
+    if (header.id !== id) throw damaged(id, `its header has the page ID ${header.id}`);
+    if (id + header.overflow >= highWater) throw damaged(id, `its ${header.overflow} overflow pages exceed the ${highWater} pages in use`);
     const end = (id + 1 + header.overflow) * pageSizeBytes;
     if (end > this.file.sizeBytes) throw damaged(id, "the file ends inside its overflow pages");
     onPage({ id, overflow: header.overflow });

@@ -112,7 +112,7 @@ describe("a written file", () => {
     const late = async (): Promise<void> => {
       for await (const _ of boltFilePages(sourceOf(bucketsOf({ key: manyRows(2_000) })), plan)) void _;
     };
-    await expect(late()).rejects.toThrow(`the plan was made for ${plan.pages}`);
+    await expect(late()).rejects.toThrow(`but ${plan.pages} were planned`);
   });
 });
 
@@ -143,12 +143,12 @@ describe("a damaged file", () => {
       );
     };
     const at = 3 * 4_096;
-    expect(await damage((copy) => void copy.writeUInt32LE(9, at))).toBe("Cannot read page 3: it says that it is page 9");
+    expect(await damage((copy) => void copy.writeUInt32LE(9, at))).toBe("Cannot read page 3: its header has the page ID 9");
     expect(await damage((copy) => void copy.writeUInt16LE(0x40, at + 8))).toBe(
       "Cannot read page 3: its kind is unknown<40>, must be branch or leaf",
     );
     expect(await damage((copy) => void copy.writeUInt16LE(9_999, at + 10))).toContain("Cannot read page 3: ");
-    expect(await damage((copy) => void copy.writeUInt32LE(9_999, at + 12))).toContain("Cannot read page 3: its 9999 overflow pages pass");
+    expect(await damage((copy) => void copy.writeUInt32LE(9_999, at + 12))).toContain("Cannot read page 3: its 9999 overflow pages exceed");
     expect(await damage((copy) => void copy.writeUInt32LE(9_999, at + 16 + 12))).toContain("leaf element 0 ends at");
     expect(await damage((copy) => copy.subarray(0, 5 * 4_096))).toContain("the file ends before it");
     expect(await damage((copy) => void copy.copy(copy, at + 40, at + 16, at + 32))).toContain("Cannot read page 3: ");

@@ -50,7 +50,7 @@ export async function* boltFilePages(source: readonly BoltSourceBucket[], plan: 
     yield* sink.take();
     if (step.done !== true) continue;
     if (step.value !== root || sink.next !== pages)
-      throw new BoltError("ROWS_INVALID", `Cannot write database: the rows make ${sink.next} pages, the plan was made for ${pages}`);
+      throw new BoltError("ROWS_INVALID", `Cannot write database: the rows need ${sink.next} pages, but ${pages} were planned`);
     return;
   }
 }

@@ -46,9 +46,9 @@ const names = Object.keys(parts);
 const flags = {
   parts: namesFlag("Parts to run", names),
   etcd: etcdFlag,
-  rounds: intFlag("Times that each row is measured; 0 leaves that to each part", 0),
+  rounds: intFlag("Number of measurements of each row; 0 uses each benchmark's default", 0),
   upstream: stringFlag(
-    "Folder with kube-apiserver, kube-scheduler, kube-controller-manager, kube-proxy and coredns; without it ours run alone",
+    "Directory with kube-apiserver, kube-scheduler, kube-controller-manager, kube-proxy and coredns; without it only Lenj is measured",
   ),
 } as const;
 
@@ -73,7 +73,7 @@ async function benchAll(argv: readonly string[]): Promise<void> {
 }
 
 function giveUp(part: string, error: Error): void {
-  console.log(`${part} is not measured to its end: ${error.message}`);
+  console.log(`The ${part} benchmark did not finish: ${error.message}`);
   process.exitCode = 1;
 }
 

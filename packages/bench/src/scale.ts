@@ -40,7 +40,7 @@ const series: Readonly<Record<string, Series>> = {
   services: {
     usual: 500,
     run: (size) => benchNetwork(["--rounds=1", `--services=${size}`]),
-    rows: ["all Services work after a start", "a changed endpoint is in the kernel", "memory of the proxy", "DNS answers a second"],
+    rows: ["all Services work after a start", "a changed endpoint is in the kernel", "memory of the proxy", "DNS responses per second"],
   },
 };
 const names = Object.keys(series);
@@ -63,7 +63,7 @@ async function measureSeries(name: string, etcd: string): Promise<string[]> {
   for (const size of sizes) {
     const found = await measureAside(() =>
       run(size, etcd).catch((error: Error) => {
-        console.log(`${size} ${name} are not measured to their end: ${error.message}`);
+        console.log(`The benchmark of ${size} ${name} did not finish: ${error.message}`);
         process.exitCode = 1;
       }),
     );

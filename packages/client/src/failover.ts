@@ -131,7 +131,7 @@ export class Failover implements Interceptor {
     this.#silentSinceMs = undefined;
     if (this.#reportedMs === undefined) return;
     this.#reportedMs = undefined;
-    this.#logger.info("The api-server answers again", { server: this.#options.server });
+    this.#logger.info("The api-server is reachable again", { server: this.#options.server });
   }
 
   #onFailure(error: unknown, used: number, signal: AbortSignal | undefined): void {
@@ -147,7 +147,7 @@ export class Failover implements Interceptor {
     if (isLost && used < this.#last) this.#tryTransport(used + 1, error);
     if (this.#reportedMs !== undefined && nowMs - this.#reportedMs < reportEveryMs) return;
     this.#reportedMs = nowMs;
-    const message = isRefused ? "The api-server refuses our credentials" : "Cannot reach the api-server";
+    const message = isRefused ? "The api-server rejects the credentials" : "Cannot reach the api-server";
     this.#logger.error(message, { server: this.#options.server, error: describeConnectionError(error) });
   }
 
@@ -161,7 +161,7 @@ export class Failover implements Interceptor {
           this.#silentSinceMs = undefined;
           const { name } = this.#options.transports[position] as Transport;
           const fields = because === undefined ? {} : { because: describeConnectionError(because) };
-          this.#logger.warn(`The api-server is asked over ${name} from now on`, { server: this.#options.server, ...fields });
+          this.#logger.warn(`Switched to ${name} for requests to the api-server`, { server: this.#options.server, ...fields });
         }
         this.#probeTimer?.cancel();
         if (this.#chosen > 0) this.#probeTimer = this.#options.clock.after(probeEveryMs, () => this.#tryTransport(0));

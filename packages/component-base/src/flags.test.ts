@@ -39,7 +39,7 @@ describe("parseFlags()", () => {
       "unknown flag: --nope",
       'invalid argument "x" for "--secure-port" flag: strconv.ParseInt: parsing "x": invalid syntax',
       'invalid argument "5" for "--sync-period" flag: time: missing unit in duration "5"',
-      'unknown command "stray": this program takes only flags',
+      'unknown command "stray": only flags are accepted',
       "flag needs an argument: --kubeconfig",
     ]);
   });

@@ -132,7 +132,7 @@ export function parseFlags<F extends FlagSpecs>(specs: F, argv: readonly string[
     }
     const match = /^--?([A-Za-z][\w.-]*)(?:=([\s\S]*))?$/.exec(argument);
     if (match === null) {
-      problems.push(`unknown command ${JSON.stringify(argument)}: this program takes only flags`);
+      problems.push(`unknown command ${JSON.stringify(argument)}: only flags are accepted`);
       continue;
     }
     // Upstream accepts underscores for dashes.

@@ -76,5 +76,5 @@ export function describeLoops(upstreams: readonly Upstream[], listenAddress: str
     .filter(
       ({ address, port }) => port === own?.port && (address === own.address || (own.address === "0.0.0.0" && address.startsWith("127."))),
     )
-    .map(({ address, port }) => `--forward names ${address}:${port}, which is this server itself: its questions would go in a circle`);
+    .map(({ address, port }) => `--forward names ${address}:${port}, which is this server itself: queries would loop`);
 }

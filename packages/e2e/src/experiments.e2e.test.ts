@@ -22,7 +22,7 @@ describeLab("experiments", () => {
 
   beforeAll(async () => {
     lab = await Lab.shared();
-    await eventually("the lab to be well", async () => !(await lab.mustLenj("status")).includes("Not well"));
+    await eventually("the lab to be healthy", async () => !(await lab.mustLenj("status")).includes("Unhealthy:"));
   }, 180_000);
 
   afterAll(() => rmSync(folder, { recursive: true, force: true }));

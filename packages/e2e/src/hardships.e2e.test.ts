@@ -6,7 +6,7 @@ describeLab("hardships", () => {
 
   beforeAll(async () => {
     lab = await Lab.shared();
-    await eventually("the lab to be well", async () => !(await lab.mustLenj("status")).includes("Not well"));
+    await eventually("the lab to be healthy", async () => !(await lab.mustLenj("status")).includes("Unhealthy:"));
   }, 180_000);
 
   it("take memory from a node, as its kubelet tells", async () => {

@@ -35,7 +35,7 @@ describeLab("the manual", () => {
   let reader: Reader;
 
   const wellAgain = (): Promise<unknown> =>
-    eventually("the lab to be well", async () => !(await reader.type("lenj status")).includes("Not well"), 120_000);
+    eventually("the lab to be healthy", async () => !(await reader.type("lenj status")).includes("Unhealthy:"), 120_000);
 
   beforeAll(async () => {
     lab = await Lab.shared();
@@ -58,7 +58,7 @@ describeLab("the manual", () => {
     expect(await reader.type("kubectl apply -f examples/deployment.yaml -f examples/service.yaml")).toMatch(
       /deployment.apps\/web .*\nservice\/web /,
     );
-    await reader.watch("lenj dashboard", /http:\/\/127\.0\.0\.1:\d+\/\?token=\S+\nCtrl-C ends the dashboard, not the lab/);
+    await reader.watch("lenj dashboard", /http:\/\/127\.0\.0\.1:\d+\/\?token=\S+\nCtrl-C stops the dashboard, not the lab/);
     await lab.must(["rollout", "status", "deployment/web", "--timeout=90s"]);
   }, 240_000);
 
@@ -123,7 +123,7 @@ describeLab("the manual", () => {
     expect(await reader.type("lenj resume apiserver-1")).toBe("apiserver-1 resumed\n");
     await wellAgain();
     expect(await reader.type("lenj kill store-1 --hold")).toContain("it stays down until `lenj start store-1`");
-    expect(await reader.type("lenj status")).toMatch(/Not well:\n {2}store-1 is down/);
+    expect(await reader.type("lenj status")).toMatch(/Unhealthy:\n {2}store-1 is down/);
     expect(await reader.type("lenj start store-1")).toBe("store-1 started by the user\n");
     expect(await reader.type("lenj power-off node-2")).toMatch(/^node-2 powered off\nIts pods are evicted after 5 min/);
     expect(await reader.type("lenj power on node-2")).toBe("node-2 powered on\n");
@@ -179,7 +179,9 @@ describeLab("the manual", () => {
     const tainted = (name: string): string =>
       `apiVersion: v1\nkind: Node\nmetadata: { name: ${name} }\nspec: { taints: [{ key: repair, effect: NoSchedule }] }\n---\n`;
     writeFileSync(`${reader.folder}/more.yaml`, `${tainted("node-1")}${tainted("node-3")}${pod}`);
-    expect(await reader.type("lenj place cluster.yaml more.yaml")).toContain("pod default/planned goes to node-2, one of 1 that take it");
+    expect(await reader.type("lenj place cluster.yaml more.yaml")).toContain(
+      "pod default/planned is scheduled on node-2 (feasible nodes: 1)",
+    );
     expect(await reader.type("lenj store snapshot save lab.db")).toContain("Snapshot saved at");
     const etcdctl = 'eval "$(lenj env)"; ETCDCTL_ENDPOINTS="$(echo $ETCDCTL_ENDPOINTS | cut -d, -f1)" etcdctl';
     expect(await reader.type("etcdctl snapshot save", { etcdctl, save: "save etcd.db" })).toContain("Snapshot saved at etcd.db");

@@ -37,7 +37,7 @@ describeLab("a lab recovers", () => {
     rmSync(`${lab.state}/hosts/${name}/member`, { recursive: true });
     await lab.mustLenj("start", name);
     await eventually("the advice", async () =>
-      (await lab.mustLenj("status")).includes(`\`lenj replace ${name}\` makes a new one in its place`),
+      (await lab.mustLenj("status")).includes(`\`lenj replace ${name}\` replaces it with a new one`),
     );
     const reader = new Reader(lab);
     await reader.type("lenj replace store-2", { "store-2": name });

@@ -113,7 +113,7 @@ describeLab("a lab in a user's directory", () => {
     expect(up.stderr).toContain("is full");
     rmSync(`${disk}/fill`);
     await eventually("a write to succeed", async () => (await write(`free-${n++}`)).code === 0, 120_000);
-    await eventually("the lab to be healthy", async () => !(await lab.mustLenj("status")).includes("Not well"), 120_000);
+    await eventually("the lab to be healthy", async () => !(await lab.mustLenj("status")).includes("Unhealthy:"), 120_000);
   }, 400_000);
 
   it("says why a start cannot succeed", async () => {

@@ -77,7 +77,7 @@ async function callOrMoveOn<Request, Response>(
   });
   if (isLost && options.failsWhenSilent === true) {
     first.catch(() => {}); // Nobody asks any more.
-    throw new EtcdError("UNAVAILABLE", `etcdclient: ${endpoint.url} does not answer`);
+    throw new EtcdError("UNAVAILABLE", `etcdclient: ${endpoint.url} is not responding`);
   }
   if (!isLost || options.kind === "write") return await first;
   const timeoutMs = options.timeoutMs - (context.clock.monotonicMs() - startedMs);

@@ -72,7 +72,7 @@ export class KeepAliveStream {
       if (this.#stream?.call === call) this.#fail(new EtcdError("UNAVAILABLE", "keep-alive stream ended"));
     });
     const onLost = (): void => {
-      if (this.#stream?.call === call) this.#fail(new EtcdError("UNAVAILABLE", "the member does not answer"));
+      if (this.#stream?.call === call) this.#fail(new EtcdError("UNAVAILABLE", "the member is not responding"));
       call.cancel();
     };
     return { call, endpoint, onLost };

@@ -179,7 +179,7 @@ export class WatchStream {
 
   #onCreated(response: etcdserverpb.WatchResponse): void {
     const watch = this.#creating.shift();
-    invariant(watch !== undefined, () => "a watch was created that nobody asked for");
+    invariant(watch !== undefined, () => "the server created a watch that was not requested");
     if (response.canceled) {
       this.#onCanceled(watch, response);
       return;

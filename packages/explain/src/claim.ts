@@ -35,17 +35,17 @@ export function whyClaim(claim: corev1.PersistentVolumeClaim, view: ClusterView,
   });
   if (spec?.volumeName) {
     const isThere = view.get(resources.persistentVolumes, undefined, spec.volumeName) !== undefined;
-    return because(`it asks for the volume ${spec.volumeName}${isThere ? "" : ", which does not exist"}`);
+    return because(`it requests the volume ${spec.volumeName}${isThere ? "" : ", which does not exist"}`);
   }
-  if (className === "") return because("it names no StorageClass and there is no default one: it waits for a volume that suits it");
+  if (className === "") return because("it names no StorageClass and there is no default one: it waits for a matching volume");
   if (storageClass === undefined) return because(`there is no StorageClass ${className}`);
   if (storageClass.volumeBindingMode !== "WaitForFirstConsumer" || node !== undefined)
     return because(
-      `it waits for the provisioner ${storageClass.provisioner ?? ""}${node === undefined ? "" : ` to make its volume on ${node}`}`,
+      `it waits for the provisioner ${storageClass.provisioner ?? ""}${node === undefined ? "" : ` to create its volume on ${node}`}`,
     );
   const users = view
     .list<corev1.Pod>(resources.pods, metadata?.namespace)
     .filter((pod) => claimNamesOf(pod).some(({ claim: name }) => name === metadata?.name));
-  if (users.length === 0) return because("it waits for the first pod that uses it, and none does: its volume is made where the pod runs");
-  return because("it waits for its first pod to get a node: then its volume is made there", whyPod && users.slice(0, 1).map(whyPod));
+  if (users.length === 0) return because("no pod uses it yet: its volume is created on the node of the first pod that does");
+  return because("it waits for its first pod to be scheduled: its volume is created on that node", whyPod && users.slice(0, 1).map(whyPod));
 }

@@ -72,7 +72,7 @@ function whyDeployment(deployment: appsv1.Deployment, view: ClusterView): Cause 
   const isDone = isSeen && replicas === wanted && updatedReplicas === wanted && availableReplicas >= wanted;
   const old = replicas > updatedReplicas ? `, ${replicas - updatedReplicas} old` : "";
   const text = `deployment ${metadata?.name ?? ""}: ${updatedReplicas} of ${wanted} pods are up to date${old}, ${availableReplicas} available`;
-  const paused = spec?.paused === true ? [{ text: "it is paused: kubectl rollout resume lets it go on" }] : [];
+  const paused = spec?.paused === true ? [{ text: "it is paused: continue with kubectl rollout resume" }] : [];
   if (isDone) {
     // The status is stale while the controller-manager is down, so the pods are checked too.
     const pods = sets.flatMap((set) => view.ownedBy<corev1.Pod>(resources.pods, set)).filter(isActive);
@@ -83,7 +83,7 @@ function whyDeployment(deployment: appsv1.Deployment, view: ClusterView): Cause 
     text,
     decidedBy: byController("Deployment", deployment),
     causes: [
-      ...(isSeen ? [] : [{ text: "the controller-manager has not looked at its last change: lenj status says whether it runs" }]),
+      ...(isSeen ? [] : [{ text: "the controller-manager has not reconciled its last change: `lenj status` shows whether it runs" }]),
       ...paused,
       ...conditionCauses(status?.conditions, { ReplicaFailure: "True", Progressing: "False", Available: "False" }),
       ...(newest === undefined ? [{ text: "it has no ReplicaSet yet" }] : [whyOwner("ReplicaSet")(newest, view)]),
@@ -130,7 +130,7 @@ function whyClaimAndPod(claim: corev1.PersistentVolumeClaim, view: ClusterView):
 /** What it scales is asked as well: pods that never become ready are no reason to add more. */
 function whyAutoscaler(autoscaler: autoscalingv2.HorizontalPodAutoscaler, view: ClusterView): Cause {
   const { metadata, spec, status } = autoscaler;
-  const text = `autoscaler ${metadata?.name ?? ""}: ${status?.currentReplicas ?? 0} pods, ${status?.desiredReplicas ?? 0} wanted, between ${spec?.minReplicas ?? 1} and ${spec?.maxReplicas ?? 1}`;
+  const text = `autoscaler ${metadata?.name ?? ""}: ${status?.currentReplicas ?? 0} pods, ${status?.desiredReplicas ?? 0} desired, between ${spec?.minReplicas ?? 1} and ${spec?.maxReplicas ?? 1}`;
   const { kind = "", name = "" } = spec?.scaleTargetRef ?? {};
   const known = kinds.find(({ names }) => names.includes(kind.toLowerCase()));
   const target = known && view.get(known.resource, metadata?.namespace, name);

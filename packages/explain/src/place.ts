@@ -79,15 +79,15 @@ class Placing {
     const decision = schedulePod(placed, this.#snapshot, defaultPlugins, { random: this.random, startOffset: 0 });
     if (decision.outcome === "placed") {
       this.#bind(pod, decision.node);
-      return { text: `${about} goes to ${decision.node}, one of ${decision.feasible} that take it` };
+      return { text: `${about} is scheduled on ${decision.node} (feasible nodes: ${decision.feasible})` };
     }
     const budgets = this.view.list<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets);
     const mayPreempt = preemptionObstacle(pod, false) === undefined;
     const plan = mayPreempt ? planPreemption(placed, this.#snapshot, decision.rejections, defaultPlugins, budgets) : undefined;
     if (plan === undefined) return whyUnscheduled(pod, this.view, this.#snapshot);
-    const causes = plan.victims.map((victim) => this.#evict(victim, plan.node, "as less important"));
+    const causes = plan.victims.map((victim) => this.#evict(victim, plan.node, "by preemption"));
     this.#bind(pod, plan.node);
-    return { text: `${about} goes to ${plan.node}, where room is made for it`, causes };
+    return { text: `${about} is scheduled on ${plan.node} after preemption`, causes };
   }
 
   /** PL1. */
@@ -112,7 +112,7 @@ class Placing {
       this.#waiting.push({ metadata, spec });
       this.#waiting.sort(importantFirst);
     }
-    return { text: `pod ${objectName(pod)} leaves ${node} ${why}${isMadeAgain ? "" : ", and is made on no other node"}` };
+    return { text: `pod ${objectName(pod)} is evicted from ${node} ${why}${isMadeAgain ? "" : ", and is not recreated on another node"}` };
   }
 
   #changePods(nodeName: string, change: (pods: NodeInfo["pods"]) => NodeInfo["pods"]): void {

@@ -104,9 +104,11 @@ function isWaitingFor(node: corev1.Node | undefined, { status }: corev1.Pod): bo
 
 function deletionCauses(pod: corev1.Pod, node: corev1.Node | undefined): Cause[] {
   return [
-    ...(pod.metadata?.finalizers ?? []).map((finalizer) => ({ text: `the finalizer ${finalizer} keeps it: somebody has to take it off` })),
+    ...(pod.metadata?.finalizers ?? []).map((finalizer) => ({
+      text: `the finalizer ${finalizer} blocks the deletion until it is removed`,
+    })),
     ...(isWaitingFor(node, pod)
-      ? [{ text: `its node ${node?.metadata?.name ?? ""} is silent, so nobody knows whether its containers have ended` }]
+      ? [{ text: `its node ${node?.metadata?.name ?? ""} is unreachable, so it is unknown whether its containers have stopped` }]
       : []),
   ];
 }
@@ -117,7 +119,7 @@ export function whyHeldBack(pod: corev1.Pod): Cause | undefined {
   const own = pod.spec?.schedulerName ?? "default-scheduler";
   if (own !== "default-scheduler") return { text: `${about}: it waits for the scheduler ${own}`, ...sinceCreation(pod) };
   const causes = (pod.spec?.schedulingGates ?? []).map(({ name }) => ({ text: `the scheduling gate ${name} is closed` }));
-  return causes.length === 0 ? undefined : { text: `${about}: the scheduler does not look at it`, ...sinceCreation(pod), causes };
+  return causes.length === 0 ? undefined : { text: `${about}: the scheduler ignores it`, ...sinceCreation(pod), causes };
 }
 
 export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: NodeSnapshot): Cause {
@@ -129,12 +131,12 @@ export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: Nod
   const link = { ...sinceOf(pod, "PodScheduled"), decidedBy: byProcess("scheduler-1", pod) };
   if (free.length > 0)
     return {
-      text: `${about} has no node yet, though ${free.length} of ${verdicts.length} would take it: the scheduler has not got to it`,
+      text: `${about} has no node yet, though ${free.length}/${verdicts.length} nodes fit: the scheduler has not processed it`,
       ...link,
       causes: verdictCauses(verdicts),
     };
   return {
-    text: `${about} has no node: none of ${verdicts.length} takes it`,
+    text: `${about} has no node: 0/${verdicts.length} nodes fit`,
     ...link,
     causes: [...verdictCauses(verdicts), ...claimCauses(pod, view), ...preemptionCauses(pod, candidates, preemption)],
     remedies,
@@ -160,10 +162,10 @@ function preemptionCauses(pod: corev1.Pod, candidates: readonly PreemptionPlan[]
   if (candidates.length === 0) return [];
   const text =
     chosen === undefined
-      ? `less important pods could make room, but its preemptionPolicy is ${pod.spec?.preemptionPolicy ?? ""}`
-      : `less important pods can make room, with the least harm on ${chosen.node}`;
+      ? `it could preempt lower-priority pods, but its preemptionPolicy is ${pod.spec?.preemptionPolicy ?? ""}`
+      : `it can preempt lower-priority pods, with the least disruption on ${chosen.node}`;
   const causes = candidates.map(({ node, victims, violations }) => ({
-    text: `${node}: ${victims.map((victim) => `${objectName(victim)} (priority ${priorityOf(victim)})`).join(", ")}${violations === 0 ? "" : `; ${violations} against a disruption budget`}`,
+    text: `${node}: ${victims.map((victim) => `${objectName(victim)} (priority ${priorityOf(victim)})`).join(", ")}${violations === 0 ? "" : `; ${violations} in violation of a PodDisruptionBudget`}`,
   }));
   return [{ text, causes }];
 }

@@ -20,7 +20,7 @@ export function withPodsToCome(view: ClusterView): ClusterView {
   let count = 0;
   const reserve = (owner: KubeObject, wanted: number, existing: number): void => {
     const about = `${owner.kind ?? ""} ${objectName(owner)}`;
-    if (wanted < 0) throw new Error(`Cannot place ${about}: it asks for ${wanted} pods`);
+    if (wanted < 0) throw new Error(`Cannot place ${about}: it requests ${wanted} pods`);
     count += Math.max(0, wanted - existing);
     if (count > podsMax) throw new Error(`Cannot place ${about}: with it there are ${count} pods to place; the limit is ${podsMax}`);
   };

@@ -33,7 +33,7 @@ export function portCauses({ spec }: corev1.Service, pods: readonly corev1.Pod[]
       };
     const names = known((own) => own.name ?? own.containerPort);
     return {
-      text: `port ${port} does not lead to ${lacking.length} of them: they have no ${protocol} port named ${targetPort}`,
+      text: `port ${port} does not route to ${lacking.length} of them: they have no ${protocol} port named ${targetPort}`,
       remedies: [`make its targetPort a number${names === "" ? "" : `, or one of the ports that they have: ${names}`}`],
     };
   });

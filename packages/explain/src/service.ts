@@ -11,7 +11,7 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
   const { metadata, spec } = service;
   const about = `service ${metadata?.name ?? ""}`;
   if (spec?.type === "ExternalName")
-    return { text: `${about} is a name for ${spec.externalName ?? ""}: it has no endpoints`, notChecked: "whether that name resolves" };
+    return { text: `${about} is an alias for ${spec.externalName ?? ""}: it has no endpoints`, notChecked: "whether that name resolves" };
   const slices = view
     .list<discoveryv1.EndpointSlice>(resources.endpointSlices, metadata?.namespace)
     .filter((slice) => slice.metadata?.labels?.["kubernetes.io/service-name"] === metadata?.name);
@@ -19,7 +19,7 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
   const selector = Object.entries(spec?.selector ?? {});
   if (selector.length === 0)
     return {
-      text: `${about} selects no pods: its endpoints are made by hand, and ${serving.length} are ready`,
+      text: `${about} selects no pods: its endpoints are managed manually, and ${serving.length} are ready`,
       notChecked: "whether they accept connections",
     };
   const labels = selector.map(([key, value]) => `${key}=${value}`).join(",");

@@ -181,7 +181,7 @@ describe("lenj place", () => {
     [workload("apps/v1", "Deployment", "replicas: 2000000000"), "2000000000 pods to place; the limit is 20000"],
     [workload("apps/v1", "StatefulSet", "replicas: 2000000000"), "the limit is 20000"],
     [workload("batch/v1", "Job", "parallelism: 2000000000"), "the limit is 20000"],
-    [workload("apps/v1", "Deployment", "replicas: -1"), "it asks for -1 pods"],
+    [workload("apps/v1", "Deployment", "replicas: -1"), "it requests -1 pods"],
     [serving + object("apps/v1", "Deployment", "name: other"), "Deployment default/other: spec.selector is required"],
     [object("batch/v1", "Job", "name: other"), "its pod template has no containers"],
   ])("refuses input %#", (text, problem) => {

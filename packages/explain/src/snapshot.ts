@@ -75,7 +75,7 @@ function objectsOf(value: unknown): Typed[] {
   if (!isJSONObject(value) || typeof value["kind"] !== "string") throw new Error("an object in it has no kind");
   const { kind, apiVersion, items } = value;
   if (kind === "List" || (kind.endsWith("List") && items !== undefined)) {
-    if (!Array.isArray(items ?? [])) throw new Error(`the items of its ${kind} are no list`);
+    if (!Array.isArray(items ?? [])) throw new Error(`the items of its ${kind} are not a list`);
     // Items of a typed list leave out what the list says for all of them.
     const common = kind === "List" ? {} : { apiVersion: apiVersion ?? "v1", kind: kind.slice(0, -"List".length) };
     return ((items ?? []) as unknown[]).flatMap((item) => objectsOf(isJSONObject(item) ? { ...common, ...item } : item));

@@ -56,10 +56,10 @@ describe("lenj why", () => {
   it("says of every node what speaks against a pod, what would help, and who decided", () => {
     expect(why("pod/web", pod("web", "4"))).toBe(
       [
-        "pod default/web has no node: none of 2 takes it",
+        "pod default/web has no node: 0/2 nodes fit",
         "  - small: Insufficient cpu (NodeResourcesFit)",
         "  - large: node(s) had untolerated taint(s) (TaintToleration)",
-        "  > ask for at most 1000m of cpu (it asks for 4000m), which small has left",
+        "  > request at most 1000m of cpu (it requests 4000m), which small has left",
         "  scheduler-1 wrote in its line about default/web",
         "",
       ].join("\n"),
@@ -83,28 +83,28 @@ describe("lenj why", () => {
 
   it("takes the node that lacks least for the change that would help, of any resource", () => {
     expect(why("pod/web", node("middle", 'cpu: "3"') + pod("web", "4"))).toContain(
-      "> ask for at most 3000m of cpu (it asks for 4000m), which middle",
+      "> request at most 3000m of cpu (it requests 4000m), which middle",
     );
     const cards = node("card", 'cpu: "1", example.com/gpu: "1"') + pod("web", "1").replace("cpu:", 'example.com/gpu: "2", cpu:');
-    expect(why("pod/web", cards)).toContain("> ask for at most 1 of example.com/gpu (it asks for 2), which card has left");
+    expect(why("pod/web", cards)).toContain("> request at most 1 of example.com/gpu (it requests 2), which card has left");
   });
 
   it("names the pods that could make room on each node, and knows when the pod may not have it", () => {
     const budget = object("policy/v1", "PodDisruptionBudget", "name: a", "spec: { selector: { matchLabels: { app: a } } }");
     const full = node("other", 'cpu: "1"') + budget + pod("a", "1", ", nodeName: small") + pod("b", "1", ", nodeName: other, priority: 3");
     expect(why("pod/web", full + pod("web", "1", ", priority: 9"))).toContain(
-      "  - less important pods can make room, with the least harm on other\n" +
-        "    - small: default/a (priority 0); 1 against a disruption budget\n" +
+      "  - it can preempt lower-priority pods, with the least disruption on other\n" +
+        "    - small: default/a (priority 0); 1 in violation of a PodDisruptionBudget\n" +
         "    - other: default/b (priority 3)\n",
     );
     expect(why("pod/web", full + pod("web", "1", ", priority: 9, preemptionPolicy: Never"))).toContain(
-      "less important pods could make room, but its preemptionPolicy is Never",
+      "it could preempt lower-priority pods, but its preemptionPolicy is Never",
     );
   });
 
   it("counts room that is kept for another pod", () => {
     const urgent = `${pod("urgent", "1", ", priority: 9").replace("labels:", "uid: u, labels:")}status: { nominatedNodeName: small }\n`;
-    expect(why("pod/web", urgent + pod("web", "1"))).toContain("- small: Insufficient cpu beside the pods for which room is kept");
+    expect(why("pod/web", urgent + pod("web", "1"))).toContain("- small: Insufficient cpu when nominated pods are counted");
   });
 
   it("does not take a rollout for done whose available pods are the old ones", () => {
@@ -120,7 +120,7 @@ describe("lenj why", () => {
     expect(why("deployment.apps/web", text + set("q", 1) + set("r", 2) + owned(pod("new", "4")))).toMatch(
       /^deployment web: 1 of 1 pods are up to date, 1 old, 1 available\n {2}- replicaset r has 1 of 1 pods, 0 ready\n {4}- pod default\/new has no node/,
     );
-    expect(why("deploy/web", text.replace("generation: 2", "generation: 3"))).toContain("has not looked at its last change");
+    expect(why("deploy/web", text.replace("generation: 2", "generation: 3"))).toContain("has not reconciled its last change");
   });
 
   it("finds the port of a Service that no pod has by that name", () => {
@@ -128,7 +128,7 @@ describe("lenj why", () => {
     const serving =
       pod("web", "1", ", nodeName: small").replace("image: x", "image: x, ports: [{ name: http, containerPort: 80 }]") + ready;
     expect(why("svc/web", service + serving)).toContain(
-      "  - port 80 does not lead to 1 of them: they have no TCP port named htp\n" +
+      "  - port 80 does not route to 1 of them: they have no TCP port named htp\n" +
         "    > make its targetPort a number, or one of the ports that they have: http/TCP\n",
     );
   });
@@ -151,7 +151,7 @@ spec: { selector: { app: web }, ports: [{ port: 80 }] }
 `;
     expect(why("service/web", service)).toBe("service web has no endpoints: no pod has the labels app=web\n");
     expect(why("svc/web", service + pod("web", "4"))).toContain(
-      "  - pod default/web has no node: none of 2 takes it\n    - small: Insufficient cpu",
+      "  - pod default/web has no node: 0/2 nodes fit\n    - small: Insufficient cpu",
     );
   });
 
@@ -189,7 +189,7 @@ spec: { nodeName: gone, containers: [{ name: main, image: x }] }
 status: { phase: Running }
 `;
     expect(why("pod/db-0", off)).toContain(
-      "  - its node gone is silent, so nobody knows whether its containers have ended\n" +
+      "  - its node gone is unreachable, so it is unknown whether its containers have stopped\n" +
         "  > if gone is off and stays so: kubectl taint node gone node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\n",
     );
   });
@@ -231,15 +231,15 @@ spec: { storageClassName: fast, accessModes: [ReadWriteOnce], resources: { reque
         .split("\n")
         .filter((line) => !line.includes("wrote in")),
     ).toEqual([
-      "autoscaler web: 0 pods, 0 wanted, between 1 and 3",
+      "autoscaler web: 0 pods, 0 desired, between 1 and 3",
       `  - ScalingActive is False: no metrics, since ${at}`,
       "  - deployment web: 0 of 1 pods are up to date, 0 available",
       "    - replicaset web-1 has 1 of 1 pods, 0 ready",
-      `      - pod default/web-1-x has no node: none of 2 takes it, since ${at}`,
+      `      - pod default/web-1-x has no node: 0/2 nodes fit, since ${at}`,
       "        - pod has unbound immediate PersistentVolumeClaims (VolumeBinding)",
       `        - claim data is Pending, since ${at}`,
       "          - there is no StorageClass fast",
-      "        > settle its volumes: pod has unbound immediate PersistentVolumeClaims",
+      "        > fix its volumes: pod has unbound immediate PersistentVolumeClaims",
       "",
     ]);
   });
@@ -259,9 +259,9 @@ describe("lenj place", () => {
       ({ text }) => text,
     );
     expect(lines).toEqual([
-      "pod default/b goes to small, one of 1 that take it",
-      "pod default/a has no node: none of 2 takes it",
-      "pod default/c goes to small, one of 1 that take it",
+      "pod default/b is scheduled on small (feasible nodes: 1)",
+      "pod default/a has no node: 0/2 nodes fit",
+      "pod default/c is scheduled on small (feasible nodes: 1)",
     ]);
   });
 
@@ -276,12 +276,12 @@ describe("lenj place", () => {
       workload("DaemonSet", "log", "minReadySeconds: 0"),
     ].join("");
     const lines = placeAll(withPodsToCome(view(text)), new SeededRandom(1)).map(({ text: line }) => line);
-    expect(lines.map((line) => line.replace(/, one of .*/, "")).sort()).toEqual([
-      "pod default/batch-0 goes to small",
-      "pod default/batch-1 goes to small",
-      "pod default/db-0 goes to small",
-      "pod default/log-small goes to small",
-      "pod default/web-0 goes to small",
+    expect(lines.map((line) => line.replace(/ \(feasible nodes: .*/, "")).sort()).toEqual([
+      "pod default/batch-0 is scheduled on small",
+      "pod default/batch-1 is scheduled on small",
+      "pod default/db-0 is scheduled on small",
+      "pod default/log-small is scheduled on small",
+      "pod default/web-0 is scheduled on small",
     ]);
   });
 
@@ -289,28 +289,28 @@ describe("lenj place", () => {
     const running = owned(pod("web", "500m", ", nodeName: small")) + pod("bare", "100m", ", nodeName: small");
     const taint = (effect: string): string => object("v1", "Node", "name: small", `spec: { taints: [{ key: repair, effect: ${effect} }] }`);
     expect(place(running + taint("NoSchedule") + pod("new", "100m", ", tolerations: [{ key: repair, operator: Exists }]"))).toEqual([
-      "pod default/new goes to small, one of 1 that take it",
+      "pod default/new is scheduled on small (feasible nodes: 1)",
     ]);
     expect(place(running + taint("NoExecute") + node("spare", 'cpu: "1"'))).toEqual([
-      "pod default/web leaves small for the taint repair:NoExecute",
-      "pod default/bare leaves small for the taint repair:NoExecute, and is made on no other node",
-      "pod default/web goes to spare, one of 1 that take it",
+      "pod default/web is evicted from small for the taint repair:NoExecute",
+      "pod default/bare is evicted from small for the taint repair:NoExecute, and is not recreated on another node",
+      "pod default/web is scheduled on spare (feasible nodes: 1)",
     ]);
   });
 
   it("knows a pod's priority by its class, makes room for it, and goes on with who had to leave", () => {
     const text = owned(pod("low", "1", ", nodeName: small")) + pod("urgent", "1", ", priorityClassName: high");
     expect(place(text + object("scheduling.k8s.io/v1", "PriorityClass", "name: high", "value: 9")).slice(0, 3)).toEqual([
-      "pod default/urgent goes to small, where room is made for it",
-      "  - pod default/low leaves small as less important",
-      "pod default/low has no node: none of 2 takes it",
+      "pod default/urgent is scheduled on small after preemption",
+      "  - pod default/low is evicted from small by preemption",
+      "pod default/low has no node: 0/2 nodes fit",
     ]);
     expect(() => place(text)).toThrow("Cannot place pod default/urgent: no file has its PriorityClass high");
   });
 
   it("leaves pods alone that wait for a gate or another scheduler", () => {
     expect(place(pod("a", "1", ", schedulingGates: [{ name: g }]") + pod("b", "1", ", schedulerName: own"))).toEqual([
-      "pod default/a has no node: the scheduler does not look at it",
+      "pod default/a has no node: the scheduler ignores it",
       "  - the scheduling gate g is closed",
       "pod default/b has no node: it waits for the scheduler own",
     ]);
@@ -332,12 +332,15 @@ describe("lenj place", () => {
       "name: only",
       "spec: { storageClassName: disk, accessModes: [ReadWriteOnce], capacity: { storage: 1Gi } }\nstatus: { phase: Available }",
     );
-    const both = ["pod default/db-5 goes to small, one of 1 that take it", "pod default/db-6 goes to small, one of 1 that take it"];
+    const both = [
+      "pod default/db-5 is scheduled on small (feasible nodes: 1)",
+      "pod default/db-6 is scheduled on small (feasible nodes: 1)",
+    ];
     expect(place(set + byDefault("provisioner: example.com/disk"))).toEqual(both);
     const local = byDefault("provisioner: kubernetes.io/no-provisioner\nvolumeBindingMode: WaitForFirstConsumer");
     expect(place(set + local + volume).slice(0, 3)).toEqual([
       both[0],
-      "pod default/db-6 has no node: none of 2 takes it",
+      "pod default/db-6 has no node: 0/2 nodes fit",
       "  - small: node(s) didn't find available persistent volumes to bind (VolumeBinding)",
     ]);
   });
@@ -346,7 +349,7 @@ describe("lenj place", () => {
     ["kind: 3", "an object in it has no kind"],
     ["kind: Pod\nmetadata: { name: x }", "a Pod in it has no apiVersion"],
     ["apiVersion: v1\nkind: Pod", "a Pod in it has no name"],
-    ["kind: List\nitems: 3", "the items of its List are no list"],
+    ["kind: List\nitems: 3", "the items of its List are not a list"],
     [object("v1", "Pod", "name: x", "spec: { containers: 3 }"), /^Cannot read x.yaml:2: Pod x: .*containers/],
     [pod("x", "lots"), /^Cannot read x.yaml:3: Pod x: quantities must match/],
   ])("says what is wrong with %j", (text, problem) => {

@@ -12,7 +12,7 @@ async function start(options: IngressOptions, { logger, clock, random, metrics, 
   const client = await createApiClient(config, { clock, logger });
   const answers = new Counter({
     name: "lenj_ingress_requests_total",
-    help: "Answered requests by status code",
+    help: "Responses by status code",
     labelNames: ["code"],
     registers: [metrics],
   });

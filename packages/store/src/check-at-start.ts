@@ -29,7 +29,7 @@ export async function checkAtStart(
   if (!differs(own, majority ?? own) && (majority !== undefined || differing.length === 0)) return opened;
   await closeOpened(opened);
   const found = `its hash at revision ${own.hashRevision} differs from that of ${majority === undefined ? "a peer" : "most members"}`;
-  if (majority === undefined) throw new DataDamaged("state", `Cannot start ${config.name}: ${found}, and no majority says which is right`);
+  if (majority === undefined) throw new DataDamaged("state", `Cannot start ${config.name}: ${found}, and no majority agrees on a hash`);
   recovery.quarantine(found, peers);
   return recovery.openOrRefill(signal);
 }

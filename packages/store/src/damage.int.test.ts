@@ -186,7 +186,7 @@ describe("damage to one of three members", () => {
     const written = readdirSync(folder).find((name) => name.endsWith(".log")) ?? "";
     truncateSync(`${folder}/${written}`, Math.floor(statSync(`${folder}/${written}`).size / 2));
     cluster.start(damaged);
-    await expectLogged(damaged, "cannot come back as");
+    await expectLogged(damaged, "cannot rejoin as");
     expect(cluster.log(damaged)).toMatch(/the raft log ends at entry \d+, the state holds entries up to \d+/);
   });
 
@@ -200,10 +200,10 @@ describe("damage to one of three members", () => {
     await stopCaughtUp(damaged);
     rmSync(folder, { recursive: true });
     renameSync(`${folder}.copy`, folder);
-    const refusals = (): number => cluster.log(damaged).match(/and it held entries up to \d+\).*cannot come back as/g)?.length ?? 0;
+    const refusals = (): number => cluster.log(damaged).match(/and it held entries up to \d+\).*cannot rejoin as/g)?.length ?? 0;
     cluster.start(damaged);
     expect(await cluster.exitOf(damaged)).toBe(1);
-    await expectLogged(damaged, "cannot come back as");
+    await expectLogged(damaged, "cannot rejoin as");
     const first = refusals();
     for (const { name } of cluster.addresses) await cluster.signal(name, "SIGKILL");
     cluster.start(damaged);

@@ -105,7 +105,7 @@ async function firstAnswer(others: readonly InitialMember[], { peerTLS, logger }
       const answer = await askClusterInfo(url, peerTLS, joinTimeoutMs);
       if (answer.members.length > 0) return answer;
     } catch (error) {
-      logger.warn("Cannot ask for the cluster's members", { address: url, error });
+      logger.warn("Cannot fetch the cluster's members", { address: url, error });
     }
   }
   throw new StoreError(

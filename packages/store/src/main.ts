@@ -85,12 +85,12 @@ async function runMember(argv: readonly string[]): Promise<void> {
     commandLine: commandLine.kind === "help" ? ["--help"] : args,
     name: "lenj-store",
     description:
-      "The Lenj store keeps a cluster's state, replicated, behind etcd's API. Commands: snapshot, restore, endpoint, member (see --help of each).",
+      "The Lenj store is a replicated key-value store with etcd's API. Commands: snapshot, restore, endpoint, member (see --help of each).",
     flags,
     logging: loggingOf,
     start: (options, context) => {
       if (commandLine.kind === "run") for (const warning of commandLine.warnings) context.logger.warn(warning);
-      for (const [flag, reason] of Object.entries(judged.reasons)) context.logger.info("Flag changes nothing here", { flag, reason });
+      for (const [flag, reason] of Object.entries(judged.reasons)) context.logger.info("Flag has no effect", { flag, reason });
       return start(options, context);
     },
   });
@@ -99,7 +99,7 @@ async function runMember(argv: readonly string[]): Promise<void> {
 /** Flags of every process of a cluster. */
 const processFlags = {
   v: numberFlag("Log verbosity", 0),
-  "log-format": choiceFlag("Form of log lines", "json", ["json", "text"]),
+  "log-format": choiceFlag("Log format", "json", ["json", "text"]),
   "grpc-driver": stringFlag("gRPC transport"),
   version: switchFlag("Print the version and exit"),
 };
@@ -117,7 +117,7 @@ const usageText = `Usage:
     Start a member.
 
   lenj-store --version
-    Show the version of etcd that it stands in for.
+    Show the etcd version that it is compatible with.
 
   lenj-store -h | --help
     Show the flags.

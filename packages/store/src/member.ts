@@ -379,7 +379,7 @@ export class Member {
 
   /** A whole state arrived: everything is opened anew on it. Watches end; clients resume them from where they were. */
   async #replaceState(): Promise<void> {
-    if (this.#service.isOut) throw new Error("this member is being opened anew already");
+    if (this.#service.isOut) throw new Error("this member is already being reopened");
     this.parts.logger.info("Replacing state by a snapshot of the leader");
     this.isReplacingState = true;
     try {

@@ -54,11 +54,11 @@ export class Recovery<Opened> {
     if (peers.length === 0) {
       throw new DataDamaged(
         "state",
-        `The data of ${name} is damaged, and it has no peers to take a state from: ${reason}. Restore a snapshot: lenj-store restore`,
+        `The data of ${name} is damaged, and it has no peers to recover from: ${reason}. Restore a snapshot: lenj-store restore`,
       );
     }
     const who = { member: memberID.toString(16), name, dataDir, reason };
-    logger.error("Quarantined: this member's data is damaged. It serves nobody until it has the leader's state", who);
+    logger.error("Quarantined: this member's data is damaged. It serves no requests until it has the leader's state", who);
     // What arrived of a state before the damage was found may end before the log begins.
     for (const partial of partials.list()) partials.drop(partial);
     mark.write({ reason, peers, isRefilled: false });
@@ -68,7 +68,7 @@ export class Recovery<Opened> {
     const { name, mark, logger } = this.parts;
     const quarantine = mark.read();
     if (quarantine === undefined || quarantine.isRefilled || this.parts.hasIncoming()) return;
-    logger.info("Taking the leader's state", { name, reason: quarantine.reason });
+    logger.info("Fetching the leader's state", { name, reason: quarantine.reason });
     const { clusterID, memberID, partials, clock } = this.parts;
     const connect = (url: string): StateSource => this.parts.connect(url);
     const onPeers = (peers: readonly PeerAddress[]): void => mark.write({ ...quarantine, peers });
@@ -82,9 +82,9 @@ export class Recovery<Opened> {
     const peerURLs = this.parts.initialMembers.find((member) => member.id === memberID)?.peerURLs.join(",") ?? "<its peer URL>";
     return new DataDamaged(
       "log",
-      `Cannot start ${name}: its raft log is damaged (${error.message}). The log holds what this member promised to the others, so it ` +
-        `cannot come back as ${id}. Remove it and add it anew at a healthy member: lenj-store member remove ${id}, then lenj-store member add ` +
-        `${name} --peer-urls ${peerURLs} --auto-promote; start it as that says, with an empty ${dataDir}`,
+      `Cannot start ${name}: its raft log is damaged (${error.message}). The log holds this member's votes and acknowledged entries, so it ` +
+        `cannot rejoin as ${id}. Remove it and add it again through a healthy member: lenj-store member remove ${id}, then lenj-store member add ` +
+        `${name} --peer-urls ${peerURLs} --auto-promote; start it with the printed flags and an empty ${dataDir}`,
       { cause: error },
     );
   }

@@ -49,7 +49,7 @@ describe("lenj-store in etcd's place", () => {
       await eventually(async () => ((await (await fetch(`${client}/health`)).text()).includes('"health":"true"') ? true : undefined));
       const body = JSON.stringify({ key: btoa("k"), value: btoa("v") });
       expect((await fetch(`${client}/v3/kv/put`, { method: "POST", body })).status).toBe(200);
-      expect(output()).toContain('"flag":"pre-vote","reason":"pre-votes are always held"');
+      expect(output()).toContain('"flag":"pre-vote","reason":"pre-vote is always enabled"');
     } finally {
       child.kill("SIGTERM");
     }

@@ -108,7 +108,7 @@ describe("a cluster of three", () => {
     const before = acknowledged.length;
     await eventually(() => Promise.resolve(acknowledged.length > before + 200 ? true : undefined));
     // The others did not have to wait for the election timeout to notice.
-    expect(survivors.map(({ name }) => cluster.log(name)).join("")).toContain("Nobody listens at the leader's address any more");
+    expect(survivors.map(({ name }) => cluster.log(name)).join("")).toContain("The leader's address refuses connections");
     cluster.start(killed);
     isWriting = false;
     await Promise.all(writers);

@@ -29,7 +29,7 @@ export function containerImages(template: corev1.PodTemplateSpec | undefined): s
 /** Wide column Selector. */
 export function selectorCell<T extends KubernetesObject>(selectorOf: (object: T) => LabelSelector | undefined): TableCellSource<T> {
   return [
-    column("Selector", { wide: true, description: "Which pods belong to this object." }),
+    column("Selector", { wide: true, description: "Label selector for the pods of this object." }),
     (object) => formatLabelSelector(selectorOf(object)),
   ];
 }

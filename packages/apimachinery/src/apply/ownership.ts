@@ -33,7 +33,7 @@ export class ApplyConflicts extends Error {
   readonly code = "CONFLICTS";
 
   constructor(readonly conflicts: readonly Conflict[]) {
-    super("other owners have other values");
+    super("conflict with other field managers");
   }
 }
 

@@ -24,7 +24,7 @@ export function customDefinitions(resource: OpenAPIResource): Record<string, Ope
       ...typeMetaProperty,
       metadata: {
         allOf: [{ $ref: `#/components/schemas/${metaPackage}.ObjectMeta` }],
-        description: "Standard object's metadata: name, labels and history.",
+        description: "Standard object's metadata, such as name, labels and annotations.",
       },
     },
     "x-kubernetes-group-version-kind": [kindEntry(gvk)],

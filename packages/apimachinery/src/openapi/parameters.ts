@@ -16,42 +16,46 @@ function path(name: string, description: string): Parameter {
   return { description, in: "path", name, required: true, schema: { type: "string", uniqueItems: true } };
 }
 
-const dryRun = query("dryRun", "string", "With the value All nothing is stored; the answer shows what would have been.");
-const fieldManager = query("fieldManager", "string", "Name under which the changed fields are recorded. At most 128 printable characters.");
+const dryRun = query("dryRun", "string", "If All, nothing is persisted, and the response shows what the result would be.");
+const fieldManager = query("fieldManager", "string", "Name of the field manager that makes this change. At most 128 printable characters.");
 const fieldValidation = query(
   "fieldValidation",
   "string",
-  "What to do about unknown and repeated fields: Ignore drops them, Warn (the default) drops them and warns, Strict refuses the request.",
+  "How to handle unknown and duplicate fields: Ignore drops them, Warn (the default) drops them with a warning, and Strict rejects the request.",
 );
-const labelSelector = query("labelSelector", "string", "Limits the answer to objects whose labels match.");
-const fieldSelector = query("fieldSelector", "string", "Limits the answer to objects whose fields match.");
+const labelSelector = query("labelSelector", "string", "Selects objects by their labels.");
+const fieldSelector = query("fieldSelector", "string", "Selects objects by their fields.");
 const resourceVersion = query(
   "resourceVersion",
   "string",
-  "The version the answer may not be older than, or must show, as resourceVersionMatch says.",
+  "The exact or minimum resource version of the response, depending on resourceVersionMatch.",
 );
-const resourceVersionMatch = query("resourceVersionMatch", "string", "How resourceVersion is meant: Exact or NotOlderThan.");
-const timeoutSeconds = query("timeoutSeconds", "integer", "Ends the call after so many seconds.");
-const limit = query("limit", "integer", "Most objects to return; a continue token in the answer leads to the rest.");
-const continueToken = query("continue", "string", "The token of the answer before, to go on with a list that was cut by limit.");
-const sendInitialEvents = query("sendInitialEvents", "boolean", "Starts a watch with the current objects and a bookmark that ends them.");
+const resourceVersionMatch = query("resourceVersionMatch", "string", "How resourceVersion is interpreted: Exact or NotOlderThan.");
+const timeoutSeconds = query("timeoutSeconds", "integer", "Timeout of the request in seconds.");
+const limit = query("limit", "integer", "Maximum number of objects to return. If there are more, the response has a continue token.");
+const continueToken = query("continue", "string", "The continue token of the previous response, to get the next page of a list.");
+const sendInitialEvents = query(
+  "sendInitialEvents",
+  "boolean",
+  "Starts a watch with an event for each existing object, followed by a bookmark.",
+);
 
-export const pretty: Parameter = query("pretty", "string", "With the value true the answer is indented.");
+export const pretty: Parameter = query("pretty", "string", "If true, the response is indented.");
 export const namePath = (kind: string): Parameter => path("name", `Name of the ${kind}.`);
-export const namespacePath: Parameter = path("namespace", "Namespace of the object, for authorization and for where it lies.");
-export const restPath: Parameter = path("path", "The rest of the path, handed on as it is.");
+export const namespacePath: Parameter = path("namespace", "Namespace of the object, which is also the scope of authorization.");
+export const restPath: Parameter = path("path", "The rest of the path, which is forwarded unchanged.");
 
 export const createParameters: readonly Parameter[] = [dryRun, fieldManager, fieldValidation];
 export const updateParameters: readonly Parameter[] = createParameters;
 export const patchParameters: readonly Parameter[] = [
   ...createParameters,
-  query("force", "boolean", "Apply takes over fields that other managers own. Only for apply patches."),
+  query("force", "boolean", "Takes ownership of conflicting fields from other field managers. Only for apply patches."),
 ];
 export const deleteParameters: readonly Parameter[] = [
   dryRun,
-  query("gracePeriodSeconds", "integer", "Seconds the object is given to end; 0 removes it at once."),
-  query("orphanDependents", "boolean", "Superseded by propagationPolicy: true leaves dependents behind."),
-  query("propagationPolicy", "string", "What becomes of dependents: Orphan, Background or Foreground."),
+  query("gracePeriodSeconds", "integer", "Grace period in seconds; 0 deletes the object immediately."),
+  query("orphanDependents", "boolean", "Deprecated: use propagationPolicy. If true, dependents are orphaned."),
+  query("propagationPolicy", "string", "How dependents are garbage collected: Orphan, Background or Foreground."),
 ];
 export const listParameters: readonly Parameter[] = [
   query("allowWatchBookmarks", "boolean", "Lets the server send bookmarks while watching."),
@@ -63,7 +67,7 @@ export const listParameters: readonly Parameter[] = [
   resourceVersionMatch,
   sendInitialEvents,
   timeoutSeconds,
-  query("watch", "boolean", "Follows changes in place of a list."),
+  query("watch", "boolean", "Watches for changes instead of returning a list."),
 ];
 export const deleteCollectionParameters: readonly Parameter[] = [
   continueToken,
@@ -77,12 +81,12 @@ export const deleteCollectionParameters: readonly Parameter[] = [
   timeoutSeconds,
 ];
 export const logParameters: readonly Parameter[] = [
-  query("container", "string", "The container to read; needed when the pod has several."),
-  query("follow", "boolean", "Goes on with new lines as they come."),
-  query("limitBytes", "integer", "Ends the answer after so many bytes."),
-  query("previous", "boolean", "Reads the container that ran before the current one."),
-  query("sinceSeconds", "integer", "Only lines of the last so many seconds."),
+  query("container", "string", "The container whose log to read; required if the pod has several."),
+  query("follow", "boolean", "Streams new log lines."),
+  query("limitBytes", "integer", "Maximum number of bytes to return."),
+  query("previous", "boolean", "Returns the log of the container's previous instance."),
+  query("sinceSeconds", "integer", "Returns only lines that are at most this many seconds old."),
   query("stream", "string", "All, Stdout or Stderr."),
-  query("tailLines", "integer", "Only so many lines from the end."),
-  query("timestamps", "boolean", "Puts the time before each line."),
+  query("tailLines", "integer", "Number of lines to return from the end of the log."),
+  query("timestamps", "boolean", "Prefixes each line with a timestamp."),
 ];

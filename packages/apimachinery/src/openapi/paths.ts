@@ -194,7 +194,7 @@ class OperationBuilder {
           ...shared,
           verb: "patch",
           action: "patch",
-          description: `Changes parts of ${what}.`,
+          description: `Patches ${what}.`,
           parameters: patchParameters,
           body: { content: this.#patchContent(), required: true },
           answers: { 200: own, 201: own },

@@ -78,11 +78,11 @@ export const typeMetaProperty = {
   apiVersion: {
     type: "string",
     description:
-      "APIVersion defines group and version of this object's form, such as apps/v1; a bare version means the core group. Other versions may show the same object.",
+      "APIVersion defines the group and version of this object's schema, such as apps/v1; a bare version means the core group. An object may be served in several versions.",
   },
   kind: {
     type: "string",
-    description: "The type of this object, in CamelCase and singular. It belongs to the endpoint and cannot be changed.",
+    description: "The type of this object, in CamelCase and singular. It is determined by the endpoint and cannot be changed.",
   },
 };
 

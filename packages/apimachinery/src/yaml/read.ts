@@ -45,7 +45,7 @@ const requireNow = createRequire(import.meta.url);
 export function parseYAML(input: Uint8Array | string, options: YAMLOptions = {}): YAMLDocument {
   const [first, second] = parseYAMLDocuments(input, options);
   if (second !== undefined)
-    throw new YAMLError("a second document begins here, and only one is read: send or save each by itself", second.line);
+    throw new YAMLError("a second document begins here, but only one is allowed: send or save each separately", second.line);
   return first ?? { value: null, duplicates: [], line: 1 };
 }
 
@@ -230,7 +230,7 @@ class DocumentReader {
     if (typeof key === "boolean") return String(key);
     if (typeof key === "number") return Number.isInteger(key) && !isFloatText(node) ? integerText(key) : floatText(key);
     throw new YAMLError(
-      key === null ? "a key is missing before ':'" : "invalid map key: only text, numbers and booleans are",
+      key === null ? "a key is missing before ':'" : "invalid map key: must be a string, number or boolean",
       this.#lineOf(node),
     );
   }

@@ -90,7 +90,7 @@ describe("structure", () => {
       [{ a: 1 }, 4],
       [{ b: 2 }, 8],
     ]);
-    expect(problem(text)).toBe("yaml: line 8: a second document begins here, and only one is read: send or save each by itself");
+    expect(problem(text)).toBe("yaml: line 8: a second document begins here, but only one is allowed: send or save each separately");
     expect([value("---\na: 1\n---\n"), value(""), value("# only a comment\n")]).toEqual([{ a: 1 }, null, null]);
   });
 

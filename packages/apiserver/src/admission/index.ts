@@ -90,7 +90,7 @@ export function createAdmission(dependencies: AdmissionDependencies & AdmissionT
   const lacksRules = { EventRateLimit: dependencies.eventLimits === undefined, ImagePolicyWebhook: dependencies.imagePolicy === undefined };
   for (const { name } of plugins)
     if (Object.hasOwn(lacksRules, name) && lacksRules[name as keyof typeof lacksRules])
-      throw new Error(`Admission plugin ${name} needs a configuration: give one by --admission-control-config-file`);
+      throw new Error(`Admission plugin ${name} needs a configuration: set --admission-control-config-file`);
   return {
     // No plugins that could be switched off: upstream checks it where the objects are stored.
     plugins: [escalation, deviceClaims(dependencies), expressionCheck, ...plugins],

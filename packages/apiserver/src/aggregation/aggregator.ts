@@ -158,7 +158,7 @@ export class Aggregator {
     const next = withAvailability(present, finding, clock.wallMs());
     if (next === undefined) return;
     await writer.update(resource, undefined, next, signal, "status").catch((error: unknown) => {
-      if (!signal.aborted) logger.warn("Cannot note whether an extension server answers", { apiService: service.metadata?.name, error });
+      if (!signal.aborted) logger.warn("Cannot update the availability of an APIService", { apiService: service.metadata?.name, error });
     });
   }
 

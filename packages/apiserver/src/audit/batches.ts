@@ -57,7 +57,7 @@ export class AuditBatches implements AuditSink {
 
   /** Brings what is left, in one attempt. */
   async close(): Promise<void> {
-    const why = "the server ends";
+    const why = "the server is shutting down";
     this.#ending.abort(new Error(why));
     this.#timer?.cancel();
     const last = this.#options.clock.after(closingMsMax, () => this.#givingUp.abort(new Error(why)));

@@ -129,7 +129,7 @@ export function followDefinitions(tasks: TaskGroup, { live, reader, writer, cloc
         await change;
       } catch (error) {
         if (signal.aborted) break;
-        logger.warn("Cannot keep the APIServices of custom resources, trying again", { error, retryMs });
+        logger.warn("Cannot reconcile the APIServices of custom resources, will retry", { error, retryMs });
         await delay(clock, retryMs, signal).catch(() => {
           // Stopped: the loop's condition ends it.
         });

@@ -121,7 +121,7 @@ export class CustomResources {
         if (signal.aborted) return;
         // Whoever changed it in between is heard of as well.
         isDone = isStatusError(error, "Conflict") || isStatusError(error, "NotFound");
-        if (!isDone) logger.warn("Cannot bring a custom resource definition on, trying again", { definition: name, error, retryMs });
+        if (!isDone) logger.warn("Cannot reconcile a CRD, will retry", { definition: name, error, retryMs });
       }
       if (!isDone)
         void delay(clock, retryMs, signal).then(

@@ -165,7 +165,7 @@ export class EncryptedStorage implements ObjectStorage {
     }
     this.#options.logger.error("Cannot decrypt a stored object", {
       key,
-      problem: isEncrypted ? problem : "it is not encrypted, and identity is no provider",
+      problem: isEncrypted ? problem : "it is not encrypted, and the identity provider is not configured",
     });
     return record;
   }

@@ -58,9 +58,7 @@ export class GuardedKeys implements Cipher {
     if (ageMs < statusEveryMs) return undefined;
     const checking = this.check();
     if (ageMs >= statusValidMs) return checking;
-    checking.catch((error: unknown) =>
-      this.#options.logger.warn("A key management service is not well", { name: this.#options.name, error }),
-    );
+    checking.catch((error: unknown) => this.#options.logger.warn("A KMS provider is unhealthy", { name: this.#options.name, error }));
     return undefined;
   }
 
@@ -101,7 +99,7 @@ export class GuardedKeys implements Cipher {
   open(sealed: Uint8Array, context: string): Buffer {
     const object = EncryptedObject.decode(sealed);
     const seed = this.#seeds.get(sourceOf(object));
-    if (!(seed instanceof Buffer)) throw new Error(`${this.#options.name} does not decrypt what was guarded by key ${object.keyID}`);
+    if (!(seed instanceof Buffer)) throw new Error(`${this.#options.name} cannot decrypt data that was encrypted with key ${object.keyID}`);
     const { encryptedData, encryptedDEKSourceType } = object;
     if (encryptedDEKSourceType === EncryptedDEKSourceType.AES_GCM_KEY) return ciphers.aesgcm(seed).open(encryptedData, context);
     const info = encryptedData.subarray(0, seedBytes);

@@ -126,7 +126,7 @@ function isExtension(resources: ServedResources, service: string): boolean {
 
 /** Extension servers speak REST alone. Our own client asks there when it meets the cause. */
 function servedOverREST(service: string): StatusError {
-  const message = `APIService ${JSON.stringify(service)} is answered by an extension server, which is reached over REST only`;
+  const message = `APIService ${JSON.stringify(service)} is served by an extension server, which is reached over REST only`;
   return new StatusError({
     kind: "Status",
     apiVersion: "v1",

@@ -24,7 +24,7 @@ export async function withPodConnection(
   const hangUp = (): void => void near.destroy();
   call.signal.addEventListener("abort", hangUp, { once: true });
   const exchange = new CallExchange(call, about.query, { "x-stream-protocol-version": about.protocol }, () => {
-    throw new Error("connections answer on their socket");
+    throw new Error("upgraded connections respond on their socket");
   });
   const request = { method: "POST", headers: { upgrade: "SPDY/3.1" } } as unknown as IncomingMessage;
   exchange.upgrade = { request, socket: far, head: Buffer.alloc(0), announce: () => {} };

@@ -133,7 +133,7 @@ function exitOf(status: CommandStatus | undefined): { code: number; message: str
   if (status?.status === "Success") return { code: 0, message: "" };
   const code = status?.details?.causes.find(({ reason }) => reason === "ExitCode")?.message;
   if (code === undefined)
-    throw newInternalError(new Error(status?.details?.causes[0]?.message ?? status?.message ?? "the session broke off"));
+    throw newInternalError(new Error(status?.details?.causes[0]?.message ?? status?.message ?? "the session was interrupted"));
   return { code: Number(code), message: status?.message ?? "" };
 }
 

@@ -251,7 +251,7 @@ describe("lenj.api.v1.ResourceService", () => {
     const things = { ...ref("a", "things"), group: "example.com" };
     await expect(call("get", { ref: things, resourceVersion: "", accept: 0 })).rejects.toMatchObject({
       reason: "NotAcceptable",
-      message: 'APIService "v1.example.com" is answered by an extension server, which is reached over REST only',
+      message: 'APIService "v1.example.com" is served by an extension server, which is reached over REST only',
     });
   });
 });

@@ -38,8 +38,8 @@ const count = (label: string, description: string): ColumnDefinition => column(l
 /** What kubectl shows of a scale. Source: pkg/printers/internalversion printScale. */
 export const scaleTable: TableDefinition = defineTable<Scale & KubernetesObject>([
   name,
-  [count("Desired", "Number of replicas wanted."), ({ spec }) => spec?.replicas ?? 0],
-  [count("Available", "Number of replicas there are."), ({ status }) => status?.replicas ?? 0],
+  [count("Desired", "Desired number of replicas."), ({ spec }) => spec?.replicas ?? 0],
+  [count("Available", "Current number of replicas."), ({ status }) => status?.replicas ?? 0],
   age,
 ]) as TableDefinition;
 

@@ -53,7 +53,7 @@ export function createRequestMetrics(registry: Registry): RequestMetrics {
   const inFlight = { mutating: 0, readOnly: 0 };
   new Gauge({
     name: "apiserver_current_inflight_requests",
-    help: "Number of requests being worked on now per request kind.",
+    help: "Number of in-flight requests per request kind.",
     labelNames: ["request_kind"],
     registers: [registry],
     collect() {

@@ -166,7 +166,7 @@ export class StoreFeed implements CacheFreshness {
     for (const [place, records] of found) this.#deliver(place, records, revision);
     this.#progress.advance(revision);
     if (!this.#isWarm)
-      this.#options.logger.info("Caches are filled", {
+      this.#options.logger.info("Caches are synced", {
         revision,
         objects: [...found.values()].reduce((sum, records) => sum + records.length, 0),
       });

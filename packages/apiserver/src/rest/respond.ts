@@ -211,7 +211,7 @@ export function statusOf(error: unknown): Status {
   if (isStatusError(error)) return error.status;
   if (isStorageError(error)) {
     if (error.code === "UNAVAILABLE")
-      return newServiceUnavailable("the server is currently unable to handle the request: the store did not answer").status;
+      return newServiceUnavailable("the server is currently unable to handle the request: the store did not respond").status;
     if (error.code === "TIMEOUT") return newTimeout("the store did not confirm the write, which may still take effect", 0).status;
     return newInternalError(error).status;
   }

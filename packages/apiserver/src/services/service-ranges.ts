@@ -61,7 +61,7 @@ export class DefaultServiceCIDR {
       });
       if (signal.aborted) return;
       await this.ensure(signal).catch((error: unknown) => {
-        if (!signal.aborted && !isStatusError(error, "Conflict")) logger.warn("Cannot keep the default ServiceCIDR", { error });
+        if (!signal.aborted && !isStatusError(error, "Conflict")) logger.warn("Cannot reconcile the default ServiceCIDR", { error });
       });
     }
   }

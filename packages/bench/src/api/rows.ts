@@ -123,6 +123,6 @@ export async function longList(side: Side, encoding: "json" | "protobuf"): Promi
     slowestGetMs = Math.max(slowestGetMs, performance.now() - askedMs);
   }
   const { code } = await list;
-  if (code !== 200) throw new Error(`${side.name} answered a list with ${code}`);
+  if (code !== 200) throw new Error(`${side.name} responded to a list with ${code}`);
   return { listMs: performance.now() - startedMs, slowestGetMs, longestPauseMs: await side.longestPauseMs() };
 }

@@ -23,10 +23,10 @@ const flags = {
     process.env["KUBE_APISERVER"],
   ),
   etcd: etcdFlag,
-  requests: intFlag("Requests of a row with small answers, each time", 3_000),
-  rounds: intFlag("Times that each row is measured, in turn", 3),
+  requests: intFlag("Requests per measurement for rows with small responses", 3_000),
+  rounds: intFlag("Number of measurements of each row", 3),
   watchers: intFlag("Watches of one resource", 1_000),
-  pods: intFlag("Pods of the long list", 20_000),
+  pods: intFlag("Number of pods in the large list", 20_000),
 } as const;
 
 type Options = ReturnType<typeof readFlags<typeof flags>>;
@@ -69,8 +69,8 @@ function printHead(upstream: string | undefined, { rounds, requests, etcd: store
   console.log(
     `${upstream ? `Lenj's api-server and kube-apiserver (${version})` : "Lenj's api-server alone: no --kube-apiserver was given"}`,
   );
-  console.log(`Each on one etcd ${etcd} of its own, TLS, clients on the same ${cpus().length} processors (${cpus()[0]?.model}).`);
-  console.log(`Rows are run once unmeasured, then ${rounds} times in turn; ${requests} requests where answers are small.\n`);
+  console.log(`Each uses its own etcd ${etcd} and TLS, with clients on the same ${cpus().length} CPUs (${cpus()[0]?.model}).`);
+  console.log(`Each row has one warm-up run and ${rounds} alternating runs; ${requests} requests where responses are small.\n`);
 }
 
 async function run(sides: readonly Side[], { only, requests, rounds, watchers, pods }: Options): Promise<void> {
@@ -128,7 +128,7 @@ function printLoads(name: string, loads: readonly Load[][]): void {
     figures(({ perSecond }) => perSecond),
   );
   print(
-    `${name}: processor time of the server`,
+    `${name}: server CPU time`,
     "us each",
     figures(({ cpuMicros }) => cpuMicros),
   );

@@ -63,7 +63,7 @@ export class Watchers {
     ]);
     const news = {
       onStatus: (code: string): void => {
-        if (code !== "200") this.#fail(new Error(`watch answered with ${code}`));
+        if (code !== "200") this.#fail(new Error(`watch responded with ${code}`));
         this.#opened += 1;
         this.#onNews();
       },
@@ -87,7 +87,8 @@ export class Watchers {
     while (!isSo()) {
       if (this.#failure !== undefined) throw this.#failure;
       const leftMs = deadlineMs - performance.now();
-      if (leftMs <= 0) throw new Error(`${this.#opened} watches stand and ${this.#arrived} events arrived in ${arrivalMsMax} ms`);
+      if (leftMs <= 0)
+        throw new Error(`${this.#opened} watches were established and ${this.#arrived} events arrived in ${arrivalMsMax} ms`);
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, leftMs);
         this.#onNews = () => {

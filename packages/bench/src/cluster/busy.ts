@@ -33,7 +33,7 @@ async function retried<T>(item: T, act: (item: T) => Promise<unknown>): Promise<
 export async function until(what: string, limitMs: number, isSo: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + limitMs;
   for (let askedMs = performance.now(); !(await isSo().catch(() => false)); askedMs = performance.now()) {
-    if (performance.now() > deadlineMs) throw new Error(`waited ${limitMs / 1_000} s in vain until ${what}`);
+    if (performance.now() > deadlineMs) throw new Error(`timed out after ${limitMs / 1_000} s waiting until ${what}`);
     await sleep(Math.min(2_000, Math.max(100, 5 * (performance.now() - askedMs))));
   }
 }

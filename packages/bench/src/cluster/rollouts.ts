@@ -51,7 +51,7 @@ export async function startNodes(plane: ControlPlane, sizes: RolloutSizes): Prom
     ...[`--port=${await freePort()}`, `--healthz-port=${await freePort()}`, `--client-ca-file=${folder}/ca.crt`],
     ...[`--tls-cert-file=${folder}/apiserver.crt`, `--tls-private-key-file=${folder}/apiserver.key`],
   ]);
-  await until("the pretend nodes are there", stepMsMax, async () => (await plane.client.list(resources.nodes)).items.length === count);
+  await until("the fake nodes have registered", stepMsMax, async () => (await plane.client.list(resources.nodes)).items.length === count);
   // The controller that gives nodes their addresses is not among those that are measured.
   await each((await plane.client.list(resources.nodes)).items, ({ metadata }) => {
     const podCIDR = `10.${128 + Math.floor(next / 256)}.${next++ % 256}.0/24`;

@@ -16,19 +16,16 @@ import { workloads } from "./workloads.js";
 const managerParts = ["rollouts", "collection"];
 const parts = [...Object.keys(workloads), ...managerParts];
 const flags = {
-  upstream: stringFlag("Folder with kube-scheduler and kube-controller-manager; without it ours run alone"),
-  "upstream-qps": intFlag(
-    "Requests a second that upstream's programs may make, and as many at once; 0 leaves them their own limits",
-    5_000,
-  ),
+  upstream: stringFlag("Directory with kube-scheduler and kube-controller-manager; without it only Lenj is measured"),
+  "upstream-qps": intFlag("QPS and burst limit of the upstream components; 0 keeps their defaults", 5_000),
   programs: programsFlag,
   only: namesFlag("Parts to run", parts),
   sides: namesFlag("Implementations to run (default: both if --upstream is set)", ["lenj", "upstream"], []),
   nodes: intFlag("Nodes that pods are scheduled on", 1_000),
-  pods: intFlag("Pods that wait for a node", 2_000),
-  rounds: intFlag("Times that each side schedules a workload, in turn", 2),
+  pods: intFlag("Number of pending pods", 2_000),
+  rounds: intFlag("Number of measurements of each workload", 2),
   deployments: intFlag("Deployments of 5 pods that are created, rolled and deleted", 1_000),
-  objects: intFlag("Objects that are collected after their owner, and there when a controller-manager starts", 50_000),
+  objects: intFlag("Number of objects for the garbage collection and startup measurements", 50_000),
 } as const;
 
 export async function benchCluster(argv: readonly string[]): Promise<void> {
@@ -87,7 +84,7 @@ interface SchedulingValues {
 /** Upstream's clients hold back; ours send what they have. */
 function describeLimits(qps: number): string {
   const own = "50 requests a second (scheduler) and 20 (controller-manager)";
-  return `Upstream's programs may make ${qps === 0 ? own : `${qps} requests a second in place of their own limits, ${own}`}; ours have no limit`;
+  return `The upstream components are limited to ${qps === 0 ? own : `${qps} requests a second instead of their defaults, ${own}`}; Lenj's have no limit`;
 }
 
 async function benchScheduling(
@@ -100,7 +97,7 @@ async function benchScheduling(
     ...(scheduler === "" ? [] : [{ name: "upstream", path: scheduler, args: limits }]),
   ].filter(isWanted(wanted));
   await createNodes(plane, nodes);
-  console.log(`${nodes} nodes, ${pods} pods, ${rounds} rounds in turn; processor time is for one pod`);
+  console.log(`${nodes} nodes, ${pods} pods, ${rounds} alternating rounds; CPU time is per pod`);
   const columns = ["pods/s", "scheduler ms", "api-server ms", "store ms", "scheduler MB", "left"];
   console.log(["".padEnd(24), ...columns.map((column) => column.padStart(14))].join(""));
   for (const name of names) {
@@ -140,8 +137,8 @@ async function benchManager(
       : [{ name: "upstream", path: values.manager, args: [controllers, "--secure-port=0", ...values.limits] }]),
   ].filter(isWanted(values.sides));
   const isRollouts = part === "rollouts";
-  const work = isRollouts ? `${values.deployments} Deployments of 5 pods on pretend nodes` : `${values.objects} objects`;
-  console.log(`\n${work}; writes are everybody's`);
+  const work = isRollouts ? `${values.deployments} Deployments of 5 pods on fake nodes` : `${values.objects} objects`;
+  console.log(`\n${work}; writes include all clients`);
   const steps = new Map(sides.map(({ name }) => [name, [] as Step[]]));
   const columns = ["seconds", "writes", "manager CPU s", "manager MB"];
   console.log(["".padEnd(44), ...columns.map((column) => column.padStart(14))].join(""));

@@ -23,7 +23,7 @@ export async function benchFloor(argv: readonly string[]): Promise<void> {
     await measureNetwork(folder);
     const copy = Buffer.alloc(megabyte.length);
     await row("a copy of 1 MB", 500, () => megabyte.copy(copy));
-    await row("Node.js starts and ends", 10, () => spawnSync(process.execPath, ["-e", ""]));
+    await row("Node.js starts and exits", 10, () => spawnSync(process.execPath, ["-e", ""]));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -22,8 +22,8 @@ const manifest = `${root}/examples/deployment.yaml`;
 const flags = {
   only: namesFlag("Parts to run", parts),
   nodes: intFlag("Nodes of the lab", 3),
-  rounds: intFlag("Times that a lab with state is started, and the example is deployed", 3),
-  idle: intFlag("Seconds that the idle lab is looked at", 30),
+  rounds: intFlag("Number of measurements of a restart and of the example's deployment", 3),
+  idle: intFlag("Seconds for which the idle lab is measured", 30),
 } as const;
 const availableMsMax = 120_000;
 /** What starting has left to do is not the idle lab's. */
@@ -33,7 +33,7 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
   const values = readFlags("lab", flags, argv);
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   console.log(
-    `A lab of ${values.nodes} nodes on ${cpus().length} processors (${cpus()[0]?.model}); medians of ${values.rounds} where repeated.\n`,
+    `A lab of ${values.nodes} nodes on ${cpus().length} CPUs (${cpus()[0]?.model}); medians of ${values.rounds} where repeated.\n`,
   );
   try {
     if (values.only.includes("install")) measureInstall(`${folder}/clone`);
@@ -68,7 +68,7 @@ async function measureLab(
     const family = [...familyOf(Number(readFileSync(`${state}/world.pid`, "utf8"))), ...startedWith(`host-helper.js\0${state}\0`)];
     const before = usageOf(family).cpuSeconds;
     await sleep(idle * 1_000);
-    row("idle: share of one processor", ((usageOf(family).cpuSeconds - before) / idle) * 100, "%");
+    row("idle: share of one CPU", ((usageOf(family).cpuSeconds - before) / idle) * 100, "%");
     row(`idle: memory of its ${family.length} processes (PSS)`, memoryOf(family) / 1e6, "MB");
     const available = "examples/deployment.yaml created until its 3 replicas are available";
     row(`${available}, with pulls`, await deploy(`${state}/kubeconfig`), "s");
@@ -96,8 +96,8 @@ async function measureOneProcess(nodes: number): Promise<void> {
   const child = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: ["pipe", "ignore", "inherit"] });
   const ended = once(child, "exit");
   await sleep(settleMs);
-  if (child.pid === undefined || child.exitCode !== null) throw new Error("the cluster in one process has ended");
-  print("idle: memory of a cluster in one process (PSS)", memoryOf([child.pid]) / 1e6, "MB");
+  if (child.pid === undefined || child.exitCode !== null) throw new Error("the in-process cluster has exited");
+  print("idle: memory of an in-process cluster (PSS)", memoryOf([child.pid]) / 1e6, "MB");
   child.stdin.end();
   await ended;
 }

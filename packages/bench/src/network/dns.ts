@@ -36,7 +36,7 @@ export async function measureAnswers(
   const knowsAll = (text: string): boolean => /NOERROR \d+ \(100\.00%\)/.test(text);
   // Until it has read the cluster, and once unmeasured.
   for (let tries = 0; !knowsAll(ask(1)); tries += 1) {
-    if (tries === 30) throw new Error(`${name} does not answer for the Services`);
+    if (tries === 30) throw new Error(`${name} does not resolve the Services`);
     await sleep(500);
   }
   const answers = Number(/Queries per second:\s+([\d.]+)/.exec(ask(seconds))?.[1]);

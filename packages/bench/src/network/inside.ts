@@ -34,7 +34,7 @@ for (let round = 0; round < settings.rounds; round += 1) {
     note("memory of the proxy, MB", side.name, megabytes);
   }
   for (const side of dnsSides(plane, settings))
-    note("DNS answers a second", side.name, await measureAnswers(plane, side, settings, addresses.length));
+    note("DNS responses per second", side.name, await measureAnswers(plane, side, settings, addresses.length));
 }
 for (const row of new Set([...figures.keys()].map((key) => key.split("|")[0] as string))) {
   const sides = [...figures]

@@ -111,7 +111,7 @@ function ask(host: string): Promise<string> {
 async function until(what: string, limitMs: number, isSo: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + limitMs;
   while (!(await isSo())) {
-    if (performance.now() > deadlineMs) throw new Error(`waited ${limitMs / 1_000} s in vain until ${what}`);
+    if (performance.now() > deadlineMs) throw new Error(`timed out after ${limitMs / 1_000} s waiting until ${what}`);
     await sleep(1);
   }
 }

@@ -12,10 +12,10 @@ import { missing, readFlags } from "../read-flags.js";
 import type { NetworkRow, NetworkSettings } from "./messages.js";
 
 const flags = {
-  "kube-proxy": stringFlag("Path of upstream's proxy; without it ours runs alone"),
-  coredns: stringFlag("Path of CoreDNS; without it our DNS server runs alone"),
+  "kube-proxy": stringFlag("Path of kube-proxy; without it only Lenj's proxy is measured"),
+  coredns: stringFlag("Path of CoreDNS; without it only Lenj's DNS server is measured"),
   services: intFlag("Services with an endpoint each", 5_000),
-  rounds: intFlag("Times that each is measured, in turn", 3),
+  rounds: intFlag("Number of measurements of each row", 3),
 } as const;
 const needed = { nft: "nftables", dnsperf: "dnsperf", taskset: "util-linux", ip: "iproute2" } as const;
 
@@ -24,12 +24,12 @@ export async function benchNetwork(argv: readonly string[]): Promise<void> {
     ...missing("kube-proxy", values.kubeProxy),
     ...missing("coredns", values.coredns),
   ]);
-  if (process.getuid?.() !== 0) throw new Error("rules of the kernel need root");
+  if (process.getuid?.() !== 0) throw new Error("nftables rules need root");
   for (const [program, debianPackage] of Object.entries(needed))
     if (spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
-  console.log(`${services} Services, ${cpus().length} processors (${cpus()[0]?.model}); each row ${rounds} times in turn.`);
-  console.log("DNS servers have one processor, their clients the other.\n");
+  console.log(`${services} Services, ${cpus().length} CPUs (${cpus()[0]?.model}); ${rounds} alternating runs of each row.`);
+  console.log("The DNS server and its clients have one CPU each.\n");
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const settings: NetworkSettings = { folder, kubeProxy, coredns, services, rounds };
   const program = fileURLToPath(new URL("./inside.js", import.meta.url));
@@ -43,7 +43,7 @@ export async function benchNetwork(argv: readonly string[]): Promise<void> {
   const [code] = (await exited) as [number | null];
   stopListening();
   rmSync(folder, { recursive: true, force: true });
-  if (code !== 0) throw new Error("the network was not measured to its end");
+  if (code !== 0) throw new Error("the network benchmark did not finish");
 }
 
 function printRow({ row, sides }: NetworkRow): void {

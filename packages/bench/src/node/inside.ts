@@ -138,7 +138,7 @@ async function reached(isSo: () => boolean): Promise<void> {
   const deadlineMs = performance.now() + waitMsMax;
   while (!isSo()) {
     if (performance.now() > deadlineMs)
-      throw new Error(`the ${side} node did not get there in ${waitMsMax / 1_000} s; its logs are in ${folder}`);
+      throw new Error(`the ${side} node timed out after ${waitMsMax / 1_000} s; its logs are in ${folder}`);
     await sleep(10);
   }
 }

@@ -18,9 +18,9 @@ const sides = ["lenj", "containerd"];
 const flags = {
   sides: namesFlag("Container runtimes (default: all that are installed)", sides, []),
   programs: programsFlag,
-  pods: intFlag("Pods that come and go at once", 100),
-  containers: intFlag("Containers of each pod; our runtime is also run with one more", 1),
-  rounds: intFlag("Times that they do", 3),
+  pods: intFlag("Number of pods that are created and deleted at once", 100),
+  containers: intFlag("Containers per pod; Lenj's runtime is also measured with one more", 1),
+  rounds: intFlag("Number of measurements", 3),
 } as const;
 
 export async function benchNode(argv: readonly string[]): Promise<void> {
@@ -33,10 +33,8 @@ export async function benchNode(argv: readonly string[]): Promise<void> {
     containers: values.containers,
     rounds: values.rounds,
   };
-  console.log(
-    `${values.pods} pods of a tiny image on one node, ${cpus().length} processors (${cpus()[0]?.model}); medians of ${values.rounds}.`,
-  );
-  console.log("Processor time (ms) and memory (KB) are for one pod; beside them the api-server, the store and this benchmark.\n");
+  console.log(`${values.pods} pods of a tiny image on one node, ${cpus().length} CPUs (${cpus()[0]?.model}); medians of ${values.rounds}.`);
+  console.log("CPU time (ms) and memory (KB) are per pod. The api-server, the store and this benchmark run on the same host.\n");
   const columns = ["Ready s", "gone s", "runtime ms", "kubelet ms", "other ms", "memory KB"];
   console.log(["".padEnd(12), ...columns.map((column) => column.padStart(12))].join(""));
   for (const side of values.sides.length > 0 ? values.sides : here) {
@@ -49,7 +47,7 @@ export async function benchNode(argv: readonly string[]): Promise<void> {
 /** What a container costs without the pod around it. */
 function printOneMore(fewer: readonly NodeResult[], more: readonly NodeResult[]): void {
   const added = (key: keyof NodeResult): number => median(more.map((result) => result[key])) - median(fewer.map((result) => result[key]));
-  note("processor time of runtime and kubelet for one more container, on lenj", {
+  note("CPU time of runtime and kubelet for one more container, on lenj", {
     ours: added("runtimeMs") + added("kubeletMs"),
     unit: "ms",
   });
@@ -65,8 +63,8 @@ function printSide(side: string, pods: number, results: readonly NodeResult[]): 
   const of = (key: keyof NodeResult): number => median(results.map((result) => result[key]));
   note(`${pods} pods Ready, on ${side}`, { ours: of("readySeconds"), unit: "s" });
   note(`${pods} pods gone, on ${side}`, { ours: of("goneSeconds"), unit: "s" });
-  note(`processor time of the runtime for a pod, on ${side}`, { ours: of("runtimeMs"), unit: "ms" });
-  note(`processor time of runtime and kubelet for a pod, on ${side}`, { ours: of("runtimeMs") + of("kubeletMs"), unit: "ms" });
+  note(`CPU time of the runtime for a pod, on ${side}`, { ours: of("runtimeMs"), unit: "ms" });
+  note(`CPU time of runtime and kubelet for a pod, on ${side}`, { ours: of("runtimeMs") + of("kubeletMs"), unit: "ms" });
   printRow(side, of);
 }
 
@@ -85,7 +83,7 @@ async function measureSide(side: string, settings: NodeSettings): Promise<NodeRe
     const results: NodeResult[] = [];
     for await (const line of createInterface(capsule.stdout)) results.push(JSON.parse(line) as NodeResult);
     const [code] = await exited;
-    if (code !== 0) throw new Error(`the node with ${side} was ended, or failed`);
+    if (code !== 0) throw new Error(`the node with ${side} was killed or failed`);
     return results;
   } finally {
     kill();

@@ -21,6 +21,6 @@ export async function checkPerf(cluster: BenchCluster, load: CheckLoad): Promise
     });
   await once(child, "close");
   const lines = output.split(/[\r\n]+/).filter((line) => /^(PASS|FAIL)/.test(line));
-  if (lines.length === 0) throw new Error(`etcdctl check perf said nothing of use:\n${output}`);
+  if (lines.length === 0) throw new Error(`Cannot parse the output of etcdctl check perf:\n${output}`);
   return lines;
 }

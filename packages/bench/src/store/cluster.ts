@@ -140,12 +140,14 @@ export class BenchCluster {
         await client.close();
       }
     }
-    throw new Error(`no member of ${this.name} says that it leads`);
+    throw new Error(`no member of ${this.name} is the leader`);
   }
 
   async untilWritable(): Promise<void> {
     const client = this.client();
-    await until(`${this.name} takes a write`, () => client.put({ key: Buffer.from("ready"), value: Buffer.from("yes") }).then(() => true));
+    await until(`${this.name} accepts a write`, () =>
+      client.put({ key: Buffer.from("ready"), value: Buffer.from("yes") }).then(() => true),
+    );
     await client.close();
   }
 
@@ -205,5 +207,5 @@ async function until(what: string, isSo: () => Promise<boolean>): Promise<void> 
     }
     await sleep(pollMs);
   }
-  throw new Error(`Waited ${untilMsMax} ms in vain until ${what}`, { cause });
+  throw new Error(`Timed out after ${untilMsMax} ms waiting until ${what}`, { cause });
 }

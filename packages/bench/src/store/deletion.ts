@@ -29,10 +29,10 @@ export async function deletionFigures(cluster: BenchCluster, keys: number): Prom
     const figure = (name: string, value: number): Figure => ({ name, unit: "ms", value, better: "less" });
     const what = `one deletion of ${keys} keys`;
     return [
-      figure(`${what}: its answer`, tookMs),
-      figure(`${what}: longest wait of a put beside it`, putMs),
-      figure(`${what}: longest wait of a linearizable range beside it`, rangeMs),
-      figure("longest wait of either in as long a time without a deletion", Math.max(...without)),
+      figure(`${what}: latency`, tookMs),
+      figure(`${what}: maximum latency of a concurrent put`, putMs),
+      figure(`${what}: maximum latency of a concurrent linearizable range`, rangeMs),
+      figure("maximum latency of either without a deletion", Math.max(...without)),
     ];
   } finally {
     await Promise.all(clients.map((client) => client.close()));

@@ -68,10 +68,10 @@ export async function handOverFigures(cluster: BenchCluster, times: number): Pro
     await Promise.all([client.close(), heir.close()]);
   }
   return [
-    ...spread("hand-over of leadership: the call", calls),
-    ...spread("hand-over: from the call to a write begun after it", firsts),
-    ...spread("hand-over: longest time without a write done", gaps),
-    { name: `hand-over: writes that failed, in ${times}`, unit: "", value: failures, better: "less" },
+    ...spread("leadership transfer: the call", calls),
+    ...spread("leadership transfer: from the call to the next write", firsts),
+    ...spread("leadership transfer: longest gap between writes", gaps),
+    { name: `leadership transfer: failed writes, in ${times}`, unit: "", value: failures, better: "less" },
   ];
 }
 

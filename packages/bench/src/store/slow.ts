@@ -28,5 +28,5 @@ export async function benchSlow(argv: readonly string[]): Promise<void> {
   const own = [...(process.getuid?.() === 0 ? [] : ["--map-root-user"]), "--net", "--pid", "--kill-child", "--mount-proc"];
   const child = spawn("unshare", [...own, "sh", "-c", script, "sh", process.execPath, deploy, ...store], { stdio: "inherit" });
   const [code] = (await once(child, "exit")) as [number | null];
-  if (code !== 0) throw new Error(`its program ended with ${code}`);
+  if (code !== 0) throw new Error(`its process exited with ${code}`);
 }

@@ -19,11 +19,11 @@ const extras = names.filter((name) => part(name).isExtra === true);
 const flags = {
   only: namesFlag(`Parts to run (default: all except ${extras.join(", ")})`, names, []),
   tls: boolFlag("TLS towards clients and between members, with the same certificates on both sides"),
-  requests: intFlag("Requests of a row with 64 clients, each time", 6_000),
-  "warm-up": intFlag("Operations of a row before it is measured, at least: of each side alike", 5_000),
-  rounds: intFlag("Times that each row is measured, in turn", 3),
+  requests: intFlag("Requests per measurement for rows with 64 clients", 6_000),
+  "warm-up": intFlag("Minimum number of warm-up operations of each row", 5_000),
+  rounds: intFlag("Number of measurements of each row", 3),
   watchers: intFlag("Watchers of one key", 1_000),
-  kills: intFlag("Times that the leader is killed, and asked to hand over", 5),
+  kills: intFlag("Number of leader kills and of leadership transfers", 5),
   keys: intFlag("Keys to grow to from 10,000", 100_000),
   "deleted-keys": intFlag("Keys that one request deletes", 170_000),
   etcd: etcdFlag,
@@ -85,9 +85,9 @@ function wantedParts(only: readonly string[], hasCheckPerf: boolean): string[] {
 function about({ requests, warmUp, rounds }: Settings, { tls, etcd }: { readonly tls: boolean; readonly etcd: string }): string[] {
   const version = /^etcd Version: (.*)$/m.exec(spawnSync(etcd, ["--version"], { encoding: "utf8" }).stdout)?.[1];
   return [
-    `Three members of our store and of etcd ${version}, ${tls ? "TLS towards clients and between members" : "plain HTTP/2"}, fsync on, one machine.`,
-    `Requests are spread over all three members, followers included; one client asks the members one after the other.`,
-    `Each row: ${warmUp} operations or more, with watchers fewer, unmeasured on both (ours is compiled as it runs), then ${rounds} times in turn; ${requests} requests at 64 clients.`,
+    `Three members each of Lenj's store and of etcd ${version}, ${tls ? "TLS towards clients and between members" : "plain HTTP/2"}, fsync on, one host.`,
+    `Requests are spread over all three members, followers included; a single client uses them round-robin.`,
+    `Each row: at least ${warmUp} warm-up operations (fewer with watchers), then ${rounds} alternating runs; ${requests} requests at 64 clients.`,
   ];
 }
 

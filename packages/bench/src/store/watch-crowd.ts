@@ -98,7 +98,7 @@ export class WatchCrowd {
     while (!isSo()) {
       if (this.#failure !== undefined) throw this.#failure;
       const leftMs = deadlineMs - performance.now();
-      if (leftMs <= 0) throw new Error(`${this.#created} watches made and ${this.#arrived} events arrived in ${arrivalMsMax} ms`);
+      if (leftMs <= 0) throw new Error(`${this.#created} watches were created and ${this.#arrived} events arrived in ${arrivalMsMax} ms`);
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, leftMs);
         this.#onArrival = () => {

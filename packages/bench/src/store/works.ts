@@ -128,7 +128,7 @@ export async function fillForWorks(cluster: BenchCluster): Promise<void> {
   for (const { paths, message } of Object.values(calls)) for (const path of paths) await askOnce(cluster, path, message);
   const range = etcdserverpb.RangeResponse.decode(await askOnce(cluster, rangePath, mixed.body));
   const txn = etcdserverpb.TxnResponse.decode(await askOnce(cluster, txnPath, mixed.body));
-  if (range.count !== 1 || !txn.succeeded) throw new Error(`${cluster.name} does not answer the mixed load as meant`);
+  if (range.count !== 1 || !txn.succeeded) throw new Error(`${cluster.name} returned an unexpected response to the mixed load`);
 }
 
 function byCrowd(what: string, call: RepeatedCall, requests: number): Work[] {

@@ -22,7 +22,7 @@ export async function dashboard({ state, port = 0 }: { readonly state: string; r
   try {
     feed.start();
     const server = await serveDashboard({ feed, lab, stored, client }, port);
-    process.stdout.write(`Open this address; it lets you in:\n  ${server.url}\nCtrl-C ends the dashboard, not the lab.\n`);
+    process.stdout.write(`Open this URL, which contains the access token:\n  ${server.url}\nCtrl-C stops the dashboard, not the lab.\n`);
     await ended;
     await server.close();
   } finally {

@@ -60,13 +60,13 @@ export function formatStatus(found: LabStatus): string {
   const hardships = (found.hardships ?? []).map((hardship) => [...hardship]);
   const problems = problemsOf(found);
   return [
-    formatTable(["PROCESS", "STATE", "PID", "RESTARTS", "ROLE", "LAST END"], processes),
+    formatTable(["PROCESS", "STATE", "PID", "RESTARTS", "ROLE", "LAST EXIT"], processes),
     ...(stores.length === 0 ? [] : [formatTable(storeHeader, stores)]),
     formatTable(["NODE", "POWER", "STATUS", "ADDRESS"], nodes),
     ...(cuts.length === 0 ? [] : [formatTable(["PARTITIONED", "FROM"], cuts)]),
     ...(links.length === 0 ? [] : [formatTable(["HOST", "LINK"], links)]),
     ...(hardships.length === 0 ? [] : [formatTable(["TARGET", "FAULT"], hardships)]),
-    ...(problems.length === 0 ? [] : [`Not well:\n${problems.map((text) => `  ${text}\n`).join("")}`]),
+    ...(problems.length === 0 ? [] : [`Unhealthy:\n${problems.map((text) => `  ${text}\n`).join("")}`]),
   ].join("\n");
 }
 

@@ -11,7 +11,7 @@ export class ProgramContext {
   /** State folder of the lab that the command is for. */
   state(): string {
     const { state, name } = this.program.opts<{ state?: string; name?: string }>();
-    if (name !== undefined && state !== undefined) throw new Error("Give a lab by --name or by --state, not by both");
+    if (name !== undefined && state !== undefined) throw new Error("Specify the lab with --name or --state, not both");
     return name === undefined ? (state ?? process.env["LENJ_STATE"] ?? ".lenj") : stateOfName(name);
   }
 
@@ -26,7 +26,7 @@ export class ProgramContext {
 /** Tells who waits at a terminal that something is going on, once it takes longer than a second. */
 export async function withPatience<T>(work: Promise<T>): Promise<T> {
   const timer = setTimeout(() => {
-    if (process.stderr.isTTY) process.stderr.write("This takes some seconds ...\n");
+    if (process.stderr.isTTY) process.stderr.write("This takes a few seconds ...\n");
   }, 1_000);
   try {
     return await work;

@@ -69,7 +69,7 @@ it("says once why the server cannot be reached, and once that it is back", async
   expect(await nameOf(client)).toBe("nobody");
   expect(lines).toEqual([
     `Cannot reach the api-server: dial tcp 127.0.0.1:${port}: connect: connection refused`,
-    "The api-server answers again: ",
+    "The api-server is reachable again: ",
   ]);
 });
 
@@ -82,7 +82,7 @@ it("takes REST where gRPC is refused", async () => {
   let name: string | undefined;
   while (name === undefined) name = await nameOf(client).catch(() => undefined);
   expect(name).toBe("nobody");
-  expect(lines).toContainEqual(expect.stringMatching(/^The api-server is asked over REST from now on: .*connection refused$/));
+  expect(lines).toContainEqual(expect.stringMatching(/^Switched to REST for requests to the api-server: .*connection refused$/));
 });
 
 it("takes REST where something else answers for gRPC", async () => {
@@ -117,7 +117,7 @@ describe("credentials", () => {
     const server = `http://127.0.0.1:${await serve(createServer())}`;
     const client = await clientOf({ server }, { exec: { ...exec, env: [{ name: "WHO", value: "me" }] } });
     expect(await failureOf(client)).toBe("Unauthorized");
-    expect(lines).toEqual(["The api-server refuses our credentials: Unauthorized"]);
+    expect(lines).toEqual(["The api-server rejects the credentials: Unauthorized"]);
     expect([await nameOf(client), await nameOf(client), await nameOf(client)]).toEqual([
       "Bearer me,ExecCredential,false,2",
       "Bearer me,ExecCredential,false,3",

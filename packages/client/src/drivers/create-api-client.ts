@@ -46,7 +46,7 @@ export async function createActingClients(
   options: { readonly clock?: Clock } = {},
 ): Promise<{ readonly own: ApiClient; clientOf(user: ActingUser): ApiClient }> {
   const { grpcServer } = config;
-  if (grpcServer === undefined) throw new Error(`the kubeconfig names no gRPC server beside ${config.server}`);
+  if (grpcServer === undefined) throw new Error(`the kubeconfig names no gRPC server for ${config.server}`);
   const { GrpcApiClient } = await import("./grpc/grpc-api-client.js");
   const own = new GrpcApiClient({ ...config, grpcServer }, options.clock ?? new SystemClock());
   return { own, clientOf: (user) => own.actingFor(user) };

@@ -8,7 +8,7 @@ interface Explanation {
 }
 
 /** Warnings that only Lenj sends. */
-export const idleFieldWarning = /has no effect|nobody acts on it|it is as with Recursive|no controller acts on/;
+export const idleFieldWarning = /has no effect|it is as with Recursive|no controller acts on/;
 
 const explanations: readonly Explanation[] = [
   {

@@ -166,7 +166,7 @@ async function runUntilStopped<F extends FlagSpecs>(
     process.on("SIGINT", onSignal);
     void othersEnded.then(() => {
       if (stop.signal.aborted) return;
-      logger.warn("Stopping: another component of this process has ended");
+      logger.warn("Stopping: another component of this process has exited");
       stop.abort(new Error("Another component has exited"));
       resolve("signal");
     });

@@ -20,7 +20,7 @@ describe("LeadersClient", () => {
     const clock = new ManualClock();
     const client = new FakeApiClient({ clock });
     const leader = new LeadersClient(client, clock);
-    await expect(leader.create(resources.configMaps, object("early"))).rejects.toThrow("another process may lead by now");
+    await expect(leader.create(resources.configMaps, object("early"))).rejects.toThrow("another process may now be the leader");
     const stop = new AbortController();
     const election = { config, client, clock, random: new SeededRandom(1), logger: silentLogger, onRenewed: leader.leadUntil };
     const running = runAsLeader(election, () => {}, stop.signal);
@@ -34,8 +34,8 @@ describe("LeadersClient", () => {
     await account.create(resources.configMaps, object("of-an-account"));
     // Nothing of the process runs for a while: the first thing that it does then is too late.
     clock.advance(12_000);
-    await expect(leader.create(resources.configMaps, object("late"))).rejects.toThrow("another process may lead by now");
-    await expect(account.create(resources.configMaps, object("late-too"))).rejects.toThrow("another process may lead by now");
+    await expect(leader.create(resources.configMaps, object("late"))).rejects.toThrow("another process may now be the leader");
+    await expect(account.create(resources.configMaps, object("late-too"))).rejects.toThrow("another process may now be the leader");
     expect(client.objects(resources.configMaps).map(({ metadata }) => metadata?.name)).toEqual(["leading", "of-an-account"]);
     stop.abort();
     await running;

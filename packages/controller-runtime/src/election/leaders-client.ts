@@ -16,7 +16,7 @@ export class LeadersClient extends InterceptedClient {
     super({
       unary: (request) =>
         isWrite(request) && clock.monotonicMs() >= this.#lead.untilMs
-          ? Promise.reject(unavailableError("another process may lead by now"))
+          ? Promise.reject(unavailableError("another process may now be the leader"))
           : request.send(client),
       watch: (request) => request.send(client),
       close: () => client.close(),

@@ -21,7 +21,7 @@ export const cookieName = (port: number): string => `lenj-dashboard-${port}`;
 /** "enters": the address has the token; the browser gets a cookie for what follows. */
 export function decideAccess({ method, host, origin, cookie, token, port }: AccessFacts, secret: string): Access {
   const own = [`127.0.0.1:${port}`, `localhost:${port}`];
-  if (host === undefined || !own.includes(host)) return { code: 403, reason: "The dashboard answers at 127.0.0.1 only" };
+  if (host === undefined || !own.includes(host)) return { code: 403, reason: "The dashboard is served only at 127.0.0.1" };
   const isChange = method !== "GET" && method !== "HEAD";
   if (origin === undefined ? isChange : origin !== `http://${host}`)
     return { code: 403, reason: "Only the dashboard's own page may do that" };

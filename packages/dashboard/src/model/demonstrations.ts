@@ -16,7 +16,7 @@ export function demonstrations({ look, nodes, pods }: World): (Omit<Action, "pat
   const replicas = String(Math.min(podsMax, Math.max(1, nodes.length) * podsPerNode));
   return [
     { label: "Follow a write through the cluster", command: "kubectl create configmap life-of-a-write", path: "/write", parameters: {} },
-    { label: "Follow a pod from its birth", command: `kubectl run ${name}-pod --image=${image}`, path: "/pod", parameters: {} },
+    { label: "Follow a pod from creation to Ready", command: `kubectl run ${name}-pod --image=${image}`, path: "/pod", parameters: {} },
     isThere
       ? { label: "Remove the Deployment", command: `kubectl delete deployment ${name}`, path: "/deployment/delete", parameters: {} }
       : {

@@ -15,19 +15,19 @@ export function lifeOfWrite(trace: WriteTrace, apiserver: string): LifeStep[] {
   const others = replicas.filter(({ name }) => name !== leader);
   const majority = replicas[Math.floor(replicas.length / 2)];
   return [
-    { who: [apiserver], text: "api-server: who are you, may you, is it valid?", atMs: 0 },
+    { who: [apiserver], text: "api-server: authentication, authorization, admission and validation", atMs: 0 },
     ...(replicas[0] === undefined || majority === undefined
       ? []
       : [
-          { who: [leader], text: `${leader} leads the store: writes it to its log and sends it to the others`, atMs: replicas[0].atMs },
+          { who: [leader], text: `${leader}, the Raft leader, appends the write to its log and replicates it`, atMs: replicas[0].atMs },
           {
             who: replicas.slice(0, Math.floor(replicas.length / 2) + 1).map(({ name }) => name),
-            text: "a majority has it on disk: it cannot be lost any more",
+            text: "committed: a quorum has the write on disk",
             atMs: majority.atMs,
           },
         ]),
-    { who: [apiserver], text: `answer to the client: resourceVersion ${revision}`, atMs: answeredMs },
-    { who: [apiserver], text: "everybody who watches is told", atMs: watchedMs },
+    { who: [apiserver], text: `response to the client: resourceVersion ${revision}`, atMs: answeredMs },
+    { who: [apiserver], text: "watchers receive the event", atMs: watchedMs },
     ...others.slice(-1).map(({ name, atMs }) => ({ who: [name], text: `${name}, the last replica, has it too`, atMs })),
   ].sort((a, b) => a.atMs - b.atMs);
 }
@@ -37,7 +37,7 @@ const kubelet = (pod: PodView): string[] => (pod.node === "" ? [] : [pod.node]);
 const podTexts: Readonly<Record<PodStep, (pod: PodView) => { who: readonly string[]; text: string }>> = {
   created: ({ owner }) => ({
     who: owner === "" ? ["apiserver-1"] : ["controller-manager-1", "apiserver-1"],
-    text: owner === "" ? "made through the api-server" : `made by the controller of ${owner}`,
+    text: owner === "" ? "created through the api-server" : `created by the controller of ${owner}`,
   }),
   scheduled: ({ node }) => ({
     who: ["scheduler-1"],

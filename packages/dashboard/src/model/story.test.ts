@@ -9,7 +9,7 @@ const record = `2026-01-01T10:00:00.000Z  lab                   starts
 2026-01-01T10:01:00.000Z  store-1               killed with SIGKILL; it is started again
 2026-01-01T10:01:00.010Z  store-1               ended (SIGKILL, as asked); starts again in 100 ms
 2026-01-01T10:01:00.120Z  store-1               started
-2026-01-01T10:01:01.500Z  store-3               leads the store in term 4
+2026-01-01T10:01:01.500Z  store-3               is the store leader in term 4
 2026-01-01T10:02:00.000Z  node-2                powered off
 2026-01-01T10:02:01.000Z  store-2               paused until \`lenj resume store-2\`
 2026-01-01T10:02:16.000Z  node-2                is not Ready any more
@@ -32,7 +32,7 @@ describe("the story of a lab", () => {
   it("tells what followed from each fault, and how much later", () =>
     expect(chapters).toEqual([
       ["lab starts", "other", ["2000 store-1, store-2 started", "30000 lab is ready"]],
-      ["store-1 killed", "fault", ["120 store-1 started", "1500 store-3 leads the store in term 4"]],
+      ["store-1 killed", "fault", ["120 store-1 started", "1500 store-3 is the store leader in term 4"]],
       ["node-2 powered", "fault", ["16000 node-2 is not Ready any more"]],
       ["store-2 paused", "fault", []],
     ]));

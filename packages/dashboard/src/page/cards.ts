@@ -43,7 +43,7 @@ const stateOf = (state: ProcessStatus["state"]): string | undefined =>
   state === "running" ? undefined : state === "paused" ? "paused" : "down";
 
 const wordsOf = (state: ProcessStatus["state"]): string =>
-  ({ running: "runs", paused: "paused", backoff: "died, starts again", held: "held down", stopped: "stopped" })[state];
+  ({ running: "runs", paused: "paused", backoff: "exited, restarting", held: "held down", stopped: "stopped" })[state];
 
 const makeStore = ({ name }: ProcessStatus): HTMLElement =>
   element(
@@ -63,7 +63,7 @@ function showStore(card: HTMLElement, { state, store }: ProcessStatus, newest: n
   setText(role, state !== "running" ? wordsOf(state) : store === undefined ? "silent" : store.role);
   setText(
     detail,
-    store === undefined ? "no answer" : `term ${store.term} · entry ${store.applied}${store.lag === 0 ? "" : ` · ${store.lag} behind`}`,
+    store === undefined ? "no response" : `term ${store.term} · entry ${store.applied}${store.lag === 0 ? "" : ` · ${store.lag} behind`}`,
   );
   showLog(log, store?.applied ?? Number(log.dataset["applied"] ?? 0), newest);
 }

@@ -94,7 +94,7 @@ function listen(): void {
   };
   messages.onerror = () => {
     setAttribute(find("health"), "data-is", "unwell");
-    setText(find("health"), "The dashboard has ended: start it again with `lenj dashboard`");
+    setText(find("health"), "The dashboard has stopped. Restart it with `lenj dashboard`");
   };
 }
 

@@ -73,7 +73,11 @@ export class Panel {
       ...(pods.length === 0
         ? []
         : [element("h2", {}, "Its pods"), element("div", { class: "actions" }, ...pods.map((pod) => this.#podButton(pod)))]),
-      element("p", { class: "keys" }, "Arrows move, Enter chooses, numbers press these buttons, Esc leads back here, t: light or dark."),
+      element(
+        "p",
+        { class: "keys" },
+        "Arrow keys move, Enter selects, number keys press these buttons, Esc returns here, and t switches the theme.",
+      ),
     );
     if (focused !== undefined)
       find("panel")
@@ -116,10 +120,10 @@ export class Panel {
         title: thing,
         offers: actionsOn(thing, status),
         pods,
-        text: isPretend ? "It pretends: its pods run nothing" : ended === undefined ? "" : `Ended last: ${ended}`,
+        text: isPretend ? "Fake node: its pods run no containers" : ended === undefined ? "" : `Last exit: ${ended}`,
       };
     }
-    const text = "Choose a card to break it, or begin with one of these. Each button runs the command that it shows.";
+    const text = "Select a card to inject a fault, or start with one of these. Each button runs the command that it shows.";
     return { ...nothing, title: "Try it", text, offers: demonstrations(this.world) };
   }
 
@@ -159,14 +163,14 @@ export class Panel {
     try {
       const response = await fetch(`${path}?${new URLSearchParams(parameters).toString()}`, { method: "POST" });
       const body = (await response.json()) as { readonly text?: string; readonly error?: string; readonly pod?: string };
-      if (!response.ok) this.#say(body.error ?? `The dashboard answered ${response.status}`);
+      if (!response.ok) this.#say(body.error ?? `The dashboard responded with ${response.status}`);
       else if (path === "/write") this.#play(body as unknown as WriteTrace);
       else {
         if (body.pod !== undefined) this.choose({ podNamed: body.pod });
         this.#say(body.text ?? "");
       }
     } catch {
-      this.#say("The dashboard does not answer: is `lenj dashboard` still running?");
+      this.#say("The dashboard is not responding: is `lenj dashboard` still running?");
     }
   }
 
@@ -180,7 +184,7 @@ export class Panel {
     this.choice = undefined;
     const apiserver = this.world.look?.status?.processes.find(({ kind }) => kind === "apiserver")?.name ?? "";
     this.#life = { title: "The life of a write", steps: lifeOfWrite(trace, apiserver), now: -1 };
-    this.#said = `${trace.command}: ${formatDistance(trace.answeredMs)} until the answer, shown slowly`;
+    this.#said = `${trace.command}: ${formatDistance(trace.answeredMs)} until the response, in slow motion`;
     const next = (): void => {
       const life = this.#life;
       if (life === undefined) return;
@@ -220,7 +224,7 @@ export function showHealth({ look, nodes, pods }: World): void {
   const problems = [...(look?.problems ?? []), ...podProblemsOf(pods.values())];
   setAttribute(health, "data-is", look === undefined ? undefined : problems.length === 0 ? "well" : "unwell");
   const more = problems.length > 1 ? `, and ${problems.length - 1} more` : "";
-  const text = look === undefined ? "Looking at the lab …" : problems.length === 0 ? "All is well" : `${problems[0]}${more}`;
+  const text = look === undefined ? "Loading …" : problems.length === 0 ? "Healthy" : `${problems[0]}${more}`;
   if (health.textContent !== text.replaceAll("`", "")) health.replaceChildren(...marked(text));
   setAttribute(health, "title", problems.join("\n"));
   const ready = [...pods.values()].filter(({ state }) => state === "ready").length;

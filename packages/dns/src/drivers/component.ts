@@ -34,7 +34,7 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const view = createClusterView(informers, () => {
     serial = Math.max(serial + 1, Math.floor(clock.wallMs() / 1_000));
   });
-  const countRequest = createTally(metrics, "coredns_dns_requests_total", "type", "DNS requests, by the type of their question.");
+  const countRequest = createTally(metrics, "coredns_dns_requests_total", "type", "DNS requests, by query type.");
   const countResponse = createTally(metrics, "coredns_dns_responses_total", "rcode", "DNS responses, by their code.");
   const listen = parseBindAddress(options.listenAddress) ?? { address: "0.0.0.0", port: 53 };
   const upstreams = await readUpstreams(options);

@@ -49,7 +49,7 @@ export class Forwarder {
     let exchange = kept === undefined ? this.#inFlight.get(key) : Promise.resolve(Buffer.from(kept));
     if (exchange === undefined) {
       if (this.#inFlight.size >= inFlightMax)
-        throw new ForwardError("OVERLOADED", `Cannot forward more than ${inFlightMax} questions at once`);
+        throw new ForwardError("OVERLOADED", `Cannot forward more than ${inFlightMax} queries at once`);
       exchange = this.#ask(query, transport).finally(() => this.#inFlight.delete(key));
       exchange.then(
         (reply) => this.cache?.put(key, reply),
@@ -99,7 +99,7 @@ export class Forwarder {
       }
     }
     if (refusal !== undefined) return refusal;
-    throw new ForwardError("UNREACHABLE", `No server answered: ${problems.join("; ")}`);
+    throw new ForwardError("UNREACHABLE", `No server responded: ${problems.join("; ")}`);
   }
 }
 
@@ -122,7 +122,7 @@ function exchangeOnce(query: Buffer, upstream: Upstream, transport: Transport, s
     };
     const onStop = (): void => settle(() => reject(stop.reason as Error));
     const fail = (error: Error): void => settle(() => reject(error));
-    const timer = setTimeout(() => fail(new Error(`no answer within ${attemptTimeoutMs} ms`)), attemptTimeoutMs);
+    const timer = setTimeout(() => fail(new Error(`no response within ${attemptTimeoutMs} ms`)), attemptTimeoutMs);
     const onReply = (reply: Buffer): void => {
       if (isAnswerTo(sent, reply)) settle(() => resolve(reply));
     };
@@ -160,7 +160,7 @@ const exchangeTCP: Exchange = (query, upstream, onReply, onError) => {
     if (held.length >= 2 && held.length >= 2 + held.readUInt16BE(0)) onReply(held.subarray(2, 2 + held.readUInt16BE(0)));
   });
   socket.on("error", onError);
-  socket.on("end", () => onError(new Error("the connection ended without an answer")));
+  socket.on("end", () => onError(new Error("the connection closed without a response")));
   return () => socket.destroy();
 };
 

@@ -59,7 +59,7 @@ class Exchange {
   /** X1. */
   readonly end = (): void => {
     this.limits?.stop();
-    this.#stop.abort(new Error("the client went away"));
+    this.#stop.abort(new Error("the client disconnected"));
   };
 
   /** The backend's response, with the headers for the client. Rejects if the proxy responds itself: see `ownResponseTo`. */

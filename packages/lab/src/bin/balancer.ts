@@ -6,12 +6,12 @@ import { Balancer } from "../balancer/drivers/balancer.js";
 
 await runComponent({
   name: "lenj-balancer",
-  description: "One address for several api-servers: leaves out who is not ready.",
+  description: "Load balancer for several api-servers. Skips those that are not ready.",
   flags: {
     "listen-address": stringFlag("Address to listen on", "127.0.0.1"),
-    ports: listFlag("Ports to pass on; the first has /readyz", ["6443"]),
+    ports: listFlag("Ports to forward; the first serves /readyz", ["6443"]),
     servers: listFlag("Addresses of the api-servers", []),
-    "ca-file": stringFlag("Authority of the servers' certificates", ""),
+    "ca-file": stringFlag("CA bundle that verifies the servers' certificates", ""),
   },
   validate: ({ servers, caFile }) => [
     ...(servers.length === 0 ? ["--servers is missing"] : []),

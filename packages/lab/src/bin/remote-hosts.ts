@@ -13,7 +13,7 @@ import { readLab } from "../state/drivers/lab-state.js";
 const logger = createLogger({ component: "lenj-machines", format: "json", level: "info" });
 const lab = readLab(process.argv[2] ?? "");
 const { joinAddress, ports } = lab.config;
-if (joinAddress === undefined) throw new Error("No address for other machines was chosen");
+if (joinAddress === undefined) throw new Error("No join address is configured");
 
 const server = createServer();
 server.listen(joinAddress.port, joinAddress.address);

@@ -37,14 +37,14 @@ export async function superviseMember({ config, paths }: Lab, onListening: () =>
     clock,
     progress,
     status,
-    stop: () => stop.abort(new Error("Asked to stop")),
+    stop: () => stop.abort(new Error("Stop requested")),
   });
   endInOrder(stop, { supervisor, client, closeControl, events, logger });
   onListening();
   try {
     await supervisor.buildWorld();
     supervisor.startAll();
-    progress.step(`world: network and ${name}`);
+    progress.step(`created the network and ${name}`);
     for (let node = await readNode(); node === undefined || !isNodeReady(node); node = await readNode())
       await delay(clock, pollMs, stop.signal);
     progress.ready();

@@ -16,8 +16,8 @@ it("says the same of every pod that has to go with its node, or not after all", 
   const told = (name: string, message: string): string =>
     changeOf({ metadata: {}, involvedObject: { kind: "Pod", name }, reason: "TaintManagerEviction", message }).text;
   expect([told("a", "Marking for deletion Pod default/a"), told("b", "Marking for deletion Pod default/b")]).toEqual([
-    "has to leave its node",
-    "has to leave its node",
+    "is being evicted from its node",
+    "is being evicted from its node",
   ]);
-  expect(told("a", "Cancelling deletion of Pod default/a")).toBe("may stay on its node");
+  expect(told("a", "Cancelling deletion of Pod default/a")).toBe("stays on its node");
 });

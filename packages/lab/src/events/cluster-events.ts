@@ -10,9 +10,9 @@ export function changeOf({ involvedObject, message = "" }: corev1.Event): Change
   const where = namespace === "default" ? "" : ` (namespace ${namespace})`;
   // Said of many pods at once, the same of each: so the dashboard says it once.
   const own = /^Marking for deletion Pod/.test(message)
-    ? "has to leave its node"
+    ? "is being evicted from its node"
     : /^Cancelling deletion of Pod/.test(message)
-      ? "may stay on its node"
+      ? "stays on its node"
       : `${message.slice(0, 1).toLowerCase()}${message.slice(1)}`;
   return { subject: `${kind.toLowerCase()}/${name}`, text: `${own}${where}` };
 }

@@ -13,11 +13,11 @@ export function changesBetween(before: LabStatus, after: LabStatus): Change[] {
     const earlier = processes.get(name)?.store;
     if (store === undefined) continue;
     if (store.role === "leader" && (earlier?.role !== "leader" || earlier.term !== store.term))
-      changes.push({ subject: name, text: `leads the store in term ${store.term}` });
-    if (earlier?.hasLeader === true && !store.hasLeader) changes.push({ subject: name, text: "knows no leader" });
+      changes.push({ subject: name, text: `is the store leader in term ${store.term}` });
+    if (earlier?.hasLeader === true && !store.hasLeader) changes.push({ subject: name, text: "lost contact with the leader" });
   }
   if (before.apiAnswers !== after.apiAnswers)
-    changes.push({ subject: "api", text: after.apiAnswers ? "answers again" : "does not answer any more" });
+    changes.push({ subject: "api", text: after.apiAnswers ? "is responding again" : "stopped responding" });
   if (!before.apiAnswers || !after.apiAnswers) return changes;
   const nodes = new Map(before.nodes.map((node) => [node.name, node]));
   for (const { name, ready } of after.nodes) {

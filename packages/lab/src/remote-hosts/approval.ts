@@ -24,11 +24,11 @@ export function approvalOfRemoteNode({ spec }: CSR, request: SigningRequest, mac
   if (spec.signerName === "kubernetes.io/kubelet-serving") {
     const own = ["localhost", "127.0.0.1", name, remoteNodeAddress(machine.ordinal)];
     const isOwn = request.commonName === spec.username && [...request.dnsNames, ...request.ipAddresses].every((host) => own.includes(host));
-    return isOwn ? "It is for the node's own name and addresses." : undefined;
+    return isOwn ? "The request is for the node's own name and addresses." : undefined;
   }
   const isForProxy =
     spec.signerName === "kubernetes.io/kube-apiserver-client" &&
     request.commonName === proxyUser &&
     request.organizations.length + request.dnsNames.length + request.ipAddresses.length === 0;
-  return isForProxy ? "It is for the node's proxy." : undefined;
+  return isForProxy ? "The request is for the node's proxy." : undefined;
 }

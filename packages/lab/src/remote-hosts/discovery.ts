@@ -32,16 +32,16 @@ export function readClusterInfo(
   const { hashes } = own;
   const { kubeconfig = "", [`${signaturePrefix}${token.id}`]: signature } = info.data ?? {};
   if (signature === undefined)
-    throw new Error(`the lab knows no token ${token.id}: it may have expired; \`lenj token create\` there makes another one`);
+    throw new Error(`the lab has no token ${token.id}: it may have expired. Run \`lenj token create\` on the lab's host`);
   if (!isSignature(signature, kubeconfig, token.secret)) throw new Error(`the part of token ${token.id} after the dot is wrong`);
   const { clusters = [], extensions = [] } = JSON.parse(kubeconfig) as ClusterInfo;
   const ca = Buffer.from(clusters[0]?.cluster?.["certificate-authority-data"] ?? "", "base64").toString();
   const found = hashOfAuthority(ca);
   if (hashes.length > 0 && !hashes.includes(found))
-    throw new Error(`the cluster's authority is ${found}, not ${hashes.join(" or ")}: this is another cluster, or one that was made anew`);
+    throw new Error(`the cluster's CA is ${found}, not ${hashes.join(" or ")}: this is another cluster, or it was recreated`);
   const version = extensions.find(({ name }) => name === versionExtension)?.extension?.version ?? "another version";
   if (minorOf(version) !== minorOf(own.version))
-    throw new Error(`the lab runs Kubernetes ${version}, this machine has ${own.version}: install the same Lenj on both`);
+    throw new Error(`the lab runs Kubernetes ${version}, but this host has ${own.version}: install the same Lenj on both`);
   return ca;
 }
 

@@ -63,7 +63,7 @@ export function tokenSecret({ id, secret }: BootstrapToken, expiresAtMs: number)
         "usage-bootstrap-authentication": "true",
         "usage-bootstrap-signing": "true",
         "auth-extra-groups": joiners.name,
-        description: "Lets a node of another machine join",
+        description: "Lets a remote host join as a node",
       },
     },
   );

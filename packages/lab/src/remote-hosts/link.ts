@@ -69,7 +69,7 @@ export function parseLink(text: string): RemoteLink {
   const isWhole = (value: unknown, max: number): boolean => Number.isInteger(value) && (value as number) > 0 && (value as number) <= max;
   const isInside = (address: unknown): boolean => typeof address === "string" && isIPv4(address) && address.startsWith(networkPrefix);
   if (!isWhole(link.id, idMax) || !isWhole(link.port, 65_535) || !isInside(link.address) || !isInside(link.apiserver))
-    throw new Error(`The lab sent no link that can be used: ${text}`);
+    throw new Error(`The lab sent an invalid link: ${text}`);
   return link;
 }
 

@@ -35,7 +35,7 @@ describe("a link", () => {
   it("is refused when it does not lead to the lab's network", () => {
     const link = { id: 1, port: 4789, address: "10.200.2.1", apiserver: "10.200.0.21", podCIDR: "10.244.0.0/16" };
     expect(parseLink(JSON.stringify(link))).toEqual(link);
-    expect(() => parseLink(JSON.stringify({ ...link, address: "192.0.2.7" }))).toThrow("no link that can be used");
+    expect(() => parseLink(JSON.stringify({ ...link, address: "192.0.2.7" }))).toThrow("an invalid link");
   });
 });
 
@@ -63,10 +63,10 @@ describe("readClusterInfo()", () => {
   it("gives the authority that the token vouches for", () => expect(read()).toBe(ca));
 
   it.each([
-    ["a token that is gone", { id: "zzzzzz" }, "knows no token zzzzzz"],
+    ["a token that is gone", { id: "zzzzzz" }, "has no token zzzzzz"],
     ["a mistyped token", { secret: "0123456789abcdee" }, "the part of token abcdef after the dot is wrong"],
     ["another cluster", { hashes: ["sha256:00"] }, "not sha256:00: this is another cluster"],
-    ["another version", { version: "v1.37.0" }, "the lab runs Kubernetes v1.36.0, this machine has v1.37.0"],
+    ["another version", { version: "v1.37.0" }, "the lab runs Kubernetes v1.36.0, but this host has v1.37.0"],
   ])("names %s", (_what, change, words) => expect(() => read(change)).toThrow(words));
 });
 

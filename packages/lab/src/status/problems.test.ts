@@ -36,8 +36,8 @@ describe("problemsOf()", () => {
         ]),
       ),
     ).toEqual([
-      `store-1 cannot come back as the member that it was (${lost}): \`lenj replace store-1\` makes a new one in its place`,
-      "store-2 knows no leader",
+      `store-1 cannot rejoin as the same member (${lost}): \`lenj replace store-1\` replaces it with a new one`,
+      "store-2 has no leader",
       "store-3 is down (SIGKILL): `lenj start store-3`",
     ]);
   });

@@ -9,7 +9,7 @@ export function problemsOf({ processes, nodes, apiAnswers, isDiskFull, failedUnd
     ...(isDiskFull === true ? ["the disk that holds the state directory is full: free some space, and the lab recovers by itself"] : []),
     ...[...alarms].map((alarm) => `the store has raised the alarm ${alarm}`),
     ...processes.filter(({ name }) => !off.has(name.split("/")[0] ?? "")).flatMap((process) => problemOf(process) ?? []),
-    ...(apiAnswers ? [] : ["the api-server does not answer"]),
+    ...(apiAnswers ? [] : ["the api-server is not responding"]),
     ...nodes.flatMap(({ name, power, ready }) =>
       power === "off" ? [`${name} is powered off: \`lenj power on ${name}\``] : ready || !apiAnswers ? [] : [`${name} is not Ready`],
     ),
@@ -27,10 +27,10 @@ function problemOf({ name, kind, state, lastExit, store }: ProcessStatus): strin
   if (state === "paused") return `${name} is paused: \`lenj resume ${name}\``;
   if (state === "held" || state === "stopped") return `${name} is down${why}: \`lenj start ${name}\``;
   if (kind === "store" && lastExit !== undefined && store === undefined && isBeyondRestart(lastExit))
-    return `${name} cannot come back as the member that it was${why}: \`lenj replace ${name}\` makes a new one in its place`;
-  if (state === "backoff") return `${name} is down${why}; it is started again`;
-  if (kind === "store" && store === undefined) return `${name} does not answer`;
-  return store?.hasLeader === false ? `${name} knows no leader` : undefined;
+    return `${name} cannot rejoin as the same member${why}: \`lenj replace ${name}\` replaces it with a new one`;
+  if (state === "backoff") return `${name} is down${why}; it is restarting`;
+  if (kind === "store" && store === undefined) return `${name} is not responding`;
+  return store?.hasLeader === false ? `${name} has no leader` : undefined;
 }
 
 /** Whether a replica ended for want of what it had promised to the others: its disk was lost, or its log is damaged. */

@@ -29,7 +29,7 @@ const startMsOf = (clock: ClockSpeed | undefined): number | undefined =>
 
 /** By the flags that made it. */
 export function describeClock(clock: ClockSpeed | undefined): string {
-  if (clock === undefined) return "the machine's clock";
+  if (clock === undefined) return "the host's clock";
   const startMs = startMsOf(clock);
   return [
     ...(clock.rate === 1 ? [] : [`--clock x${clock.rate}`]),

@@ -17,7 +17,7 @@ export function onLeaderGone(core: RaftCore, id: MemberID): void {
   const { role, config } = core;
   if (role.name !== "follower" || role.leaderID !== id || id === noMember) return;
   if (!mayCampaignEarly(core)) return;
-  config.logger.info("Nobody listens at the leader's address any more", { member: core.id.toString(), leader: id.toString() });
+  config.logger.info("The leader's address refuses connections", { member: core.id.toString(), leader: id.toString() });
   role.leaderID = noMember;
   campaignInTurn(core, id);
 }

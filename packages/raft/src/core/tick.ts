@@ -46,7 +46,7 @@ function checkQuorum(core: RaftCore, role: LeaderRole): boolean {
   }
   const { voters, votersOutgoing } = core.membership;
   if (majorityVote(voters, active) === "won" && majorityVote(votersOutgoing, active) === "won") return true;
-  core.config.logger.warn("Stepping down: no quorum heard", { member: core.id.toString(), term: core.term });
+  core.config.logger.warn("Stepping down: lost contact with the quorum", { member: core.id.toString(), term: core.term });
   core.transitionToFollower(core.term, noMember);
   return false;
 }

@@ -2,6 +2,6 @@
 export function fieldsOf(value: unknown, path: string, known: readonly string[]): Record<string, unknown> {
   if (typeof value !== "object" || value === null || Array.isArray(value)) throw new Error(`${path}: must be an object`);
   const other = Object.keys(value).find((field) => !known.includes(field));
-  if (other !== undefined) throw new Error(`${path}: ${other} is not supported; known are ${known.join(", ")}`);
+  if (other !== undefined) throw new Error(`${path}: ${other} is not supported; the known fields are ${known.join(", ")}`);
   return value as Record<string, unknown>;
 }

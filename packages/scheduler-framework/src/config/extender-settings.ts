@@ -99,6 +99,6 @@ function parseTLS(value: unknown, path: string, isEnabled: boolean): ExtenderTLS
 
 function textOf(fields: Record<string, unknown>, path: string, field: string): string {
   const value = fields[field] ?? "";
-  if (typeof value !== "string") throw new Error(`${path}.${field}: must be text`);
+  if (typeof value !== "string") throw new Error(`${path}.${field}: must be a string`);
   return value;
 }

@@ -38,7 +38,7 @@ describe("parseConfiguration()", () => {
     [{ extenders: [{ urlPrefix: "http://x", prioritizeVerb: "p" }] }, "extenders[0].weight: must have a positive weight"],
     [{ percentageOfNodesToScore: 101 }, "percentageOfNodesToScore: not in valid range [0-100]"],
     [{ profiles: [] }, "profiles: must be a list with at least one entry"],
-    [{ profiles: [{}, {}] }, 'profiles: schedulerName "default-scheduler" is there twice'],
+    [{ profiles: [{}, {}] }, 'profiles: schedulerName "default-scheduler" is a duplicate'],
     [
       { profiles: [{ plugins: { score: { disabled: [{ name: "Nonsense" }] } } }] },
       'profiles[0].plugins.score: plugin "Nonsense" does not exist',

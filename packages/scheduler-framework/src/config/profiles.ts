@@ -94,7 +94,7 @@ export function parseConfiguration(document: unknown, parts: ConfigurationParts 
   });
   const names = profiles.map(({ schedulerName }) => schedulerName);
   const twice = names.find((name, position) => names.indexOf(name) < position);
-  if (twice !== undefined) throw new Error(`profiles: schedulerName ${JSON.stringify(twice)} is there twice`);
+  if (twice !== undefined) throw new Error(`profiles: schedulerName ${JSON.stringify(twice)} is a duplicate`);
   const [initial, max] = [secondsOf(config, "podInitialBackoffSeconds"), secondsOf(config, "podMaxBackoffSeconds")];
   return {
     profiles,
@@ -118,7 +118,7 @@ function withArguments(
     if (name === PREEMPTION) continue; // It is no plugin here: see candidatesOf().
     if (typeof name !== "string" || configurable[name] === undefined)
       throw new Error(
-        `${at}.name: ${JSON.stringify(name)} takes no arguments here; known are ${[PREEMPTION, ...Object.keys(configurable)].join(", ")}`,
+        `${at}.name: ${JSON.stringify(name)} takes no arguments here; the configurable plugins are ${[PREEMPTION, ...Object.keys(configurable)].join(", ")}`,
       );
     const own = args as { readonly ignoredResources?: readonly string[] };
     const all = name === RESOURCES_FIT ? { ignoredResources: [...(own.ignoredResources ?? []), ...ignored] } : {};
@@ -167,7 +167,7 @@ function parseProfile(value: unknown, path: string, available: readonly Plugin[]
     for (const { name = "" } of [...enabled, ...disabled])
       if (!known.has(name)) throw new Error(`${at}: plugin ${JSON.stringify(name)} does not exist`);
     for (const { name = "" } of disabled) {
-      if (fixed.has(name)) throw new Error(`${at}.disabled: ${name} cannot be switched off`);
+      if (fixed.has(name)) throw new Error(`${at}.disabled: ${name} cannot be disabled`);
       if (name === PREEMPTION || (name === "*" && (point === "postFilter" || point === "multiPoint"))) isPreempting = false;
       for (const [own, plugin] of chosen) if (name === "*" || name === own) chosen.set(own, without(plugin, points[point] ?? []));
     }

@@ -41,9 +41,7 @@ export function explainPlacement(
       return rejection === undefined ? [] : [{ plugin: plugin.name, ...rejection }];
     });
     const kept = own.length === 0 ? rejectionBesideNominated(known, node) : undefined;
-    return kept === undefined
-      ? own
-      : [{ ...kept, reasons: kept.reasons.map((reason) => `${reason} beside the pods for which room is kept`) }];
+    return kept === undefined ? own : [{ ...kept, reasons: kept.reasons.map((reason) => `${reason} when nominated pods are counted`) }];
   };
   const rejected = new Map(snapshot.nodes.map((node) => [node.name, rejectionsOf(node)]));
   const feasible = snapshot.nodes.filter(({ name }) => rejected.get(name)?.length === 0);

@@ -27,17 +27,17 @@ const suggestions: Readonly<Record<string, Suggestion>> = {
   NodeResourcesFit: (pod, node) => {
     const { name, allocatablePods, pods } = node;
     const asks = shortagesOf(pod, node).map(
-      ({ resource, left, wanted }) => `${formatAmount(resource, left)} of ${resource} (it asks for ${formatAmount(resource, wanted)})`,
+      ({ resource, left, wanted }) => `${formatAmount(resource, left)} of ${resource} (it requests ${formatAmount(resource, wanted)})`,
     );
     const parts = [
       ...(pods.length >= allocatablePods ? [`delete a pod on ${name}: it has reached its limit of ${allocatablePods} pods`] : []),
-      ...(asks.length === 0 ? [] : [`ask for at most ${asks.join(" and ")}, which ${name} has left`]),
+      ...(asks.length === 0 ? [] : [`request at most ${asks.join(" and ")}, which ${name} has left`]),
     ];
     return parts.length === 0 ? undefined : parts.join("; and ");
   },
   InterPodAffinity: () => "relax the pod's affinity and anti-affinity rules, or those of other pods that select it",
   PodTopologySpread: () => "raise maxSkew of the pod's topologySpreadConstraints, or make them ScheduleAnyway",
-  VolumeBinding: (_pod, _node, { reasons }) => `settle its volumes: ${reasons.join(", ")}`,
+  VolumeBinding: (_pod, _node, { reasons }) => `fix its volumes: ${reasons.join(", ")}`,
 };
 
 /** Undefined: nothing is known that would help. */

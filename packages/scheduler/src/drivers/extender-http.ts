@@ -47,7 +47,7 @@ function post(url: URL, body: string, agent: Agent | PlainAgent, signal: AbortSi
       response.on("data", (chunk: Buffer) => {
         chunks.push(chunk);
         sizeBytes += chunk.length;
-        if (sizeBytes > answerBytesMax) call.destroy(new Error(`the answer is larger than ${answerBytesMax} bytes`));
+        if (sizeBytes > answerBytesMax) call.destroy(new Error(`the response is larger than ${answerBytesMax} bytes`));
       });
       response.on("end", () => resolve({ code: response.statusCode ?? 0, text: Buffer.concat(chunks).toString("utf8") }));
       response.on("error", reject);

@@ -35,7 +35,7 @@ export class Extenders {
     const answers = await Promise.all(
       this.about(pod).map((extender) =>
         extender.prioritize(pod, nodes).catch((error: unknown) => {
-          this.logger.debug("Extender gives no scores", { extender: extender.settings.urlPrefix, error });
+          this.logger.debug("Extender returned no scores", { extender: extender.settings.urlPrefix, error });
           return new Map<string, number>();
         }),
       ),

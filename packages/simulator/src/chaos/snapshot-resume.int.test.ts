@@ -126,7 +126,7 @@ describe("a snapshot to a member that is far behind", () => {
     relay.set(undefined);
     cluster.start(leader.name);
     await eventually(() => Promise.resolve(cluster.log(away.name).includes("Replaced state") ? true : undefined), 60_000);
-    expect(cluster.log(away.name)).toContain("Snapshot starts over: another state is sent now");
+    expect(cluster.log(away.name)).toContain("Restarting snapshot transfer: the sender has another state");
   });
 });
 

@@ -164,7 +164,7 @@ class StoreRun {
         if (lacks === "") return;
       } else if (last.stage !== "wait") {
         const isWrite = last.stage === "write";
-        lacks = `an answer to a ${isWrite ? "write" : "read"}`;
+        lacks = `a response to a ${isWrite ? "write" : "read"}`;
         last.stage = "wait";
         client.call(leader, isWrite ? putOf("final", "1") : rangeOf("final"), (answer) => {
           const isGood = answer !== undefined && !("error" in answer);
@@ -172,7 +172,7 @@ class StoreRun {
         });
       }
     }
-    throw new Violation("Progress", `${options.healMs} ms after the last fault there lacks ${lacks}; ${this.#describeMembers()}`);
+    throw new Violation("Progress", `${options.healMs} ms after the last fault, still waiting for ${lacks}; ${this.#describeMembers()}`);
   }
 
   /** What is not yet as it has to be; empty when nothing is. */

@@ -59,7 +59,7 @@ function checkSameHistory(entry: ArchivedEntry, start: ReplayStart): void {
   if (start.appliedTerm !== 0 && entry.term !== start.appliedTerm)
     throw new StoreError(
       "DATA_DAMAGED",
-      `Cannot use archive: its entry ${entry.index} is of term ${entry.term}, the snapshot's of term ${start.appliedTerm}`,
+      `Cannot use archive: its entry ${entry.index} has term ${entry.term}, but the snapshot's has term ${start.appliedTerm}`,
     );
 }
 

@@ -59,11 +59,11 @@ describe("plans", () => {
     expect(planRemove([member(1)], member(1)).problems).toEqual(['"Remove s1" would leave no voter']);
     const learner = member(4, { isLearner: true, isUp: false });
     expect(planPromote([...oneDown, learner], learner).problems).toEqual([
-      "s4 does not answer: a voter that is down makes the quorum harder to reach",
+      "s4 is not responding: a voter that is down makes the quorum harder to reach",
       'after "Promote s4 to a voter" 3 voters must be up, and only 2 would be',
     ]);
     expect(planAdd([member(1), member(2, { isUp: false })], fourth, false).problems).toContain(
-      "there is no quorum now, and no change of members can be agreed on",
+      "there is no quorum now, so the membership cannot be changed",
     );
   });
 
@@ -78,7 +78,7 @@ describe("plans", () => {
       "s5 is a learner already: promote or remove it first",
     ]);
     expect(planReplace(three, member(1), { name: "s1", peerURLs: member(1).peerURLs }).problems).toEqual([
-      "the new member must have addresses of its own",
+      "the new member must have different peer URLs",
     ]);
   });
 });
@@ -88,7 +88,7 @@ describe("findMember()", () => {
     const members = [member(1), member(255, { name: "same" }), member(3, { name: "same" })];
     expect(findMember(members, "ff").id).toBe(255n);
     expect(findMember(members, "s1").id).toBe(1n);
-    expect(() => findMember(members, "same")).toThrow("2 members are called same");
+    expect(() => findMember(members, "same")).toThrow("2 members are named same");
     expect(() => findMember(members, "none")).toThrow("no member has the name or ID none");
   });
 });

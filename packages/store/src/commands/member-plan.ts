@@ -58,7 +58,7 @@ export function planAdd(members: readonly MemberView[], member: NewMember, promo
 
 export function planPromote(members: readonly MemberView[], member: MemberView): Plan {
   const problems = member.isLearner ? [] : [`${nameOf(member)} is a voter already`];
-  if (!member.isUp) problems.push(`${nameOf(member)} does not answer: a voter that is down makes the quorum harder to reach`);
+  if (!member.isUp) problems.push(`${nameOf(member)} is not responding: a voter that is down makes the quorum harder to reach`);
   const after = members.map((each) => (each.id === member.id ? { ...each, isLearner: false } : each));
   return finish(members, [{ kind: "promote", memberID: member.id, text: `Promote ${nameOf(member)} to a voter`, after }], problems);
 }
@@ -74,7 +74,7 @@ export function planReplace(members: readonly MemberView[], old: MemberView, mem
   const after = (added.steps.at(-1)?.after ?? members).filter(({ id }) => id !== old.id);
   const removal: Step = { kind: "remove", memberID: old.id, text: `Remove ${nameOf(old)}`, after };
   const problems = [...added.problems];
-  if (isSame(old.peerURLs, member.peerURLs)) problems.push("the new member must have addresses of its own");
+  if (isSame(old.peerURLs, member.peerURLs)) problems.push("the new member must have different peer URLs");
   return finish(members, [...added.steps, removal], problems);
 }
 
@@ -103,13 +103,13 @@ export function findMember(members: readonly MemberView[], text: string): Member
   const found = members.filter(({ id, name }) => id.toString(16) === text || name === text);
   const [only] = found;
   if (only === undefined) throw new Error(`no member has the name or ID ${text}`);
-  if (found.length > 1) throw new Error(`${found.length} members are called ${text}: name one by its ID`);
+  if (found.length > 1) throw new Error(`${found.length} members are named ${text}: specify one by its ID`);
   return only;
 }
 
 function finish(before: readonly MemberView[], steps: readonly Step[], problems: readonly string[]): Plan {
   const all = [...problems];
-  if (upVoters(before) < quorum(voterCount(before))) all.push("there is no quorum now, and no change of members can be agreed on");
+  if (upVoters(before) < quorum(voterCount(before))) all.push("there is no quorum now, so the membership cannot be changed");
   for (const { text, after } of steps) {
     if (voterCount(after) === 0) all.push(`"${text}" would leave no voter`);
     else if (upVoters(after) < quorum(voterCount(after)))

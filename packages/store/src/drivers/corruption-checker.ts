@@ -83,7 +83,7 @@ export class CorruptionChecker {
   async #act(id: bigint, majority: HashReport | undefined, own: HashReport): Promise<void> {
     const { replica } = this.member;
     const name = replica.state.members.get(id)?.name ?? "";
-    const action = majority === undefined ? "no majority agrees: only the alarm is raised" : "it is to take the leader's state";
+    const action = majority === undefined ? "no majority agrees: only the alarm is raised" : "it will be restored from the leader";
     const { hashRevision: revision, compactRevision } = own;
     this.logger.error("Found data inconsistency between members", { member: id.toString(16), name, revision, compactRevision, action });
     await this.#raise(majority === undefined ? nobody : id);
@@ -106,7 +106,7 @@ export class CorruptionChecker {
     const areAllKnown = agreeing.length + differing.length === memberCount;
     for (const { memberID } of replica.state.alarms.list(AlarmType.CORRUPT)) {
       if (memberID === nobody ? !areAllKnown : !agreeing.includes(memberID)) continue;
-      this.logger.info("Members agree again: the alarm ends", { member: memberID.toString(16), revision: majority.hashRevision });
+      this.logger.info("Members agree again: clearing the alarm", { member: memberID.toString(16), revision: majority.hashRevision });
       await replica.propose({ alarm: { action: AlarmAction.DEACTIVATE, memberID, alarm: AlarmType.CORRUPT } });
     }
   }

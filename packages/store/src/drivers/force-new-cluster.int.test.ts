@@ -73,7 +73,7 @@ describe("--force-new-cluster", () => {
     cluster.start("s1", { flags });
     await expectAlone();
     // What it says is read by this process, which running etcdctl has held up.
-    await eventually(() => Promise.resolve(cluster.log("s1").includes("This member is the only one already") ? true : undefined));
+    await eventually(() => Promise.resolve(cluster.log("s1").includes("This is already the only member") ? true : undefined));
 
     const joining = await cluster.reserve("s4");
     const added = /Member\s+([0-9a-f]+) added/.exec(await served("member", "add", "s4", "--learner", "--peer-urls", joining.peerURL))?.[1];

@@ -24,7 +24,7 @@ export async function forceNewCluster(parts: ForceParts, identity: Identity): Pr
   const who = { name: config.name, member: identity.memberID.toString(16) };
   // As in etcd, a member without data is a first member like any other.
   if (!existsSync(`${memberFolder(config)}/log`)) {
-    logger.warn("There is no data to force a new cluster with: --force-new-cluster changes nothing", who);
+    logger.warn("There is no data to force a new cluster with: --force-new-cluster has no effect", who);
     return;
   }
   checkUsable(config);
@@ -32,7 +32,7 @@ export async function forceNewCluster(parts: ForceParts, identity: Identity): Pr
     throw error instanceof DataDamaged ? damaged(config.name, error) : error;
   });
   if (forced === undefined) {
-    logger.info("This member is the only one already: --force-new-cluster changes nothing, and is better left out", who);
+    logger.info("This is already the only member: --force-new-cluster has no effect and should be removed", who);
     return;
   }
   const { keptIndex, removedIDs } = forced;
@@ -53,7 +53,7 @@ function checkUsable(config: ForceParts["config"]): void {
   if (partialStates(folder).list().length > 0)
     throw refuse(
       "it has received a part of the leader's newer state. Use another member's data, or restore a snapshot: lenj-store restore. " +
-        "To go on with the older state that it has, remove its incoming-* folders",
+        "To continue with its older state, remove its incoming-* directories",
     );
 }
 
@@ -62,8 +62,7 @@ async function rewriteLog({ config, clock }: ForceParts, { memberID }: Identity)
   try {
     const { hardState } = memoryLog.initialState();
     const lastIndex = memoryLog.lastIndex();
-    if (lastIndex === 0)
-      throw new StoreError("CONFIG_INVALID", `Cannot force a new cluster from ${memberFolder(config)}: nothing is in it`);
+    if (lastIndex === 0) throw new StoreError("CONFIG_INVALID", `Cannot force a new cluster from ${memberFolder(config)}: it is empty`);
     const first = Math.max(memoryLog.firstIndex(), applied.index + 1);
     const forced = planForcedCluster({
       memberID,

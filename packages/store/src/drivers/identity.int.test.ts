@@ -20,6 +20,6 @@ describe("the layout version of a member's folder", () => {
   it.each([1, 99])("refuses version %i, older or newer, and says what was found where", (version) => {
     const file = join(folder, "identity.json");
     writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, "utf8")) as object), layoutVersion: version }));
-    expect(() => readIdentity(folder)).toThrow(`Cannot use ${folder}: its layout is version ${version}, this program reads 2`);
+    expect(() => readIdentity(folder)).toThrow(`Cannot use ${folder}: its layout is version ${version}, but this release reads 2`);
   });
 });

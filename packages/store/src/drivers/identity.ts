@@ -38,7 +38,7 @@ export function readIdentity(folder: string): Identity | undefined {
   if (found.layoutVersion !== layoutVersion && found.layoutVersion !== layoutVersionBefore)
     throw new StoreError(
       "CONFIG_INVALID",
-      `Cannot use ${folder}: its layout is version ${found.layoutVersion}, this program reads ${layoutVersionBefore} and ${layoutVersion}`,
+      `Cannot use ${folder}: its layout is version ${found.layoutVersion}, but this release reads ${layoutVersionBefore} and ${layoutVersion}`,
     );
   const identity = { memberID: BigInt(`0x${found.memberID}`), clusterID: BigInt(`0x${found.clusterID}`) };
   if (found.layoutVersion !== layoutVersion) writeIdentity(folder, identity);

@@ -138,7 +138,7 @@ export class LeaseKeeper implements LeaseKeeperPort {
     for (const id of this.#checkpointed) if (leases.get(id) === undefined) this.#checkpointed.delete(id);
     if (!this.replica.isLeader) return;
     const nowMs = this.clock.monotonicMs();
-    const ignore = (error: unknown): void => this.logger.debug("Lease upkeep failed", { error });
+    const ignore = (error: unknown): void => this.logger.debug("Lease maintenance failed", { error });
     const expired = leases.takeExpired(nowMs, revokesPerScan, revokeRetryMs);
     if (expired.length > 0) this.#revoke(expired).catch(ignore);
     const checkpoints = leases.checkpointsDue(nowMs, this.checkpointEverySeconds, checkpointsPerScan);

@@ -65,6 +65,7 @@ async function receive(call: AsyncIterable<etcdserverpb.SnapshotResponse>, file:
     version = response.version;
     await file.appendFile(response.blob);
   }
-  if (!hash.digest().equals(last)) throw new StoreError("DATA_DAMAGED", "Cannot save snapshot: what arrived does not match its sha256");
+  if (!hash.digest().equals(last))
+    throw new StoreError("DATA_DAMAGED", "Cannot save snapshot: the received data does not match its sha256");
   return version;
 }

@@ -27,7 +27,7 @@ export class SpaceKeeper {
   start(): void {
     this.#timer = this.clock.after(lookEveryMs, () => {
       this.#looking = this.look()
-        .catch((error: unknown) => this.logger.warn("Cannot give space back", { error }))
+        .catch((error: unknown) => this.logger.warn("Cannot reclaim disk space", { error }))
         .finally(() => {
           if (!this.#closed) this.start();
         });
@@ -51,6 +51,6 @@ export class SpaceKeeper {
     await database.compactRange(...everything);
     this.rewrites += 1;
     const afterBytes = await database.approximateSize(...everything);
-    this.logger.info("Gave space back", { beforeBytes, afterBytes, tookMs: Math.round(this.clock.monotonicMs() - startedMs) });
+    this.logger.info("Reclaimed disk space", { beforeBytes, afterBytes, tookMs: Math.round(this.clock.monotonicMs() - startedMs) });
   }
 }

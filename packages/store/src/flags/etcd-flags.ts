@@ -22,24 +22,21 @@ const time = timeFlag("Accepted for etcd compatibility and ignored; the log says
 const refusedText = stringFlag("Not supported");
 const refusedSwitch = switchFlag("Not supported");
 
-const oneLog = "there are no snapshot or WAL files: the raft log is cut by --snapshot-count";
-const grouped = "writes are grouped by what waits, not by time or number";
+const oneLog = "there are no snapshot or WAL files: --snapshot-count controls the truncation of the raft log";
+const grouped = "pending writes are batched without a time or count limit";
 const noBolt = "data is kept in LevelDB";
 const noProxy = "it concerns the v2 proxy, which etcd has removed";
 const noV2 = "the v2 API is not served";
 const noDiscovery = "members are found by --initial-cluster";
 const noTracing = "spans are not exported: slow requests are traced in the log and in /metrics";
-const paced = "compaction is paced by itself";
+const paced = "compaction is paced automatically";
 const comparedByTime = "data is compared with --corrupt-check-time alone";
-const obsolete = "it has meant nothing since etcd 2";
+const obsolete = "it has had no effect since etcd 2";
 
 export const unservedFlags: Readonly<Record<string, Unserved>> = {
   "max-snapshots": accept(count, oneLog),
   "max-wals": accept(count, oneLog),
-  "wal-dir": refuse(
-    refusedText,
-    "the raft log is part of the data folder, which one identity vouches for: put --data-dir on the fast disk",
-  ),
+  "wal-dir": refuse(refusedText, "the raft log must be in the data directory: put --data-dir on the fast disk"),
   "backend-batch-interval": accept(time, grouped),
   "backend-batch-limit": accept(count, grouped),
   "backend-bbolt-freelist-type": accept(
@@ -49,9 +46,9 @@ export const unservedFlags: Readonly<Record<string, Unserved>> = {
   "experimental-backend-bbolt-freelist-type": accept(text, noBolt),
   "memory-mlock": accept(toggle, "pages are not locked"),
   "experimental-memory-mlock": accept(toggle, "pages are not locked"),
-  "bootstrap-defrag-threshold-megabytes": accept(count, "space is given back by itself"),
-  "experimental-bootstrap-defrag-threshold-megabytes": accept(count, "space is given back by itself"),
-  "experimental-stop-grpc-service-on-defrag": accept(toggle, "defragmentation stops nobody"),
+  "bootstrap-defrag-threshold-megabytes": accept(count, "disk space is reclaimed automatically"),
+  "experimental-bootstrap-defrag-threshold-megabytes": accept(count, "disk space is reclaimed automatically"),
+  "experimental-stop-grpc-service-on-defrag": accept(toggle, "defragmentation does not block requests"),
   "snapshot-catchup-entries": accept(count, "5000 entries are kept for members that lag"),
   "experimental-snapshot-catchup-entries": accept(count, "5000 entries are kept for members that lag"),
   "compaction-batch-limit": accept(count, paced),
@@ -59,21 +56,21 @@ export const unservedFlags: Readonly<Record<string, Unserved>> = {
   "compaction-sleep-interval": accept(time, paced),
   "experimental-compaction-sleep-interval": accept(time, paced),
   "experimental-txn-mode-write-with-shared-buffer": accept(toggle, noBolt),
-  "experimental-enable-lease-checkpoint": accept(toggle, "remaining times of leases are always replicated"),
-  "experimental-enable-lease-checkpoint-persist": accept(toggle, "remaining times of leases are always replicated"),
+  "experimental-enable-lease-checkpoint": accept(toggle, "remaining lease TTLs are always replicated"),
+  "experimental-enable-lease-checkpoint-persist": accept(toggle, "remaining lease TTLs are always replicated"),
   "compact-hash-check-time": accept(time, comparedByTime),
   "experimental-compact-hash-check-enabled": accept(toggle, comparedByTime),
   "experimental-compact-hash-check-time": accept(time, comparedByTime),
-  "downgrade-check-time": accept(time, "versions are looked at every few seconds"),
-  "experimental-downgrade-check-time": accept(time, "versions are looked at every few seconds"),
-  "experimental-wait-cluster-ready-timeout": accept(time, "clients are answered when there is a leader"),
-  "initial-election-tick-advance": accept(toggle, "the first election never waits longer than it takes to hear of a leader"),
-  "pre-vote": accept(toggle, "pre-votes are always held"),
-  "raft-read-timeout": accept(time, "a peer that is silent is found by pings"),
-  "raft-write-timeout": accept(time, "a peer that is silent is found by pings"),
-  "feature-gates": accept(text, "what gates of etcd switch has no counterpart here"),
-  "set-member-localaddr": accept(toggle, "peers are dialled from the address that routing gives"),
-  "experimental-set-member-localaddr": accept(toggle, "peers are dialled from the address that routing gives"),
+  "downgrade-check-time": accept(time, "versions are checked every few seconds"),
+  "experimental-downgrade-check-time": accept(time, "versions are checked every few seconds"),
+  "experimental-wait-cluster-ready-timeout": accept(time, "clients are served as soon as there is a leader"),
+  "initial-election-tick-advance": accept(toggle, "the first election waits only long enough to discover an existing leader"),
+  "pre-vote": accept(toggle, "pre-vote is always enabled"),
+  "raft-read-timeout": accept(time, "unresponsive peers are detected by pings"),
+  "raft-write-timeout": accept(time, "unresponsive peers are detected by pings"),
+  "feature-gates": accept(text, "etcd's feature gates have no equivalent here"),
+  "set-member-localaddr": accept(toggle, "the routing table determines the source address of peer connections"),
+  "experimental-set-member-localaddr": accept(toggle, "the routing table determines the source address of peer connections"),
   "peer-skip-client-san-verification": accept(toggle, "names in peers' client certificates are not compared with their addresses"),
   "experimental-peer-skip-client-san-verification": accept(
     toggle,
@@ -81,18 +78,18 @@ export const unservedFlags: Readonly<Record<string, Unserved>> = {
   ),
   "client-cert-file": accept(text, "the JSON gateway calls no gRPC port"),
   "client-key-file": accept(text, "the JSON gateway calls no gRPC port"),
-  "unsafe-no-fsync": accept(toggle, "what is promised is always on disk"),
+  "unsafe-no-fsync": accept(toggle, "acknowledged writes are always synced to disk"),
   "listen-client-http-urls": refuse(refusedText, "HTTP and gRPC are served at the same addresses"),
   "socket-reuse-address": accept(toggle, "it is set on every listening socket"),
   "socket-reuse-port": refuse(refusedSwitch, "the runtime cannot share a port", "false"),
   metrics: accept(
     choiceFlag("Accepted for etcd compatibility and ignored; the log says why", "basic", ["basic", "extensive"]),
-    "all metrics are always there",
+    "all metrics are always exported",
   ),
-  "enable-pprof": accept(toggle, "there are no profiles of Go here: start with NODE_OPTIONS=--cpu-prof, or use --inspect"),
-  "enable-log-rotation": refuse(refusedSwitch, "rotate files from outside", "false"),
+  "enable-pprof": accept(toggle, "Go profiles are not available: start with NODE_OPTIONS=--cpu-prof, or use --inspect"),
+  "enable-log-rotation": refuse(refusedSwitch, "rotate log files with an external tool", "false"),
   "log-rotation-config-json": accept(text, "see --enable-log-rotation"),
-  "log-package-levels": accept(text, "there is one level for everything"),
+  "log-package-levels": accept(text, "one log level applies to all packages"),
   "enable-distributed-tracing": accept(toggle, noTracing),
   "distributed-tracing-address": accept(text, noTracing),
   "distributed-tracing-service-name": accept(text, noTracing),

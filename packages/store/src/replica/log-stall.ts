@@ -36,7 +36,8 @@ export class LogStall {
   }
 
   onWriteEnded(nowMs: number): void {
-    if (this.isStalled) this.options.logger.info("The disk goes on: a write of the raft log has ended", { tookMs: this.#tookMs(nowMs) });
+    if (this.isStalled)
+      this.options.logger.info("The disk has recovered: a write of the raft log has finished", { tookMs: this.#tookMs(nowMs) });
     this.#writingSinceMs = undefined;
     this.#askedMs = undefined;
   }

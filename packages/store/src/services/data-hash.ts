@@ -21,5 +21,5 @@ export async function hashKeySpace(backend: LevelBackend, space: KeySpace, revis
     }
     if (space.compactRevision === compactRevision) return { hash: hash.value, hashRevision, compactRevision };
   }
-  throw new StoreError("TIMEOUT", "Cannot hash the key space: it was compacted again and again meanwhile");
+  throw new StoreError("TIMEOUT", "Cannot hash the key space: it was repeatedly compacted during hashing");
 }

@@ -6,7 +6,7 @@ import { accountGroups, formatAccountUser } from "../../auth/service-accounts/na
 /** Thrown out of an evaluation whose question is not answered yet. */
 class Unanswered extends Error {
   constructor(readonly answered: Promise<void>) {
-    super("the authorizer has not answered yet");
+    super("the authorizer has not responded yet");
   }
 }
 

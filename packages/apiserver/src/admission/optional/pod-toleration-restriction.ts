@@ -54,5 +54,5 @@ function tolerationsIn({ metadata }: KubeObject, which: keyof typeof annotations
   } catch {
     // Said below.
   }
-  throw new Error(`annotation ${annotations[which]} of namespace ${metadata?.name} is no JSON list of tolerations`);
+  throw new Error(`annotation ${annotations[which]} of namespace ${metadata?.name} is not a JSON list of tolerations`);
 }

@@ -24,7 +24,7 @@ export function frontProxyAuthenticator(options: FrontProxyOptions): Authenticat
   const authorities = (options.authorities.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
     (pem) => new X509Certificate(pem),
   );
-  if (authorities.length === 0) throw new Error("Cannot read the authority of front proxies: there is no certificate in its file");
+  if (authorities.length === 0) throw new Error("Cannot read the front proxy CA: there is no certificate in its file");
   return {
     authenticate: ({ clientCertificate, headers }) => {
       const [username] = valuesOf(headers, options.usernameHeaders);

@@ -61,7 +61,7 @@ export async function createAuthorizer(options: AuthorizerOptions, tools: Author
           (changed) => {
             void linksOf(readConfiguration(changed, file), builtin, tools).then(
               (next) => (links = next),
-              (error: unknown) => tools.logger.error("Cannot use the changed configuration, keeping the former", { file, error }),
+              (error: unknown) => tools.logger.error("Cannot use the changed configuration, keeping the previous one", { file, error }),
             );
           },
           tools.logger,

@@ -159,7 +159,7 @@ async function review<T>(
     return { status: (answer as { status?: T } | undefined)?.status ?? ({} as T) };
   } catch (error) {
     signal.throwIfAborted();
-    logger.error("Cannot ask the webhook", { kind: body.kind, error });
+    logger.error("Cannot call the webhook", { kind: body.kind, error });
     return { problem: (error as Error).message };
   }
 }

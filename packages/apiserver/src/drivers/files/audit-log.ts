@@ -66,7 +66,7 @@ function setAside({ path, backupsMax, ageDaysMax, clock, logger }: AuditLogOptio
       if ((backupsMax > 0 && position >= backupsMax) || isOld) unlinkSync(file);
     }
   } catch (error) {
-    logger.error("Cannot set the full audit log aside", { path, error });
+    logger.error("Cannot rotate the audit log", { path, error });
   }
 }
 

@@ -14,9 +14,9 @@ export function watchFile(file: string, apply: (text: string) => void, logger: L
     seen = now;
     try {
       apply(readTextFile(file) ?? "");
-      logger.info("Configuration is read again", { file });
+      logger.info("Reloaded the configuration", { file });
     } catch (error) {
-      logger.error("Cannot use the changed configuration, keeping the former", { file, error });
+      logger.error("Cannot use the changed configuration, keeping the previous one", { file, error });
     }
   }, lookEveryMs);
   timer.unref();

@@ -70,6 +70,6 @@ function answerTo(
       return { $case: "allExtensionNumbersResponse", value: { baseTypeName: asked.value, extensionNumber: [...(numbers?.keys() ?? [])] } };
     }
     case undefined:
-      return refuse("no question was asked", status.INVALID_ARGUMENT);
+      return refuse("the reflection request is empty", status.INVALID_ARGUMENT);
   }
 }

@@ -33,6 +33,6 @@ export function startWebSocketAnswer(upgrade: UpgradeRequest, contentType: strin
         socket.send(message, (error) => (error ? reject(error) : resolve()));
       }),
     end: () => socket?.close(1000),
-    destroy: () => socket?.close(brokenOff, "the stream broke off"),
+    destroy: () => socket?.close(brokenOff, "the stream was interrupted"),
   };
 }

@@ -30,7 +30,9 @@ describe("fetchIssuerKeys()", () => {
   });
 
   it("says what is wrong with an issuer", async () => {
-    await expect(fetchIssuerKeys({ url: `${url}/other`, certificateAuthority, audiences: [] })).rejects.toThrow("the answer is 404");
+    await expect(fetchIssuerKeys({ url: `${url}/other`, certificateAuthority, audiences: [] })).rejects.toThrow(
+      "the response status is 404",
+    );
     await expect(fetchIssuerKeys({ url, audiences: [] })).rejects.toThrow("certificate");
     const discoveryURL = `${url}/.well-known/openid-configuration`;
     await expect(fetchIssuerKeys({ url: "https://id.example.com", discoveryURL, certificateAuthority, audiences: [] })).rejects.toThrow(

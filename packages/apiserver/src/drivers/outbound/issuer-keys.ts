@@ -41,11 +41,11 @@ function getText(url: string, ca: string | undefined, headers: Readonly<Record<s
       let sizeBytes = 0;
       response.on("data", (chunk: Buffer) => {
         sizeBytes += chunk.length;
-        if (sizeBytes > answerBytesMax) call.destroy(new Error(`the answer is larger than ${answerBytesMax} bytes`));
+        if (sizeBytes > answerBytesMax) call.destroy(new Error(`the response is larger than ${answerBytesMax} bytes`));
         else chunks.push(chunk);
       });
       response.on("end", () => {
-        if (response.statusCode !== 200) return fail(`the answer is ${response.statusCode}`);
+        if (response.statusCode !== 200) return fail(`the response status is ${response.statusCode}`);
         resolve(Buffer.concat(chunks).toString("utf8"));
       });
       response.on("error", (error) => fail(error.message));

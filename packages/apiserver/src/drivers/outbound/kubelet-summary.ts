@@ -23,13 +23,14 @@ export function kubeletSummaries(reader: ObjectReader, kubelets: KubeletAccess):
         let sizeBytes = 0;
         response.on("data", (chunk: Buffer) => {
           sizeBytes += chunk.length;
-          if (sizeBytes > answerBytesMax) response.destroy(new Error(`the kubelet of ${nodeName} says too much`));
+          if (sizeBytes > answerBytesMax) response.destroy(new Error(`the response of the kubelet of ${nodeName} is too large`));
           else chunks.push(chunk);
         });
         response.on("error", reject);
         response.on("end", () => {
           const text = Buffer.concat(chunks).toString("utf8");
-          if (response.statusCode !== 200) return reject(new Error(`the kubelet of ${nodeName} answered ${response.statusCode}: ${text}`));
+          if (response.statusCode !== 200)
+            return reject(new Error(`the kubelet of ${nodeName} responded with ${response.statusCode}: ${text}`));
           try {
             resolve(JSON.parse(text) as UsageSummary);
           } catch (error) {

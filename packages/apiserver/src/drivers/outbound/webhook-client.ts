@@ -133,7 +133,7 @@ export class WebhookClient implements WebhookCaller {
           response.on("data", (chunk: Buffer) => {
             chunks.push(chunk);
             sizeBytes += chunk.length;
-            if (sizeBytes > answerBytesMax) request.destroy(new Error(`the answer is larger than ${answerBytesMax} bytes`));
+            if (sizeBytes > answerBytesMax) request.destroy(new Error(`the response is larger than ${answerBytesMax} bytes`));
           });
           response.on("end", () => resolve({ code: response.statusCode ?? 500, text: Buffer.concat(chunks).toString("utf8") }));
           response.on("error", reject);

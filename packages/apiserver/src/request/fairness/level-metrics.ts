@@ -3,9 +3,9 @@ import { Gauge, type Registry } from "prom-client";
 import type { PriorityLevel } from "./priority-level.js";
 
 const series: readonly (readonly [name: string, help: string, read: (level: PriorityLevel) => number])[] = [
-  ["nominal_limit_seats", "Seats that are a priority level's own.", ({ limits }) => limits.seats ?? 0],
-  ["current_executing_requests", "Requests that have a seat.", ({ inUse }) => inUse],
-  ["current_inqueue_requests", "Requests that wait for a seat.", ({ waitingCount }) => waitingCount],
+  ["nominal_limit_seats", "Nominal number of seats of a priority level.", ({ limits }) => limits.seats ?? 0],
+  ["current_executing_requests", "Requests that are executing.", ({ inUse }) => inUse],
+  ["current_inqueue_requests", "Requests that are queued.", ({ waitingCount }) => waitingCount],
 ];
 
 export function showLevels(registry: Registry, levels: ReadonlyMap<string, PriorityLevel>): void {

@@ -16,13 +16,13 @@ const codeOf: Readonly<Partial<Record<status, { readonly code: number; readonly 
 
 /** The Status object of the trailer decides; without one the call did not reach a handler. */
 export function apiErrorFromServiceError(error: ServiceError | Error | null): ApiError {
-  if (error === null) return unavailableError("the server closed the call without an answer");
+  if (error === null) return unavailableError("the server closed the call without a response");
   if (!("metadata" in error)) return unavailableError(error.message, error);
   const [trailer] = error.metadata?.get(STATUS_TRAILER) ?? [];
   const carried = trailer === undefined ? undefined : parseStatus(trailer.toString());
   if (carried !== undefined) return new ApiError(carried, { cause: error });
   // Whoever answers so speaks HTTP and not gRPC.
-  if (error.details.startsWith("Received HTTP status code")) return unavailableError(`no gRPC server answers: ${error.details}`, error);
+  if (error.details.startsWith("Received HTTP status code")) return unavailableError(`no gRPC server responds: ${error.details}`, error);
   const known = codeOf[error.code];
   if (known === undefined) return unavailableError(error.message, error);
   return new ApiError({ status: "Failure", ...known, message: error.details }, { cause: error });

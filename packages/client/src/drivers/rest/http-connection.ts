@@ -164,7 +164,7 @@ function sendHttp2(session: ClientHttp2Session, request: HttpRequest, pathPrefix
     stream.on("error", (error) => reject(signal?.aborted ? (signal.reason as Error) : error));
     stream.on("close", () => {
       signal?.removeEventListener("abort", onAbort);
-      reject(new Error("http2: stream closed without an answer"));
+      reject(new Error("http2: stream closed without a response"));
     });
     if (request.body !== undefined) stream.end(request.body);
   });

@@ -173,7 +173,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
   async #json<T>(call: Call): Promise<T> {
     const deadline = new AbortController();
     const timer = this.#clock.after(UNARY_DEADLINE_MS, () =>
-      deadline.abort(unavailableError("context deadline exceeded while awaiting an answer")),
+      deadline.abort(unavailableError("context deadline exceeded while awaiting a response")),
     );
     const signal = call.signal === undefined ? deadline.signal : AbortSignal.any([call.signal, deadline.signal]);
     try {

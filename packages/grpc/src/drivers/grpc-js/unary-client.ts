@@ -15,7 +15,7 @@ export class GrpcJsUnaryClient implements UnaryCaller {
 
   call(path: string, message: Buffer, { timeoutMs, signal, headers = [] }: UnaryCallOptions): Promise<Buffer> {
     return new Promise((resolve, reject) => {
-      if (this.#onDone !== undefined) throw new CallError(status.UNAVAILABLE, "left for another server", true);
+      if (this.#onDone !== undefined) throw new CallError(status.UNAVAILABLE, "switched to another server", true);
       if (this.#isClosed) throw new CallError(status.CANCELLED, "closed", true);
       if (timeoutMs <= 0) throw new CallError(status.DEADLINE_EXCEEDED, "Deadline exceeded", true);
       const metadata = new Metadata();

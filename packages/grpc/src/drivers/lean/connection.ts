@@ -293,7 +293,7 @@ export class Connection implements StreamHost, FrameSink {
     const fault = this.#heads.trailers(bytes, start, end);
     const stream = this.#streams.get(id);
     if (stream === undefined) {
-      if (this.#isIdle(id)) throw new ConnectionError(errorCode.protocolError, "Client opens a stream with a server's number");
+      if (this.#isIdle(id)) throw new ConnectionError(errorCode.protocolError, "Client opened a stream with an even ID");
       if (!this.#isOverlooked(id)) throw new ConnectionError(errorCode.streamClosed, "HEADERS on a closed stream");
     } else if (stream.isRemoteClosed) this.#resetForError(stream, errorCode.streamClosed);
     else if (!isLast || fault !== undefined || dependsOnItself || !stream.onPayload(bytes, end, end, true))
@@ -321,7 +321,7 @@ export class Connection implements StreamHost, FrameSink {
   }
 
   #onWindowUpdate(id: number, bytes: Buffer, start: number, end: number): void {
-    if (end - start !== 4) throw new ConnectionError(errorCode.frameSizeError, "WINDOW_UPDATE is not of four bytes");
+    if (end - start !== 4) throw new ConnectionError(errorCode.frameSizeError, "WINDOW_UPDATE length is not four");
     const increment = uint31(bytes, start);
     if (id === 0) {
       if (increment === 0) throw new ConnectionError(errorCode.protocolError, "WINDOW_UPDATE of zero");
@@ -336,7 +336,7 @@ export class Connection implements StreamHost, FrameSink {
   }
 
   #onReset(id: number, length: number): void {
-    if (length !== 4) throw new ConnectionError(errorCode.frameSizeError, "RST_STREAM is not of four bytes");
+    if (length !== 4) throw new ConnectionError(errorCode.frameSizeError, "RST_STREAM length is not four");
     if (id === 0 || this.#isIdle(id)) throw new ConnectionError(errorCode.protocolError, "RST_STREAM on an idle stream");
     const stream = this.#streams.get(id);
     if (stream === undefined) {
@@ -350,7 +350,7 @@ export class Connection implements StreamHost, FrameSink {
 
   #onPing(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id !== 0) throw new ConnectionError(errorCode.protocolError, "PING on a stream");
-    if (end - start !== 8) throw new ConnectionError(errorCode.frameSizeError, "PING is not of eight bytes");
+    if (end - start !== 8) throw new ConnectionError(errorCode.frameSizeError, "PING length is not eight");
     if ((flags & flag.ack) !== 0) {
       this.#guard.onIdleFrame();
       if (this.#isDraining && bytes.subarray(start, end).equals(drainPing)) this.#onDrained();
@@ -372,7 +372,7 @@ export class Connection implements StreamHost, FrameSink {
       this.#guard.onIdleFrame();
       return;
     }
-    if ((end - start) % 6 !== 0) throw new ConnectionError(errorCode.frameSizeError, "SETTINGS is not of six bytes each");
+    if ((end - start) % 6 !== 0) throw new ConnectionError(errorCode.frameSizeError, "SETTINGS length is not a multiple of six");
     this.#guard.onIdleFrame();
     if (!this.#hasSettings) {
       this.#hasSettings = true;
@@ -487,7 +487,7 @@ export class Connection implements StreamHost, FrameSink {
   }
 
   #endWithError(code: number, debug: string): void {
-    this.options.logger.debug("HTTP/2 connection ended for an error", { peer: this.peer.address, code, reason: debug });
+    this.options.logger.debug("HTTP/2 connection closed with an error", { peer: this.peer.address, code, reason: debug });
     this.#control.goAway(this.#lastID, code, debug);
     this.#end();
     this.#cancelStreams();

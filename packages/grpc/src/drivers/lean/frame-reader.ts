@@ -65,7 +65,7 @@ export class FrameReader {
   #readPreface(chunk: Buffer): number {
     const at = this.#fill(chunk, 0, preface.length);
     if (!this.#held.subarray(0, this.#heldBytes).equals(preface.subarray(0, this.#heldBytes)))
-      throw new ConnectionError(errorCode.protocolError, "Client does not begin with the preface of HTTP/2");
+      throw new ConnectionError(errorCode.protocolError, "Client did not send the HTTP/2 preface");
     this.#hasPreface = this.#heldBytes === preface.length;
     if (this.#hasPreface) this.#heldBytes = 0;
     return at;

@@ -70,7 +70,7 @@ export class RemoteHostController {
         await this.#keepLinks(nodes.lister.list());
         for (const request of requests.lister.list()) if (isRemoteNodeRequest(request, this.#machines)) await this.#decide(request);
       } catch (error) {
-        logger.warn("Another machine's node could not be served, will retry", { error });
+        logger.warn("Cannot reconcile a remote node, will retry", { error });
         await delay(clock, retryMs, signal);
         continue;
       }
@@ -97,7 +97,7 @@ export class RemoteHostController {
 
   #remember(name: string, address: string): void {
     const next = registerRemoteHost(this.#machines, { name, address }, (bound) => randomInt(bound));
-    if (next === undefined) this.options.logger.warn("A node says that it is on a machine that cannot be linked", { node: name, address });
+    if (next === undefined) this.options.logger.warn("Cannot link to the host that a node reports", { node: name, address });
     else if (next !== this.#machines) this.#save(next);
   }
 
@@ -119,7 +119,7 @@ export class RemoteHostController {
       link: linkDevice(machine.id),
     });
     this.#linked.set(name, machine.address);
-    logger.info("Linked with another machine", { node: name, address: machine.address });
+    logger.info("Linked to a remote host", { node: name, address: machine.address });
   }
 
   async #unlink({ id }: RemoteHost): Promise<void> {

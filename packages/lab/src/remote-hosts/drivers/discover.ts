@@ -15,7 +15,7 @@ export async function discoverLab(
 ): Promise<ClientConfig & { readonly caData: string }> {
   const server = `https://${address}`;
   const info = await readInfo(server).catch((error: unknown) => {
-    const words = isApiError(error) && error.code !== 0 ? `it answers: ${error.message}` : reasonOf(error as Error);
+    const words = isApiError(error) && error.code !== 0 ? `it responded: ${error.message}` : reasonOf(error as Error);
     throw new Error(`Cannot join ${address}: ${words}. Is this the address that \`lenj token create\` printed, and is the lab up?`, {
       cause: error,
     });
@@ -38,4 +38,4 @@ async function readInfo(server: string): Promise<corev1.ConfigMap> {
   }
 }
 
-const reasonOf = ({ name, message }: Error): string => (name === "TimeoutError" ? `no answer in ${answerMsMax / 1_000} s` : message);
+const reasonOf = ({ name, message }: Error): string => (name === "TimeoutError" ? `no response in ${answerMsMax / 1_000} s` : message);

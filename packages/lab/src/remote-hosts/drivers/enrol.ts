@@ -37,7 +37,7 @@ export async function becomeNode(config: ClientConfig, name: string, clock: Cloc
     return await enrolmentOf(unnamed, rest, name, clock);
   } catch (error) {
     if (isApiError(error) && error.code === 401)
-      throw new Error("The lab does not take the token: it has expired or was deleted", { cause: error });
+      throw new Error("The lab rejected the token: it has expired or was deleted", { cause: error });
     throw error;
   } finally {
     await unnamed.close();
@@ -71,7 +71,7 @@ export async function requestLink(client: ApiClient, name: string, address: stri
     const text = (await client.get<corev1.Node>(resources.nodes, { name })).metadata?.annotations?.[linkAnnotation];
     if (text !== undefined) return parseLink(text);
     if (clock.monotonicMs() > deadlineMs)
-      throw new Error(`The lab did not link itself with ${address}: \`logs/machines.log\` in its folder has the reason`);
+      throw new Error(`The lab did not create a link to ${address}. See \`logs/machines.log\` in its state directory`);
     await delay(clock, pollMs);
   }
 }

@@ -16,7 +16,7 @@ export async function startJoinHelper({ paths }: Lab): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       child.once("message", ({ error }: { readonly error?: string }) => (error === undefined ? resolve() : reject(new Error(error))));
       child.once("exit", (code) =>
-        reject(new Error(`the helper for other machines ended with code ${code}: see ${paths.logs}/machines.log`)),
+        reject(new Error(`the helper for remote hosts exited with code ${code}: see ${paths.logs}/machines.log`)),
       );
     });
   } finally {

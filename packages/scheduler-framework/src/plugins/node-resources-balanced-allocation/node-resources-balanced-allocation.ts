@@ -20,7 +20,7 @@ export function parseBalancedAllocation(args: unknown, path: string): Plugin {
     return name;
   });
   const twice = names.findIndex((name, position) => names.indexOf(name) < position);
-  if (twice >= 0) throw new Error(`${path}.resources[${twice}].name: ${JSON.stringify(names[twice])} is there twice`);
+  if (twice >= 0) throw new Error(`${path}.resources[${twice}].name: ${JSON.stringify(names[twice])} is a duplicate`);
   return createBalancedAllocation(names);
 }
 

@@ -24,7 +24,7 @@ export function parsePodTopologySpread(args: unknown, path: string): Plugin {
   const twice = constraints.findIndex((one, position) => constraints.findIndex((other) => kindOf(other) === kindOf(one)) < position);
   if (twice >= 0)
     throw new Error(
-      `${path}.defaultConstraints[${twice}]: ${kindOf(constraints[twice] as corev1.TopologySpreadConstraint)} is there twice`,
+      `${path}.defaultConstraints[${twice}]: ${kindOf(constraints[twice] as corev1.TopologySpreadConstraint)} is a duplicate`,
     );
   return createPodTopologySpread(constraints) as Plugin;
 }

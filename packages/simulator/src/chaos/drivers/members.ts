@@ -84,7 +84,7 @@ export class Members {
       await eventually(() => Promise.resolve(said().includes(noRoomText) ? true : undefined), 2_000);
       this.roomless += 1;
     } catch {
-      this.ends.push(`${name} ended by itself, exit code ${code}: ${said().split("\n").slice(-5).join("\n")}`);
+      this.ends.push(`${name} exited unexpectedly, exit code ${code}: ${said().split("\n").slice(-5).join("\n")}`);
     }
     await new Promise((resolve) => setTimeout(resolve, restartMs));
     if (!this.#isClosing) this.start(name);

@@ -37,7 +37,7 @@ export const clusterRules: Readonly<Record<string, Rule>> = {
     const nodes = ledger.statesSince<corev1.Node>(`Node ${node}`, atMs - viewAgeMs);
     const room = Math.max(0, ...nodes.map(({ status }) => Number(status?.allocatable?.["cpu"] ?? 0)));
     const pods = ledger.list<corev1.Pod>("Pod").filter((pod) => pod.spec?.nodeName === node && !isOver(pod) && takesRoom(pod));
-    return pods.length > room ? `it is pod ${pods.length} on ${node}, which has room for ${room}` : holds;
+    return pods.length > room ? `it is pod ${pods.length} on ${node}, which has capacity for ${room}` : holds;
   },
 
   /** Nobody but its tenant changes what an app shall be, and nobody undoes that by writing something else. */
@@ -83,7 +83,9 @@ export const clusterRules: Readonly<Record<string, Rule>> = {
       .filter((change) => change.before !== undefined && isActive(change.before as corev1.Pod))
       .filter((change) => change.after === undefined || !isActive(change.after as corev1.Pod))
       .filter(({ before }) => before?.metadata?.namespace === namespace && before?.metadata?.labels?.["app"] === labels?.["app"]);
-    return left.length + taken.length < least ? `it leaves ${left.length} pods of ${app}, whose budget keeps ${least}` : holds;
+    return left.length + taken.length < least
+      ? `it leaves ${left.length} pods of ${app}, whose PodDisruptionBudget requires ${least}`
+      : holds;
   },
 
   /** Only its node can say that a pod has ended: before that its name is not free for another one. */

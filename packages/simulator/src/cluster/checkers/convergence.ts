@@ -38,8 +38,8 @@ export class Convergence {
   /** The first thing that is not as it has to be. */
   lacks(): Lack | undefined {
     const late = this.tenants.find(({ isSettled }) => !isSettled);
-    if (late !== undefined) return { text: `${late.namespace} has no answer`, about: [late.namespace] };
-    if (!this.operator.isSettled) return { text: "the operator has no answer", about: [operatorName] };
+    if (late !== undefined) return { text: `${late.namespace} has no response`, about: [late.namespace] };
+    if (!this.operator.isSettled) return { text: "the operator has no response", about: [operatorName] };
     return this.#lostNode() ?? this.#remains() ?? this.#wrongApp();
   }
 
@@ -51,7 +51,7 @@ export class Convergence {
       (spec?.taints ?? []).some(({ key }) => key !== "node.kubernetes.io/memory-pressure") ||
       spec?.unschedulable === true;
     const ill = nodes.find(isIll);
-    if (ill !== undefined) return lack(ill, `is not as good as new: ${JSON.stringify([ill.spec?.taints, ill.status?.conditions])}`);
+    if (ill !== undefined) return lack(ill, `has not recovered: ${JSON.stringify([ill.spec?.taints, ill.status?.conditions])}`);
     return nodes.length === this.options.nodes ? undefined : { text: `there are ${nodes.length} nodes`, about: ["Node"] };
   }
 
@@ -60,7 +60,7 @@ export class Convergence {
     const all = this.ledger.kinds().flatMap((kind) => this.ledger.list(kind));
     const uids = new Set(all.map(({ metadata }) => metadata?.uid));
     for (const object of all) {
-      if (isGoing(object)) return lack(object, `is still going, with finalizers ${JSON.stringify(object.metadata?.finalizers)}`);
+      if (isGoing(object)) return lack(object, `is still terminating, with finalizers ${JSON.stringify(object.metadata?.finalizers)}`);
       const owners = object.metadata?.ownerReferences ?? [];
       if (owners.length > 0 && owners.every(({ uid }) => !uids.has(uid))) return lack(object, "is an orphan");
       const claim = (object as corev1.PersistentVolume).spec?.claimRef;
@@ -85,7 +85,7 @@ export class Convergence {
       .filter((kind) => kind !== "Event")
       .flatMap((kind) => this.ledger.list(kind))
       .find(({ metadata }) => metadata?.namespace === namespace && isOfApp.test(metadata.name ?? ""));
-    return rest === undefined ? undefined : lack(rest, "is there, although nobody wants it");
+    return rest === undefined ? undefined : lack(rest, "exists, but is not in the desired state");
   }
 
   #isWrong(app: App): Lack | undefined {
@@ -137,7 +137,7 @@ export class Convergence {
     const pods = this.#podsOf(set);
     const good = pods.filter((pod) => isActive(pod) && isReady(pod) && pod.spec?.containers?.[0]?.image === imageOf(version));
     if (good.length !== replicas || pods.length !== replicas)
-      return lack(set, `has ${good.length} good pods of ${pods.length}, and ${replicas} are wanted`);
+      return lack(set, `has ${good.length} healthy pods of ${pods.length}, and ${replicas} are desired`);
     const places = new Set(good.map(({ metadata, spec }) => (kind === "DaemonSet" ? spec?.nodeName : metadata?.name)));
     if (places.size !== replicas) return lack(set, `has its pods at ${[...places].join(", ")}`);
     const { status } = set as appsv1.StatefulSet & appsv1.DaemonSet;
@@ -162,7 +162,7 @@ export class Convergence {
     const pods = this.ledger.list<corev1.Pod>("Pod").filter((pod) => uids.has(ownerOf(pod)?.uid) && !isOver(pod));
     const good = pods.filter((pod) => isActive(pod) && isReady(pod) && pod.spec?.containers?.[0]?.image === imageOf(version));
     if (good.length !== replicas || pods.length !== replicas)
-      return lack(deployment, `has ${good.length} good pods of ${pods.length}, and ${replicas} are wanted`);
+      return lack(deployment, `has ${good.length} healthy pods of ${pods.length}, and ${replicas} are desired`);
     const { status } = deployment;
     const told = [status?.replicas, status?.updatedReplicas, status?.availableReplicas].map((count) => count ?? 0);
     if (told.some((count) => count !== replicas) || status?.observedGeneration !== deployment.metadata?.generation)

@@ -16,7 +16,7 @@ export function guardedStorage(link: StoreLink, clock: Clock): ObjectStorage {
     const request = etcdserverpb.TxnRequest.fromPartial(partial as never);
     if (loop.chance(link.faults.lostPerMille)) {
       if (loop.chance(500)) loop.after(loop.between(1, lateMsMax), () => void link.store.transact(request));
-      throw new EtcdError("UNAVAILABLE", "the member does not answer");
+      throw new EtcdError("UNAVAILABLE", "the member is not responding");
     }
     return await link
       .ask(options?.signal, () => link.store.transact(request), true)

@@ -148,7 +148,7 @@ export class ClusterNemesis {
       case "loss":
         networkFaults.lostCallPerMille = loop.pick([0, 50, 200]);
         networkFaults.lostAnswerPerMille = loop.pick([20, 100, 300]);
-        this.#schedule.later(this.#tell("calls and answers are lost", [1_000, 20_000]), () =>
+        this.#schedule.later(this.#tell("requests and responses are lost", [1_000, 20_000]), () =>
           Object.assign(networkFaults, { lostCallPerMille: 0, lostAnswerPerMille: 0 }),
         );
         break;
@@ -166,7 +166,7 @@ export class ClusterNemesis {
       case "loss:store":
         storeFaults.refusedPerMille = loop.pick([0, 100, 1_000]);
         storeFaults.lostPerMille = loop.pick([20, 200]);
-        this.#schedule.later(this.#tell("the store refuses calls and forgets to answer", [1_000, 15_000]), () =>
+        this.#schedule.later(this.#tell("the store rejects requests and drops responses", [1_000, 15_000]), () =>
           Object.assign(storeFaults, { refusedPerMille: 0, lostPerMille: 0 }),
         );
         break;
@@ -179,7 +179,7 @@ export class ClusterNemesis {
         break;
       case "compact": {
         const server = loop.pick(servers);
-        env.chronicle.note(faultSource, `the store is compacted, and ${server.name} has to begin anew`);
+        env.chronicle.note(faultSource, `the store is compacted, and ${server.name} has to list again`);
         env.store.compact(env.store.revision);
         server.link?.breakWatches(new StorageError("COMPACTED", "etcdserver: mvcc: required revision has been compacted"));
         break;

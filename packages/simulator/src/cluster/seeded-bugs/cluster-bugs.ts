@@ -40,7 +40,7 @@ export const clusterBugs: readonly ClusterBug[] = [
   {
     name: "stale-cache",
     symptom: "a controller creates pods again that its cache does not show yet",
-    how: "answers to creations carry an old resource version, so that nobody waits for the cache",
+    how: "create responses carry an old resource version, so no controller waits for its cache",
     options: { faults: ["delay:watches"], faultEveryMs: 5_000, thinkMs: 3_000 },
     clientOf: inClientOf(controllers, (client) => ({
       create: async (...call) => {
@@ -51,7 +51,7 @@ export const clusterBugs: readonly ClusterBug[] = [
   },
   {
     name: "59848-controllers",
-    symptom: "after a restart a controller acts on a list from a cache that lags, and makes pods twice",
+    symptom: "after a restart a controller acts on a stale list, and creates pods twice",
     how: "the first state that controllers get of pods is that of 45 seconds ago",
     // Whoever takes over waits for the lease to end: there has to be something to take over by then.
     options: { ...restarts("kill:controller-manager"), faultEveryMs: 25_000 },
@@ -59,15 +59,15 @@ export const clusterBugs: readonly ClusterBug[] = [
   },
   {
     name: "59848-scheduler",
-    symptom: "after a restart the scheduler binds pods to room that is taken",
+    symptom: "after a restart the scheduler binds pods to nodes without free capacity",
     how: "the first state that schedulers get of pods is that of 45 seconds ago",
     options: { ...restarts("kill:scheduler"), podsPerNode: 4 },
     clientOf: inClientOf(scheduler, startsStale),
   },
   {
     name: "lost-answer",
-    symptom: "an object is made twice because the answer to the first request was lost",
-    how: "creations without an answer are sent again at once",
+    symptom: "an object is created twice because the response to the first request was lost",
+    how: "create requests without a response are retried immediately",
     options: { ...restarts("loss") },
     clientOf: inClientOf(controllers, (client) => ({
       create: async (...call) => {
@@ -82,14 +82,14 @@ export const clusterBugs: readonly ClusterBug[] = [
   },
   {
     name: "two-leaders",
-    symptom: "a controller-manager that lost the lead works on beside the next one",
-    how: "every candidate works",
+    symptom: "a controller-manager that lost its lease keeps running alongside the new leader",
+    how: "every candidate acts as the leader",
     options: { ...restarts("delay:watches"), controllerManagers: 2 },
     hasNoElection: true,
   },
   {
     name: "lost-event",
-    symptom: "a watch that goes on after a break misses what happened meanwhile",
+    symptom: "a resumed watch misses events",
     how: "the first event of a watch that is resumed is left out",
     options: { ...restarts("break-watches", "delay:watches") },
     clientOf: inClientOf(controllers, (client) => ({
@@ -118,8 +118,8 @@ export const clusterBugs: readonly ClusterBug[] = [
   },
   {
     name: "lost-update",
-    symptom: "of two changes at a time one is overwritten",
-    how: "an api-server that is told of a conflict writes all the same",
+    symptom: "one of two concurrent updates is lost",
+    how: "the api-server writes despite a conflict",
     storageOf: (storage) => ({
       ...relayStorage(storage),
       replace: async (key, value, expectedRevision, options) => {
@@ -131,7 +131,7 @@ export const clusterBugs: readonly ClusterBug[] = [
   },
   {
     name: "live-children",
-    symptom: "the garbage collector removes objects whose owner is there, because somebody who lags said it is not",
+    symptom: "the garbage collector deletes objects whose owner exists, because of a stale read",
     how: "after a restart controllers neither see nor find Deployments that are younger than 45 seconds",
     options: { ...restarts("kill:controller-manager"), faultEveryMs: 15_000, kinds: ["Deployment"], controllerManagers: 2 },
     clientOf: inClientOf(controllers, (client, env) => ({
@@ -146,7 +146,7 @@ export const clusterBugs: readonly ClusterBug[] = [
   },
   {
     name: "eager-rollout",
-    symptom: "a rollout takes old pods away before new ones are available",
+    symptom: "a rollout deletes old pods before new ones are available",
     how: "controllers see every pod as ready",
     options: { kinds: ["Deployment"], thinkMs: 8_000, faults: ["delay"] },
     clientOf: inClientOf(controllers, (client) => ({

@@ -54,8 +54,8 @@ const onlyScenario = (kind: string): NonNullable<ClusterBug["options"]> => ({
 export const workloadBugs: readonly ClusterBug[] = [
   {
     name: "blind-budget",
-    symptom: "a drain takes all pods of an app at once, although a budget keeps all but one",
-    how: "an eviction is not taken off what the budget allows",
+    symptom: "a drain evicts all pods of an app at once, although a PodDisruptionBudget allows one",
+    how: "an eviction does not decrement disruptionsAllowed",
     options: {
       ...restarts("drain-node"),
       kinds: ["Deployment", "StatefulSet"],
@@ -71,8 +71,8 @@ export const workloadBugs: readonly ClusterBug[] = [
   },
   {
     name: "forced-deletion",
-    symptom: "two pods of one name run at a time, one of them on a node that was never asked",
-    how: "controllers delete pods without a time to end",
+    symptom: "two pods with the same name run at once",
+    how: "controllers delete pods without a grace period",
     options: { ...restarts("pause:kubelet"), kinds: ["StatefulSet"] },
     clientOf: inClientOf(controllers, (client) => ({
       delete: (gvr, key, options) => client.delete(gvr, key, gvr.resource === "pods" ? { ...options, gracePeriodSeconds: 0 } : options),
@@ -101,7 +101,7 @@ export const workloadBugs: readonly ClusterBug[] = [
   {
     name: "lost-claim",
     symptom: "a database that is scaled down and up again has lost its data",
-    how: "controllers take every StatefulSet for one whose claims go with their pods",
+    how: "controllers see every StatefulSet with a PVC retention policy of Delete",
     options: { ...restarts("delay"), kinds: ["StatefulSet"], traits: { hasClaims: true } },
     clientOf: seeing<appsv1.StatefulSet>("statefulsets", ({ spec, ...set }) => ({
       ...set,
@@ -111,7 +111,7 @@ export const workloadBugs: readonly ClusterBug[] = [
   {
     name: "deaf-quota",
     symptom: "a namespace has more pods than its quota",
-    how: "a quota's use is stored as none",
+    how: "a quota's usage is stored as zero",
     options: {
       ...restarts("pause:kubelet"),
       nodes: 2,
@@ -129,8 +129,8 @@ export const workloadBugs: readonly ClusterBug[] = [
   },
   {
     name: "deaf-autoscaler",
-    symptom: "an app is not scaled with its work",
-    how: "all pods are told to be idle",
+    symptom: "an app is not scaled with its load",
+    how: "all pods are reported as idle",
     options: { ...restarts("delay"), kinds: ["Deployment"], traits: { isAutoscaled: true } },
     clientOf: inClientOf(controllers, (client) => ({
       list: async (gvr, options) => {
@@ -151,7 +151,7 @@ export const workloadBugs: readonly ClusterBug[] = [
   },
   {
     name: "blind-taint",
-    symptom: "a pod goes on with a device that it must not use any more",
+    symptom: "a pod keeps a device that it may no longer use",
     how: "controllers see no taints of devices",
     options: onlyScenario("tainted device"),
     clientOf: seeing<resourcev1.ResourceSlice>("resourceslices", ({ spec, ...slice }) => ({

@@ -3,14 +3,14 @@ import type { LogFields, Logger } from "@lenj/base";
 
 const figures = {
   "Found data inconsistency between members": "namedByHash",
-  "Quarantined: this member's data is damaged. It serves nobody until it has the leader's state": "quarantines",
+  "Quarantined: this member's data is damaged. It serves no requests until it has the leader's state": "quarantines",
   "Resuming the leader's state": "refillsResumed",
   "Received the leader's state": "refillsReceived",
   "Back from quarantine": "refillsOver",
   "Resuming snapshot": "snapshotsResumed",
-  "Snapshot starts over: the log has been cut past it": "heldCutPast",
-  "Snapshot starts over: another state is sent now": "partialsOfOtherStates",
-  "Snapshot starts over: what was there of it is not what the sender has": "partialsNotTheSenders",
+  "Restarting snapshot transfer: the log was truncated past it": "heldCutPast",
+  "Restarting snapshot transfer: the sender has another state": "partialsOfOtherStates",
+  "Restarting snapshot transfer: the partial data differs from the sender's": "partialsNotTheSenders",
   "Snapshot is not needed": "snapshotsNotNeeded",
 } as const;
 

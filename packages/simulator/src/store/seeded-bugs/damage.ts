@@ -43,7 +43,7 @@ export const damageBugs: readonly StoreBug[] = [
   },
   {
     name: "compare-old",
-    symptom: "members hold different data, and no comparison tells",
+    symptom: "members hold different data, and no comparison detects it",
     how: "hashes leave out what was written before the compaction",
     options: damageOptions,
     hooks: () => ({ ...noHooks, onOpened: (replica) => hashOnlyNew(replica) }),

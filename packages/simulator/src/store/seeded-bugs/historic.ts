@@ -176,7 +176,7 @@ export const historicBugs: readonly StoreBug[] = [
   {
     name: "17529",
     symptom: "a watch that starved misses events",
-    how: "a watch that fell behind goes on with what comes next",
+    how: "a watch that fell behind skips to new events",
     hooks: () =>
       onOpened(({ watches, state }) => {
         const catchUp = watches.catchUp.bind(watches);
@@ -230,7 +230,7 @@ export const historicBugs: readonly StoreBug[] = [
   {
     name: "18055",
     symptom: "a second snapshot soon after the first breaks the member",
-    how: "a snapshot older than the state is taken all the same",
+    how: "a snapshot older than the state is accepted",
     options: {
       members: 3,
       writers: 5,
@@ -274,13 +274,13 @@ export const historicBugs: readonly StoreBug[] = [
   },
   {
     name: "20221a",
-    symptom: "a watch that starts in the future is told of progress",
+    symptom: "a watch that starts in the future gets a progress notification",
     how: "such a watch counts as begun when progress is asked for",
     hooks: () => onOpened(({ watches }) => showToStreams(watches, { startRevision: 0 })),
   },
   {
     name: "20221b",
-    symptom: "a watch that starts in the future is told of older events",
+    symptom: "a watch that starts in the future gets older events",
     how: "such a watch gets everything from the next revision on",
     hooks: () =>
       onOpened(({ watches, state }) => {
@@ -310,8 +310,8 @@ export const historicBugs: readonly StoreBug[] = [
   },
   {
     name: "20418",
-    symptom: "a leader that was paused answers reads with what was overtaken",
-    how: "a leader answers linearizable reads without asking the others",
+    symptom: "a leader that was paused serves stale reads",
+    how: "a leader serves linearizable reads without a ReadIndex quorum",
     hooks: () =>
       onOpened((replica) => {
         const linearizable = replica.linearizable.bind(replica);

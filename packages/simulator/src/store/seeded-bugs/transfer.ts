@@ -19,7 +19,7 @@ export const transferBugs: readonly StoreBug[] = [
   {
     name: "resume",
     symptom: "a member misses a row of the state it was sent",
-    how: "a transfer that goes on begins one row too late, and its checksum is that of what was sent",
+    how: "a resumed transfer skips a row, and its checksum covers only the rows sent",
     options: transferOptions,
     hooks: () => ({
       ...noHooks,

@@ -115,7 +115,7 @@ export class LogArchive {
   }
 
   #giveUp(): void {
-    this.options.logger.error("Archive gives entries up: its disk takes none", {
+    this.options.logger.error("Dropping archive entries: the disk does not accept writes", {
       firstIndex: this.#waiting[0]?.index,
       lastIndex: this.last,
       bytes: this.#waitingBytes,

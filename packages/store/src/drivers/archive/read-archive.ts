@@ -13,7 +13,7 @@ export async function archiveFolder(archiveDir: string): Promise<string> {
   const [only] = folders;
   if (only === undefined) throw new StoreError("CONFIG_INVALID", `Cannot use ${archiveDir}: it holds no archive`);
   if (folders.length > 1)
-    throw new StoreError("CONFIG_INVALID", `Cannot choose: ${archiveDir} holds ${folders.join(", ")}; name one of these folders`);
+    throw new StoreError("CONFIG_INVALID", `Cannot choose: ${archiveDir} holds ${folders.join(", ")}; specify one of these directories`);
   return `${archiveDir}/${only}`;
 }
 
@@ -34,7 +34,8 @@ export async function* readArchive(folder: string, afterIndex: number): AsyncGen
     if (header.firstIndex !== firstIndexOf(name))
       throw new StoreError("DATA_DAMAGED", `Cannot use archive ${folder}: ${name} begins with entry ${header.firstIndex} by its header`);
     clusterID ??= header.clusterID;
-    if (header.clusterID !== clusterID) throw new StoreError("DATA_DAMAGED", `Cannot use archive ${folder}: ${name} is of another cluster`);
+    if (header.clusterID !== clusterID)
+      throw new StoreError("DATA_DAMAGED", `Cannot use archive ${folder}: ${name} belongs to another cluster`);
     for (const entry of decodeRecords(bytes, name).entries) {
       if (entry.index < (next ?? afterIndex)) continue;
       if (entry.index > (next ?? afterIndex + 1)) throw gap(folder, next ?? afterIndex + 1, entry.index - 1);

@@ -18,16 +18,16 @@ interface StatusFlags extends AccessFlags {
 export function addEndpointCommands(program: Command): void {
   program
     .command("endpoint")
-    .description("examine members that run")
+    .description("inspect running members")
     .command("status")
-    .description("show role, term, how far each member is, its size and what is wrong")
-    .option("--endpoints <list>", "members to ask", parseList, ["127.0.0.1:2379"])
-    .option("--cluster", "ask all members of the cluster", false)
-    .option("--cacert <file>", "authority of the servers' certificates")
-    .option("--cert <file>", "certificate to show")
-    .option("--key <file>", "key of that certificate")
-    .option("--user <name:password>", "whom to authenticate as")
-    .addOption(new Option("-w, --write-out <form>", "form of the output").choices(outputForms).default("simple"))
+    .description("show each member's role, term, Raft index, size and errors")
+    .option("--endpoints <list>", "endpoints of the members", parseList, ["127.0.0.1:2379"])
+    .option("--cluster", "use the endpoints of all cluster members", false)
+    .option("--cacert <file>", "CA bundle that verifies the servers' certificates")
+    .option("--cert <file>", "client certificate")
+    .option("--key <file>", "key of the client certificate")
+    .option("--user <name:password>", "user to authenticate as")
+    .addOption(new Option("-w, --write-out <form>", "output format").choices(outputForms).default("simple"))
     .action(status);
 }
 
@@ -38,7 +38,7 @@ async function status(flags: StatusFlags): Promise<void> {
   process.stdout.write(`${formatEndpoints(found, flags.writeOut)}\n`);
   const failed = found.filter(({ failure }) => failure !== undefined);
   for (const { endpoint, failure } of failed) process.stderr.write(`Failed to get the status of endpoint ${endpoint} (${failure})\n`);
-  if (failed.length > 0) throw new Error("not every endpoint answered");
+  if (failed.length > 0) throw new Error("not every endpoint responded");
 }
 
 async function clusterEndpoints(flags: StatusFlags): Promise<string[]> {

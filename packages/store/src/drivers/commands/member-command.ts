@@ -41,17 +41,17 @@ interface AddFlags extends ChangeFlags {
 }
 
 export function addMemberCommands(program: Command, signal: AbortSignal): void {
-  const member = program.command("member").description("list, add, promote, replace and remove members of a cluster that runs");
+  const member = program.command("member").description("list, add, promote, replace and remove members of a running cluster");
   const withEndpoints = (command: Command): Command =>
     command
-      .option("--endpoints <list>", "members to ask", parseList, ["127.0.0.1:2379"])
-      .option("--cacert <file>", "authority of the servers' certificates")
-      .option("--cert <file>", "certificate to show")
-      .option("--key <file>", "key of that certificate")
-      .option("--user <name:password>", "whom to authenticate as");
+      .option("--endpoints <list>", "endpoints of the members", parseList, ["127.0.0.1:2379"])
+      .option("--cacert <file>", "CA bundle that verifies the servers' certificates")
+      .option("--cert <file>", "client certificate")
+      .option("--key <file>", "key of the client certificate")
+      .option("--user <name:password>", "user to authenticate as");
   const withChange = (command: Command): Command =>
     withEndpoints(command)
-      .option("--dry-run", "say what would be done and what the quorum would survive, and do nothing", false)
+      .option("--dry-run", "print the steps and the resulting fault tolerance without changing anything", false)
       .option(
         "--timeout <duration>",
         "how long to wait for a new member to be in sync, such as 90s or 10m",
@@ -59,12 +59,12 @@ export function addMemberCommands(program: Command, signal: AbortSignal): void {
         defaultTimeoutMs,
       );
   withEndpoints(member.command("list"))
-    .description("show the members, and what their quorum survives")
+    .description("list the members and show the cluster's fault tolerance")
     .action(async (flags: EndpointFlags) => printMembers(await adminOf(flags).members()));
   withChange(member.command("add <name>"))
     .description("add a member as a learner")
-    .requiredOption("--peer-urls <list>", "where the others will find it", parseList)
-    .option("--auto-promote", "wait until it is in sync and make it a voter", false)
+    .requiredOption("--peer-urls <list>", "peer URLs of the new member", parseList)
+    .option("--auto-promote", "wait until the learner is in sync, then promote it", false)
     .action((name: string, flags: AddFlags) =>
       change(flags, signal, (members) => planAdd(members, { name, peerURLs: flags.peerUrls }, flags.autoPromote === true), {
         name,
@@ -72,14 +72,14 @@ export function addMemberCommands(program: Command, signal: AbortSignal): void {
       }),
     );
   withChange(member.command("promote <member>"))
-    .description("make a learner, by name or ID, a voter")
+    .description("promote a learner to a voter, by name or ID")
     .action((text: string, flags: ChangeFlags) => change(flags, signal, (members) => planPromote(members, findMember(members, text))));
   withChange(member.command("remove <member>"))
     .description("remove a member, by name or ID")
     .action((text: string, flags: ChangeFlags) => change(flags, signal, (members) => planRemove(members, findMember(members, text))));
   withChange(member.command("replace <member> <new-name>"))
-    .description("put a new member in the place of one: add, wait until it is in sync, promote, remove the old one")
-    .requiredOption("--peer-urls <list>", "where the others will find the new one", parseList)
+    .description("replace a member: add a learner, wait until it is in sync, promote it, and remove the old member")
+    .requiredOption("--peer-urls <list>", "peer URLs of the new member", parseList)
     .action((text: string, name: string, flags: AddFlags) =>
       change(flags, signal, (members) => planReplace(members, findMember(members, text), { name, peerURLs: flags.peerUrls }), {
         name,
@@ -145,7 +145,7 @@ class Run {
       } catch (error) {
         const details = detailsOf(error);
         if (!passing.some((text) => details.includes(text)) || this.clock.monotonicMs() >= deadlineMs)
-          throw new Error(`${details}; run the same command again to go on from here`);
+          throw new Error(`${details}; run the same command again to continue`);
       }
       await delay(this.clock, retryMs, this.signal);
     }

@@ -46,37 +46,37 @@ export async function runStoreCommand(argv: readonly string[], signal: AbortSign
 function createProgram(signal: AbortSignal): Command {
   const program = new Command("lenj-store")
     .description(
-      "Snapshots of a store and of etcd, how endpoints are, and members of a cluster. Without a command: runs a member (`lenj-store --help` shows its flags).",
+      "Manages the snapshots, endpoints and members of a store or of etcd. Without a command, runs a member (`lenj-store --help` shows its flags).",
     )
     .showHelpAfterError();
-  const snapshot = program.command("snapshot").description("save, examine and restore snapshots");
+  const snapshot = program.command("snapshot").description("save, inspect and restore snapshots");
   snapshot
     .command("save <filename>")
-    .description("store a snapshot of a running member, ours or etcd's, in a file")
-    .option("--endpoints <list>", "the member to ask", parseList, ["127.0.0.1:2379"])
-    .option("--cacert <file>", "authority of the server's certificate")
-    .option("--cert <file>", "certificate to show")
-    .option("--key <file>", "key of that certificate")
-    .option("--user <name:password>", "whom to authenticate as")
+    .description("save a snapshot of a running Lenj or etcd member to a file")
+    .option("--endpoints <list>", "endpoint of the member", parseList, ["127.0.0.1:2379"])
+    .option("--cacert <file>", "CA bundle that verifies the server's certificate")
+    .option("--cert <file>", "client certificate")
+    .option("--key <file>", "key of the client certificate")
+    .option("--user <name:password>", "user to authenticate as")
     .action((filename: string, flags: SaveFlags) => save(filename, flags, signal));
   snapshot
     .command("status <filename>")
-    .description("show hash, revision, number of keys and size, after checking that the file is whole")
-    .addOption(new Option("-w, --write-out <form>", "form of the output").choices(outputForms).default("simple"))
+    .description("verify a snapshot, and show its hash, revision, number of keys and size")
+    .addOption(new Option("-w, --write-out <form>", "output format").choices(outputForms).default("simple"))
     .action(status);
   for (const parent of [snapshot, program]) {
     parent
       .command("restore <filename>")
-      .description("make the data folder of a member of a new cluster from a snapshot")
+      .description("restore a snapshot to the data directory of a member of a new cluster")
       .option("--name <name>", "this member's name", "default")
-      .option("--data-dir <folder>", "folder to make; default: <name>.etcd")
+      .option("--data-dir <folder>", "data directory to create; default: <name>.etcd")
       .option("--initial-cluster <list>", "members of the new cluster: name=peer URL, ...", parseList)
-      .option("--initial-cluster-token <token>", "keeps clusters on the same addresses apart", "etcd-cluster")
+      .option("--initial-cluster-token <token>", "token that distinguishes clusters with the same addresses", "etcd-cluster")
       .option("--initial-advertise-peer-urls <list>", "this member's peer URLs", parseList, ["http://localhost:2380"])
-      .option("--skip-hash-check", "take a file without hash, such as one copied from a data folder", false)
-      .option("--bump-revision <number>", "how far to move the revision past the snapshot's", parseCount, 0)
+      .option("--skip-hash-check", "accept a file without a hash, such as one copied from a data directory", false)
+      .option("--bump-revision <number>", "amount to add to the snapshot's revision", parseCount, 0)
       .option("--mark-compacted", "compact everything before the new revision (required with --bump-revision)", false)
-      .option("--archive-dir <folder>", "go on past the snapshot with the log that a member archived there")
+      .option("--archive-dir <folder>", "replay the log archived in this directory on top of the snapshot")
       .option("--to-revision <number>", "stop at this revision", parseCount)
       .option("--to-time <time>", "stop at this time, such as 2024-05-01T10:00:00Z", parseTime)
       .action(restore);

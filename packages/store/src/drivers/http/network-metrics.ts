@@ -23,12 +23,12 @@ const peerCounters: Readonly<Record<string, PeerReading>> = {
   lenj_store_snapshot_send_bytes_total: ["Bytes of rows sent in snapshots.", "To", (count) => count.snapshotsSent.bytes],
   lenj_store_snapshot_receive_bytes_total: ["Bytes of rows received in snapshots.", "From", (count) => count.snapshotsReceived.bytes],
   lenj_store_snapshot_send_resumed_total: [
-    "Snapshot sends that went on where one broke off.",
+    "Snapshot sends that resumed an interrupted transfer.",
     "To",
     (count) => count.snapshotsSent.resumed,
   ],
   lenj_store_snapshot_receive_resumed_total: [
-    "Snapshot receives that went on where one broke off.",
+    "Snapshot receives that resumed an interrupted transfer.",
     "From",
     (count) => count.snapshotsReceived.resumed,
   ],
@@ -96,7 +96,7 @@ function registerPeerMetrics(registry: Registry, { measures: { peerCounts }, ide
   });
   registerHistograms(registry, {
     name: "etcd_network_peer_round_trip_time_seconds",
-    help: "Round-Trip-Time histogram between peers: from a leader's heartbeat to its answer",
+    help: "Round-Trip-Time histogram between peers: from a leader's heartbeat to its response",
     unit: "seconds",
     read: () => [...peerCounts.entries()].map(([id, { roundTrips }]) => [{ To: id.toString(16) }, roundTrips]),
   });
@@ -179,6 +179,10 @@ function registerProgress(registry: Registry, member: Member): void {
       },
     });
   const progressOf = (id: bigint) => member.replica.node.status().progress.get(id);
-  gauge("lenj_store_raft_peer_inflight_messages", "Appends sent to a peer and not answered yet.", (id) => progressOf(id)?.inflightMessages);
+  gauge(
+    "lenj_store_raft_peer_inflight_messages",
+    "Appends sent to a peer and not yet acknowledged.",
+    (id) => progressOf(id)?.inflightMessages,
+  );
   gauge("lenj_store_raft_peer_match_index", "Last log entry known to be on a peer.", (id) => progressOf(id)?.match);
 }

@@ -34,9 +34,5 @@ export function applyWebRules({ origins, hosts }: WebRules, request: IncomingMes
 /** Without port and brackets. */
 const hostnameOf = (request: IncomingMessage): string => (request.headers.host ?? "").replace(/:\d*$/, "").replace(/^\[|\]$/g, "");
 
-const refusal = (
-  host: string,
-): string => `This store does not answer to the Host ${JSON.stringify(host)} without TLS, so that pages of other sites
-cannot reach it by a name of theirs (DNS rebinding, CVE-2018-5702).
-Use TLS, or name the host: --host-whitelist ${JSON.stringify(host)}
-`;
+const refusal = (host: string): string =>
+  `This store does not serve the Host ${JSON.stringify(host)} without TLS, to prevent\nDNS rebinding attacks (CVE-2018-5702).\nUse TLS, or allow the host: --host-whitelist ${JSON.stringify(host)}\n`;

@@ -39,7 +39,10 @@ export class HeldStates {
     const kept = this.#take(member);
     if (kept === undefined) return await this.#hold();
     if (kept.name.index >= this.options.logBegin()) return kept;
-    this.options.logger.info("Snapshot starts over: the log has been cut past it", { peer: member.toString(16), index: kept.name.index });
+    this.options.logger.info("Restarting snapshot transfer: the log was truncated past it", {
+      peer: member.toString(16),
+      index: kept.name.index,
+    });
     await this.drop(kept);
     return await this.#hold();
   }
@@ -91,7 +94,7 @@ export class HeldStates {
   }
 
   #dropLater(held: HeldState): void {
-    this.drop(held).catch((error: unknown) => this.options.logger.warn("Cannot let go of a state", { error }));
+    this.drop(held).catch((error: unknown) => this.options.logger.warn("Cannot release a state", { error }));
   }
 }
 

@@ -33,7 +33,7 @@ export class IncomingState {
   static async open(partials: PartialStates, name: StateName, logger: Logger): Promise<IncomingState> {
     for (const other of partials.list()) {
       if (isSameState(other, name)) continue;
-      logger.info("Snapshot starts over: another state is sent now", { droppedIndex: other.index, index: name.index });
+      logger.info("Restarting snapshot transfer: the sender has another state", { droppedIndex: other.index, index: name.index });
       partials.drop(other);
     }
     try {
@@ -46,7 +46,7 @@ export class IncomingState {
       }
     } catch (error) {
       if (!isStoreError(error, "DATA_DAMAGED")) throw error;
-      logger.warn("Snapshot starts over: what was there of it is damaged", { index: name.index, error });
+      logger.warn("Restarting snapshot transfer: the partial data is damaged", { index: name.index, error });
       partials.drop(name);
       return new IncomingState(partials, name, await partials.open(name), stateBegin);
     }
@@ -59,8 +59,8 @@ export class IncomingState {
   /** The sender goes on here: where this one is, or at the beginning. */
   async begin(at: StatePosition, logger: Logger): Promise<void> {
     if (isSamePosition(at, this.position)) return;
-    if (at.sizeBytes !== 0) throw new Error(`the state goes on at byte ${at.sizeBytes}, not at ${this.position.sizeBytes}`);
-    logger.warn("Snapshot starts over: what was there of it is not what the sender has", { droppedBytes: this.position.sizeBytes });
+    if (at.sizeBytes !== 0) throw new Error(`the state continues at byte ${at.sizeBytes}, not at ${this.position.sizeBytes}`);
+    logger.warn("Restarting snapshot transfer: the partial data differs from the sender's", { droppedBytes: this.position.sizeBytes });
     await this.database.close();
     this.partials.drop(this.name);
     this.database = await this.partials.open(this.name);

@@ -66,7 +66,7 @@ export class StateReceiver {
   async #supersede(): Promise<void> {
     for (let current = this.#current; current !== undefined; current = this.#current) {
       if (current.isComplete) throw new Error("another snapshot is being received");
-      current.superseded.abort(new Error("the transfer has begun anew"));
+      current.superseded.abort(new Error("the transfer has restarted"));
       await current.over;
     }
   }
@@ -130,7 +130,7 @@ export class StateReceiver {
     if (signal.aborted || partials.list().length === 0) return;
     this.#expiry = clock.after(partialKeptMs, () => {
       for (const name of partials.list()) {
-        logger.info("Dropped what had arrived of a snapshot: the rest did not come", { index: name.index });
+        logger.info("Dropped a partial snapshot: the transfer was not resumed", { index: name.index });
         partials.drop(name);
       }
     });

@@ -63,7 +63,7 @@ export async function fetchState(options: RefillOptions): Promise<void> {
     }
     if (peers !== asked) options.onPeers(peers);
     const refusal = refusals.join("; ");
-    if (refusal !== told) logger.warn("No peer has sent its state yet; asking again", { refusals });
+    if (refusal !== told) logger.warn("No peer has sent its state yet, will retry", { refusals });
     told = refusal;
     await pause(clock, pauseMs, signal);
   }

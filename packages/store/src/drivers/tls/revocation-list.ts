@@ -52,4 +52,4 @@ function elementsOf(bytes: Buffer): Element[] {
   return elements;
 }
 
-const malformed = (): Error => new Error("Cannot read revocation list: it is neither PEM nor DER of one");
+const malformed = (): Error => new Error("Cannot read revocation list: it is not a CRL in PEM or DER format");

@@ -30,8 +30,8 @@ export const controllerRevision = defineResource<appsv1.ControllerRevision>({
   },
   table: defineTable<appsv1.ControllerRevision>([
     name,
-    [column("Controller", { description: "Owner whose state this is." }), formatController],
-    [column("Revision", { description: "Number of the state." }), ({ revision }) => String(revision ?? 0)],
+    [column("Controller", { description: "Controller that owns this revision." }), formatController],
+    [column("Revision", { description: "Revision number." }), ({ revision }) => String(revision ?? 0)],
     age,
   ]),
 });

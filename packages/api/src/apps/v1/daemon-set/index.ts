@@ -61,7 +61,7 @@ export const daemonSet = defineResource<appsv1.DaemonSet>({
       ({ status }) => status?.desiredNumberScheduled ?? 0,
     ],
     [
-      column("Current", { type: "integer", description: "Nodes that run a pod and should." }),
+      column("Current", { type: "integer", description: "Nodes that should run a pod and do." }),
       ({ status }) => status?.currentNumberScheduled ?? 0,
     ],
     [column("Ready", { type: "integer", description: "Nodes whose pod is ready." }), ({ status }) => status?.numberReady ?? 0],

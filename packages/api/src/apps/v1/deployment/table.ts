@@ -5,7 +5,7 @@ import { selectorCell, templateCells } from "../../../table/cells.js";
 export const deploymentTable = defineTable<appsv1.Deployment>([
   name,
   [
-    column("Ready", { description: "Ready pods and wanted pods." }),
+    column("Ready", { description: "Ready and desired pods." }),
     ({ spec, status }) => `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 0}`,
   ],
   [column("Up-to-date", { description: "Pods of the current template." }), ({ status }) => status?.updatedReplicas ?? 0],

@@ -55,8 +55,8 @@ export const replicaSet = defineResource<appsv1.ReplicaSet>({
   ],
   table: defineTable<appsv1.ReplicaSet>([
     name,
-    [column("Desired", { type: "integer", description: "Pods wanted." }), ({ spec }) => spec?.replicas ?? 0],
-    [column("Current", { type: "integer", description: "Pods that exist." }), ({ status }) => status?.replicas ?? 0],
+    [column("Desired", { type: "integer", description: "Desired number of pods." }), ({ spec }) => spec?.replicas ?? 0],
+    [column("Current", { type: "integer", description: "Current number of pods." }), ({ status }) => status?.replicas ?? 0],
     [column("Ready", { type: "integer", description: "Pods that are ready." }), ({ status }) => status?.readyReplicas ?? 0],
     age,
     ...templateCells<appsv1.ReplicaSet>(({ spec }) => spec?.template),

@@ -52,7 +52,7 @@ export const statefulSet = defineResource<appsv1.StatefulSet>({
   table: defineTable<appsv1.StatefulSet>([
     name,
     [
-      column("Ready", { description: "Ready pods and wanted pods." }),
+      column("Ready", { description: "Ready and desired pods." }),
       ({ spec, status }) => `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 0}`,
     ],
     age,

@@ -17,7 +17,7 @@ export const componentStatus = defineResource<corev1.ComponentStatus>({
   table: defineTable<corev1.ComponentStatus>([
     name,
     [column("Status", { description: "Healthy, Unhealthy or Unknown." }), (object) => verdicts[health(object)?.status ?? ""] ?? "Unknown"],
-    [column("Message", { description: "What the check said." }), (object) => health(object)?.message ?? ""],
+    [column("Message", { description: "Response of the health check." }), (object) => health(object)?.message ?? ""],
     [column("Error", { description: "Why the check failed." }), (object) => health(object)?.error ?? ""],
   ]),
 });

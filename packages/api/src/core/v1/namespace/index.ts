@@ -75,7 +75,7 @@ export const namespace = defineResource<corev1.Namespace>({
   returnsDeletedObject: true,
   table: defineTable<corev1.Namespace>([
     name,
-    [column("Status", { description: "Active, or Terminating while its content is removed." }), ({ status }) => status?.phase ?? ""],
+    [column("Status", { description: "Active, or Terminating while its objects are deleted." }), ({ status }) => status?.phase ?? ""],
     age,
   ]),
 });

@@ -16,9 +16,9 @@ export const podTable = defineTable<corev1.Pod>(
       column("Ready", { description: "Ready containers and all containers." }),
       (pod) => show(pod, ({ ready, total }) => `${ready}/${total}`),
     ],
-    [column("Status", { description: "What the pod is doing, or why it is not." }), (pod) => show(pod, ({ reason }) => reason)],
+    [column("Status", { description: "Aggregate status of the pod's containers." }), (pod) => show(pod, ({ reason }) => reason)],
     [
-      column("Restarts", { description: "How often containers were restarted, and how long ago the last time was." }),
+      column("Restarts", { description: "Number of container restarts, and the time since the last one." }),
       (pod, nowMs) => observeProgress(pod, nowMs).restarts,
     ],
     age,
@@ -28,10 +28,10 @@ export const podTable = defineTable<corev1.Pod>(
     ],
     [column("Node", { wide: true, description: "Node the pod is bound to." }), ({ spec }) => spec?.nodeName || "<none>"],
     [
-      column("Nominated Node", { wide: true, description: "Node on which room is being made for the pod." }),
+      column("Nominated Node", { wide: true, description: "Node on which other pods are being preempted for this pod." }),
       ({ status }) => status?.nominatedNodeName || "<none>",
     ],
-    [column("Readiness Gates", { wide: true, description: "Fulfilled and all readiness gates." }), formatReadinessGates],
+    [column("Readiness Gates", { wide: true, description: "Satisfied and total readiness gates." }), formatReadinessGates],
   ],
   completedCondition,
 );

@@ -21,7 +21,7 @@ export const secret = defineResource<corev1.Secret>({
   unknownFieldLabel: coreUnknownFieldLabel,
   table: defineTable<corev1.Secret>([
     name,
-    [column("Type", { description: "What the secret is for." }), ({ type }) => type ?? ""],
+    [column("Type", { description: "Type of the Secret." }), ({ type }) => type ?? ""],
     [column("Data", { description: "Number of entries." }), ({ data }) => String(Object.keys(data ?? {}).length)],
     age,
   ]),

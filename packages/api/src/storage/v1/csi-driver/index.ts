@@ -47,7 +47,7 @@ export const csiDriver = defineResource<storagev1.CSIDriver>({
 function idleFieldWarnings({ spec }: storagev1.CSIDriver): string[] {
   const { seLinuxMount, preventPodSchedulingIfMissing, nodeAllocatableUpdatePeriodSeconds } = spec ?? {};
   const fields = { seLinuxMount, preventPodSchedulingIfMissing, nodeAllocatableUpdatePeriodSeconds };
-  return Object.entries(fields).flatMap(([field, value]) => (value ? `spec.${field}: nobody acts on it` : []));
+  return Object.entries(fields).flatMap(([field, value]) => (value ? `spec.${field}: the field has no effect` : []));
 }
 
 function tokenWarnings({ spec }: storagev1.CSIDriver): string[] {

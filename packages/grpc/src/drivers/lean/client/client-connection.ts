@@ -68,7 +68,7 @@ export class ClientConnection implements FrameSink {
     this.#control = new ControlFrames(this.#output, () => this.flushSoon());
     this.room = new ReceiveRoom(this.#control);
     this.#heardMs = clock.monotonicMs();
-    this.#timer = clock.after(connectTimeoutMs, () => this.#fail(statusCode.unavailable, `no answer from ${target}`));
+    this.#timer = clock.after(connectTimeoutMs, () => this.#fail(statusCode.unavailable, `no response from ${target}`));
     this.#output.payload(preface);
     this.#control.settings([
       [setting.enablePush, 0],
@@ -191,7 +191,7 @@ export class ClientConnection implements FrameSink {
         this.#onGoAway(bytes, start, end);
         break;
       case frameType.pushPromise:
-        throw new ConnectionError(errorCode.protocolError, "PUSH_PROMISE, which is switched off");
+        throw new ConnectionError(errorCode.protocolError, "PUSH_PROMISE although push is disabled");
       default:
       // Section 5.5: unknown types are ignored; PRIORITY is a server's to read.
     }
@@ -219,7 +219,7 @@ export class ClientConnection implements FrameSink {
     // What was under way when the stream was cancelled.
     if (side === undefined) return;
     side.receiveWindow -= until - from;
-    if (side.receiveWindow < 0) throw new ConnectionError(errorCode.flowControlError, "More DATA than there is room for");
+    if (side.receiveWindow < 0) throw new ConnectionError(errorCode.flowControlError, "DATA exceeds the flow control window");
     try {
       side.onPayload(bytes, start, end);
     } catch (error) {
@@ -263,7 +263,7 @@ export class ClientConnection implements FrameSink {
 
   #onSettings(flags: number, bytes: Buffer, start: number, end: number): void {
     if ((flags & flag.ack) !== 0) return;
-    if ((end - start) % 6 !== 0) throw new ConnectionError(errorCode.frameSizeError, "SETTINGS is not of six bytes a setting");
+    if ((end - start) % 6 !== 0) throw new ConnectionError(errorCode.frameSizeError, "SETTINGS length is not a multiple of six");
     for (let at = start; at < end; at += 6)
       if (uint16(bytes, at) === setting.maxConcurrentStreams) this.#streamsMax = uint32(bytes, at + 2);
     applySettings(bytes, start, end, this.sender, this.#streams.values());
@@ -276,7 +276,7 @@ export class ClientConnection implements FrameSink {
 
   #onWindowUpdate(id: number, bytes: Buffer, start: number, end: number): void {
     const increment = end - start === 4 ? uint31(bytes, start) : 0;
-    if (increment === 0) throw new ConnectionError(errorCode.protocolError, "WINDOW_UPDATE of nothing");
+    if (increment === 0) throw new ConnectionError(errorCode.protocolError, "WINDOW_UPDATE of zero");
     const side = this.#streams.get(id);
     if (id === 0) this.sender.onConnectionWindow(increment);
     else if (side !== undefined && !this.sender.onStreamWindow(side, increment))
@@ -309,7 +309,7 @@ export class ClientConnection implements FrameSink {
     if (this.#streams.size === 0) this.#heardMs = clock.monotonicMs();
     const silentMs = clock.monotonicMs() - this.#heardMs;
     if (silentMs >= keepAlive.timeMs && this.#isAsked) {
-      this.#fail(statusCode.unavailable, `no sign of life from ${target}`);
+      this.#fail(statusCode.unavailable, `no ping response from ${target}`);
       return;
     }
     if (silentMs >= keepAlive.timeMs) {

@@ -188,14 +188,14 @@ describe("ClientStream without a server", () => {
   it("gives up one that accepts and says nothing", async () => {
     const talk = new Talk(await listen(() => {}), { connectTimeoutMs: 50 });
     await until(() => talk.status !== undefined);
-    expect(talk.status).toMatchObject({ code: 14, details: expect.stringContaining("no answer from") as string });
+    expect(talk.status).toMatchObject({ code: 14, details: expect.stringContaining("no response from") as string });
   });
 
   it("gives up one that falls silent", async () => {
     const emptySettings = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
     const talk = new Talk(await listen((socket) => socket.write(emptySettings)), { keepAlive: { timeMs: 30, timeoutMs: 30 } });
     await until(() => talk.status !== undefined);
-    expect(talk.status).toMatchObject({ code: 14, details: expect.stringContaining("no sign of life") as string });
+    expect(talk.status).toMatchObject({ code: 14, details: expect.stringContaining("no ping response") as string });
   });
 
   it.each([

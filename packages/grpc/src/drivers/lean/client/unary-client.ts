@@ -22,7 +22,7 @@ export type UnaryClientOptions = ClientConnectionOptions;
 
 /** Header blocks remembered: one for each method and deadline that are in use. */
 const blocksMax = 256;
-const noAnswer: RpcStatus = { code: statusCode.internal, details: "the call ended without an answer" };
+const noAnswer: RpcStatus = { code: statusCode.internal, details: "the call ended without a response" };
 
 export class UnaryClient implements UnaryCaller {
   #connection: ClientConnection | undefined;
@@ -104,7 +104,7 @@ export class UnaryClient implements UnaryCaller {
   }
 
   #connect(): ClientConnection {
-    if (this.#onDone !== undefined) throw new CallError(statusCode.unavailable, "left for another server", true);
+    if (this.#onDone !== undefined) throw new CallError(statusCode.unavailable, "switched to another server", true);
     if (this.#isClosed) throw new CallError(statusCode.cancelled, "closed", true);
     if (this.#connection === undefined || this.#connection.isLeaving) this.#connection = new ClientConnection(this.options);
     return this.#connection;
