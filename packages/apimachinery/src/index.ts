@@ -58,7 +58,7 @@ export {
   validateDeleteOptions,
 } from "./resource/delete.js";
 export { beforeUpdate } from "./resource/update.js";
-export { defineVersion } from "./resource/version.js";
+export { defineVersion, replaceContent } from "./resource/version.js";
 export { stringifyExactJSON } from "./schema/exact-json.js";
 export { parseJSON } from "./schema/json-text.js";
 export { parseDurationNs } from "./schema/scalar-text.js";

@@ -14,3 +14,14 @@ export class CelCostError extends CelError {
 export function noSuchOverload(): CelError {
   return new CelError("no such overload");
 }
+
+/** Whether `parse` returns without a CelError. Other errors are rethrown. */
+export function succeeds(parse: () => unknown): boolean {
+  try {
+    parse();
+    return true;
+  } catch (error) {
+    if (error instanceof CelError) return false;
+    throw error;
+  }
+}

@@ -197,3 +197,10 @@ export function formatDuration(ms: number): string {
   const seconds = totalSeconds % 60;
   return `${sign}${hours > 0 ? `${hours}h` : ""}${hours > 0 || minutes > 0 ? `${minutes}m` : ""}${seconds}s`;
 }
+
+/** "127.0.0.1:53" → its parts; undefined when it is not of that form. */
+export function parseBindAddress(text: string): { address: string; port: number } | undefined {
+  const match = /^([^:]*):(\d{1,5})$/.exec(text);
+  if (match === null || Number(match[2]) > 65_535) return undefined;
+  return { address: match[1] === "" ? "0.0.0.0" : (match[1] as string), port: Number(match[2]) };
+}

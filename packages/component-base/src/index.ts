@@ -38,6 +38,7 @@ export {
   listFlag,
   mapFlag,
   type ParsedFlags,
+  parseBindAddress,
   parseDuration,
   parseFlags,
   stringFlag,

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { type FlagValues, stringFlag } from "@lenj/component-base";
+import { type FlagValues, parseBindAddress, stringFlag } from "@lenj/component-base";
 import type { Upstream } from "./drivers/forwarder.js";
 
 export const dnsFlags = {
@@ -36,13 +36,6 @@ export function validateDNSOptions(options: DNSOptions): string[] {
       problems.push(`--${flag} must be an address and a port, got ${JSON.stringify(value)}`);
   }
   return problems;
-}
-
-/** "127.0.0.1:53" → its parts; undefined when it is not of that form. */
-export function parseBindAddress(text: string): { address: string; port: number } | undefined {
-  const match = /^([^:]*):(\d{1,5})$/.exec(text);
-  if (match === null || Number(match[2]) > 65_535) return undefined;
-  return { address: match[1] === "" ? "0.0.0.0" : (match[1] as string), port: Number(match[2]) };
 }
 
 const dnsPort = 53;

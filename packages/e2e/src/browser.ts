@@ -89,12 +89,6 @@ export class Browser {
     await this.call("Input.dispatchKeyEvent", { type: "keyUp", key });
   }
 
-  /** A PNG of what is to be seen. */
-  async picture(): Promise<Buffer> {
-    const { data } = await this.call("Page.captureScreenshot", { format: "png" });
-    return Buffer.from(data as string, "base64");
-  }
-
   async close(): Promise<void> {
     const ended = new Promise((resolve) => this.#process.once("exit", resolve));
     // It is a family of processes, and all of them write to the profile.

@@ -2,10 +2,10 @@
 // The ingress proxy: hosts and paths of Ingresses and Gateway routes, led to the pods of their Services.
 import { componentAgent } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { type ComponentContext, type RunningComponent, runComponent, serveHealth } from "@lenj/component-base";
+import { type ComponentContext, parseBindAddress, type RunningComponent, runComponent, serveHealth } from "@lenj/component-base";
 import { Counter } from "prom-client";
 import { Proxy } from "./drivers/proxy.js";
-import { type IngressOptions, ingressFlags, listOf, parseBindAddress, validateIngressOptions } from "./options.js";
+import { type IngressOptions, ingressFlags, listOf, validateIngressOptions } from "./options.js";
 
 async function start(options: IngressOptions, { logger, clock, random, metrics, health }: ComponentContext): Promise<RunningComponent> {
   const config = { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("lenj-ingress") };

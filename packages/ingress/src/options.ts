@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { parseIPRange } from "@lenj/base";
-import { type FlagValues, stringFlag } from "@lenj/component-base";
+import { type FlagValues, parseBindAddress, stringFlag } from "@lenj/component-base";
 
 export const ingressFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig for the api-server"),
@@ -51,10 +51,3 @@ function isRange(text: string): boolean {
 }
 
 export const listOf = (text: string): string[] => (text === "" ? [] : text.split(","));
-
-/** "127.0.0.1:10254" → its parts; undefined when it is not of that form. */
-export function parseBindAddress(text: string): { address: string; port: number } | undefined {
-  const match = /^([^:]*):(\d{1,5})$/.exec(text);
-  if (match === null || Number(match[2]) > 65_535) return undefined;
-  return { address: match[1] || "0.0.0.0", port: Number(match[2]) };
-}

@@ -1,5 +1,6 @@
 // IP addresses and CIDRs. Source: k8s.io/apimachinery pkg/util/validation/ip.go.
 import { type FieldError, type FieldPath, invalid } from "@lenj/apimachinery";
+import { parseIP, parseIPRange } from "@lenj/base";
 
 const octet = "(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
 const ipv4Pattern = new RegExp(`^${octet}(?:\\.${octet}){3}$`);
@@ -9,24 +10,7 @@ export function isIPv4(value: string): boolean {
 }
 
 export function isIPv6(value: string): boolean {
-  if (!value.includes(":") || !/^[0-9a-fA-F:.]+$/.test(value)) return false;
-  const [head = "", tail, ...more] = value.split("::");
-  if (more.length > 0) return false;
-  const groups = (part: string): number => {
-    if (part === "") return 0;
-    let count = 0;
-    const pieces = part.split(":");
-    for (const [position, piece] of pieces.entries()) {
-      if (position === pieces.length - 1 && piece.includes(".")) {
-        if (!isIPv4(piece)) return Number.NaN;
-        count += 2;
-      } else if (/^[0-9a-fA-F]{1,4}$/.test(piece)) count += 1;
-      else return Number.NaN;
-    }
-    return count;
-  };
-  const total = groups(head) + (tail === undefined ? 0 : groups(tail));
-  return tail === undefined ? total === 8 : total <= 7;
+  return value.includes(":") && parseIP(value)?.family === "IPv6";
 }
 
 /** As RFC 5952 has it: lower case, no leading zeros, the longest run of zeros left out. `value` is a valid address. */
@@ -111,9 +95,9 @@ export function checkCIDR(value: string, path: FieldPath): FieldError[] {
       hasZeros ? "must not have leading 0s in IP or prefix length" : "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)",
     );
   }
-  if (isMapped(value.replace(/\/.*/, ""))) return refuse("must not have an IPv4-mapped IPv6 address");
-  const { first, bits, fixedBits } = parseRange(value);
-  return first % (1n << BigInt(bits - fixedBits)) === 0n ? [] : refuse("must not have bits set beyond the prefix length");
+  const [address = ""] = value.split("/");
+  if (isMapped(address)) return refuse("must not have an IPv4-mapped IPv6 address");
+  return parseIPRange(value).first === parseIP(address)?.value ? [] : refuse("must not have bits set beyond the prefix length");
 }
 
 /** An address with its prefix length, as an interface has it. */
@@ -124,36 +108,9 @@ export function checkInterfaceAddress(value: string, path: FieldPath): FieldErro
   return canonical === value ? [] : [invalid(path, value, `must be in canonical form (${JSON.stringify(canonical)})`)];
 }
 
-interface AddressRange {
-  readonly first: bigint;
-  /** Bits of the address, and how many of them the range fixes. */
-  readonly bits: number;
-  readonly fixedBits: number;
-}
-
 /** Whether `inner` is a part of `outer` and not all of it; undefined where one of them is no range. */
 export function isStrictSubset(inner: string, outer: string): boolean | undefined {
   if (!isCIDR(inner) || !isCIDR(outer)) return undefined;
-  const [small, large] = [parseRange(inner), parseRange(outer)];
-  if (small.bits !== large.bits || small.fixedBits <= large.fixedBits) return false;
-  const shift = BigInt(large.bits - large.fixedBits);
-  return small.first >> shift === large.first >> shift;
-}
-
-function parseRange(cidr: string): AddressRange {
-  const [address = "", fixedBits] = cidr.split("/");
-  const parts = isIPv4(address) ? address.split(".").map(BigInt) : groupsOf(canonicalIP(address));
-  const width = isIPv4(address) ? 8n : 16n;
-  return {
-    first: parts.reduce((sum, part) => (sum << width) | part, 0n),
-    bits: parts.length * Number(width),
-    fixedBits: Number(fixedBits),
-  };
-}
-
-/** The eight groups of an address that is written with at most one "::". */
-function groupsOf(address: string): bigint[] {
-  const [head = "", tail] = address.split("::").map((part) => (part === "" ? [] : part.split(":").map((group) => BigInt(`0x${group}`))));
-  const [left, right] = [head || [], tail ?? []];
-  return [...left, ...Array.from({ length: 8 - left.length - right.length }, () => 0n), ...right];
+  const [small, large] = [parseIPRange(inner), parseIPRange(outer)];
+  return small.family === large.family && small.size < large.size && small.first >= large.first && small.first < large.first + large.size;
 }

@@ -112,12 +112,6 @@ export function pathsOf(set: FieldSet, prefix = ""): string[] {
   ];
 }
 
-export function hasPath(set: FieldSet, path: readonly string[]): boolean {
-  let node: FieldSet | undefined = set;
-  for (const element of path) node = node?.[element];
-  return node !== undefined && path.length > 0 && isMember(node);
-}
-
 /** Nodes of fields without parts, by their names: lists have many elements of one kind. */
 const flatNodes = { members: new Map<string, FlatNode>(), others: new Map<string, FlatNode>() };
 const flatNodesMax = 4096;

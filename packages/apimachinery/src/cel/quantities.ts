@@ -1,6 +1,6 @@
 // Quantities and semantic versions.
 
-import { CelError, CelObject, global, isInt64, member, type Overload, quantityType, semverType, type Value } from "@lenj/cel";
+import { CelError, CelObject, global, isInt64, member, type Overload, quantityType, semverType, succeeds, type Value } from "@lenj/cel";
 import { Quantity, QuantityError } from "../quantity/quantity.js";
 
 export class QuantityValue extends CelObject {
@@ -34,16 +34,6 @@ const sum = (a: QuantityValue, b: QuantityValue | bigint): QuantityValue =>
   new QuantityValue(a.quantity.add(typeof b === "bigint" ? Quantity.of(b, "DecimalExponent") : b.quantity));
 const difference = (a: QuantityValue, b: QuantityValue | bigint): QuantityValue =>
   new QuantityValue(a.quantity.subtract(typeof b === "bigint" ? Quantity.of(b, "DecimalExponent") : b.quantity));
-
-function succeeds(parse: () => unknown): boolean {
-  try {
-    parse();
-    return true;
-  } catch (error) {
-    if (error instanceof CelError) return false;
-    throw error;
-  }
-}
 
 export class SemverValue extends CelObject {
   readonly type = semverType;

@@ -93,7 +93,7 @@ function convertedSubresource(
   };
 }
 
-function replaceContent(object: KubernetesObject, content: KubernetesObject): void {
+export function replaceContent(object: KubernetesObject, content: KubernetesObject): void {
   for (const field of Object.keys(object)) delete (object as Record<string, unknown>)[field];
   Object.assign(object, content);
 }

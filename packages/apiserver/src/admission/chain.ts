@@ -1,5 +1,5 @@
 // Runs the admission plugins over one write: first all that may change the object, later all that only judge.
-import { cloneJSON, isStatusError, newInternalError } from "@lenj/apimachinery";
+import { isStatusError, newInternalError } from "@lenj/apimachinery";
 import type { AdmissionAttributes, AdmissionOperation, AdmissionPlugin, MutatingAttributes } from "./ports.js";
 
 export class AdmissionChain {
@@ -34,9 +34,4 @@ export class AdmissionChain {
       throw isStatusError(error) ? error : newInternalError(error);
     }
   }
-}
-
-/** Plugins see a copy of the stored object, so that a careless one cannot harm the cache. */
-export function protectOld<T>(object: T): T {
-  return cloneJSON(object);
 }

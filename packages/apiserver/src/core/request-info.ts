@@ -76,10 +76,10 @@ export function parseRequestInfo(method: string, path: string, query: URLSearchP
 
   let namespace = "";
   if (rest[0] === "namespaces" && rest.length > 1) {
-    namespace = decodeSegment(rest[1] as string);
+    namespace = percentDecode(rest[1] as string);
     if (rest.length > 2 && !namespaceSubresources.has(rest[2] as string)) rest = rest.slice(2);
   }
-  const parts = rest.map((segment, position) => (position < 2 ? decodeSegment(segment) : segment));
+  const parts = rest.map((segment, position) => (position < 2 ? percentDecode(segment) : segment));
   const resource = parts[0] ?? "";
   let name = parts[1] ?? "";
   const subresource = parts[2] ?? "";
@@ -114,7 +114,8 @@ export function nameInFieldSelector(selector: string): string {
   return "";
 }
 
-function decodeSegment(segment: string): string {
+/** Text with an invalid escape is returned unchanged. */
+export function percentDecode(segment: string): string {
   try {
     return decodeURIComponent(segment);
   } catch {

@@ -10,6 +10,7 @@
 // A2. A dry run takes the same way; only the store does not hear of it.
 // Source: k8s.io/apiserver pkg/endpoints/handlers/{create,update,patch,delete,rest}.go, pkg/admission/plugin/webhook/reinvocation.go.
 import type { GroupVersionKind, KubernetesObject } from "@lenj/apimachinery";
+import { replaceContent } from "@lenj/apimachinery";
 import type { AdmissionAttributes, AdmissionOperation, MutatingAttributes } from "../admission/ports.js";
 import type { Call } from "./call.js";
 import type { HandlerContext } from "./handler-context.js";
@@ -92,9 +93,4 @@ function attributesOf(call: Call, subject: WriteSubject): AdmissionAttributes {
 
 function kindOf({ endpoint: { declaration, subresource } }: Call): GroupVersionKind {
   return subresource?.gvk ?? declaration.gvk;
-}
-
-function replaceContent(object: KubernetesObject, content: KubernetesObject): void {
-  for (const field of Object.keys(object)) delete (object as Record<string, unknown>)[field];
-  Object.assign(object, content);
 }

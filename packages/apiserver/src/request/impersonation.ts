@@ -6,6 +6,7 @@
 import { isDNS1123Subdomain, isStatusError, newBadRequest } from "@lenj/apimachinery";
 import type { AuthorizerAttributes, RequestHeaders, UserInfo } from "../auth/ports.js";
 import { accountGroups, parseAccountUser } from "../auth/service-accounts/names.js";
+import { percentDecode } from "../core/request-info.js";
 import { forbidden } from "./forbidden.js";
 import { extraKeyProblem } from "./impersonated-extra.js";
 
@@ -27,7 +28,7 @@ export function wantedUserOf(headers: RequestHeaders): UserInfo | undefined {
   const groups = headers.get("impersonate-group") ?? [];
   const extra: Record<string, readonly string[]> = {};
   for (const [name, values] of headers) {
-    if (name.startsWith(extraPrefix)) extra[unescapeKey(name.slice(extraPrefix.length))] = values;
+    if (name.startsWith(extraPrefix)) extra[percentDecode(name.slice(extraPrefix.length))] = values;
   }
   if (username !== "") return { username, uid, groups, extra };
   if (uid === "" && groups.length === 0 && Object.keys(extra).length === 0) return undefined;
@@ -139,14 +140,6 @@ function nodeOf(username: string): string | undefined {
 function runsOn(requestor: UserInfo, node: string | undefined): boolean {
   const nodes = requestor.extra?.["authentication.kubernetes.io/node-name"] ?? [];
   return node !== undefined && parseAccountUser(requestor.username) !== undefined && nodes.length === 1 && nodes[0] === node;
-}
-
-function unescapeKey(key: string): string {
-  try {
-    return decodeURIComponent(key);
-  } catch {
-    return key;
-  }
 }
 
 /** As Go prints it with %#v: clients have met this text. */

@@ -2,6 +2,7 @@
 
 import { formatAPIVersion, type KubernetesObject, type ResourceDeclaration, type Status } from "@lenj/apimachinery";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { sizeOfField, writeField } from "@lenj/base/wire";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ObjectCodec } from "../core/codec.js";
 import type { Representation } from "../core/media-type.js";
@@ -134,12 +135,7 @@ function protobufFrame(type: string, object: Uint8Array): Buffer {
 }
 
 function lengthDelimited(fieldNumber: number, bytes: Uint8Array): Buffer {
-  const head = [(fieldNumber << 3) | 2];
-  let rest = bytes.length;
-  while (rest >= 0x80) {
-    head.push((rest & 0x7f) | 0x80);
-    rest = Math.floor(rest / 128);
-  }
-  head.push(rest);
-  return Buffer.concat([Buffer.from(head), bytes]);
+  const field = Buffer.allocUnsafe(sizeOfField(bytes.length));
+  field.set(bytes, writeField(field, 0, (fieldNumber << 3) | 2, bytes.length));
+  return field;
 }

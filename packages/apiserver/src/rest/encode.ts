@@ -1,12 +1,5 @@
 // Objects, lists and watch events as bytes, in the form the client negotiated. JSON of a state is made once and kept with it.
-import {
-  cloneJSON,
-  formatAPIVersion,
-  type GroupVersionKind,
-  type KubernetesObject,
-  type ResourceDeclaration,
-  type Status,
-} from "@lenj/apimachinery";
+import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, type ResourceDeclaration } from "@lenj/apimachinery";
 import { envelopeAround, fieldHead, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { formatYAML } from "@lenj/apimachinery/yaml";
 import type { CachedObject } from "../core/cached-object.js";
@@ -208,9 +201,4 @@ export function stateProtobuf(codec: ObjectCodec, declaration: ResourceDeclarati
   const message = stateMessage(codec, declaration, state);
   const { head, tail } = envelopeAround(declaration.gvk, message.length);
   return Buffer.concat([head, message, tail]);
-}
-
-/** A Status whose `details` does not share anything with errors that live on. */
-export function statusDocument(status: Status): Status {
-  return cloneJSON(status);
 }

@@ -3,11 +3,11 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { request } from "node:https";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { programOf } from "@lenj/base/programs";
+import { freePort } from "@lenj/base/testing";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 
 const run = promisify(execFile);
@@ -60,14 +60,6 @@ export const stores: readonly StoreKind[] = [
     command: (flags) => [process.execPath, [ownStore, ...flags]],
   },
 ];
-
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 export async function until(check: () => Promise<boolean> | boolean, what: string): Promise<void> {
   const end = Date.now() + 60_000;

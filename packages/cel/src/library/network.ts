@@ -1,7 +1,7 @@
 // IP addresses, ranges of them, and URLs.
 
 import { formatIP, type IPAddress, parseZonedIP } from "@lenj/base";
-import { CelError, noSuchOverload } from "../errors.js";
+import { CelError, noSuchOverload, succeeds } from "../errors.js";
 import { global, member, type Overload } from "../overload.js";
 import { cidrType, ipType, urlType } from "../types.js";
 import { ArrayList, CelObject, LiteralMap, type MapValue, type Value } from "../values.js";
@@ -92,16 +92,6 @@ function urlOf(text: string): URLValue {
   const url = parseRequestURL(text);
   if (typeof url === "string") throw new CelError(`URL parse error during conversion from string: ${url}`);
   return new URLValue(url);
-}
-
-function succeeds(parse: () => unknown): boolean {
-  try {
-    parse();
-    return true;
-  } catch (error) {
-    if (error instanceof CelError) return false;
-    throw error;
-  }
 }
 
 const masked = ({ address, prefixLength }: CIDRValue): CIDRValue => {

@@ -2,20 +2,18 @@
 import { readFile } from "node:fs/promises";
 import { componentAgent } from "@lenj/base";
 import { createApiClient, InformerFactory, loadKubeconfig } from "@lenj/client";
-import { type ComponentContext, type ComponentDefinition, type RunningComponent, serveHealth } from "@lenj/component-base";
+import {
+  type ComponentContext,
+  type ComponentDefinition,
+  parseBindAddress,
+  type RunningComponent,
+  serveHealth,
+} from "@lenj/component-base";
 import { AnswerCache } from "../core/answer-cache.js";
 import { answerQuestion, rotateAddresses } from "../core/answers.js";
 import { ReadyAnswers } from "../core/ready-answers.js";
 import type { Reply } from "../core/respond.js";
-import {
-  type DNSOptions,
-  describeLoops,
-  dnsFlags,
-  parseBindAddress,
-  parseResolvConf,
-  parseUpstreams,
-  validateDNSOptions,
-} from "../options.js";
+import { type DNSOptions, describeLoops, dnsFlags, parseResolvConf, parseUpstreams, validateDNSOptions } from "../options.js";
 import { createClusterView } from "./cluster-view.js";
 import { DNSServer, type Query } from "./dns-server.js";
 import { Forwarder, type Upstream } from "./forwarder.js";

@@ -1,7 +1,5 @@
 import type { ConfState, MemberID } from "../types.js";
 
-export const emptyMembership: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-
 /** The same membership with every list sorted and without duplicates, so that iteration order is the same on all members. */
 export function normalizeMembership(membership: ConfState): ConfState {
   return {

@@ -16,6 +16,7 @@ import { etcdserverpb, leasepb } from "@lenj/proto/etcd";
 import { MemberRecord } from "@lenj/proto/raft";
 import { decodeApplied } from "../core/command.js";
 import { StoreError } from "../core/errors.js";
+import { decodeID } from "../core/membership.js";
 
 export type Row = readonly [key: Uint8Array, value: Uint8Array];
 
@@ -57,7 +58,7 @@ export const bucketSources: Readonly<Record<Exclude<BucketName, "cluster" | "met
     members_removed: {
       table: "members",
       toEtcd: ([key]) =>
-        key[0] === removedMemberMark && key.length === 9 ? [text(idOf(key.subarray(1)).toString(16)), text("removed")] : undefined,
+        key[0] === removedMemberMark && key.length === 9 ? [text(decodeID(key.subarray(1)).toString(16)), text("removed")] : undefined,
     },
   };
 
@@ -158,7 +159,7 @@ function authSettingFromEtcd([key, value]: Row): { readonly table: Table; readon
 }
 
 function decodeAlarm(key: Uint8Array): etcdserverpb.AlarmMember {
-  return { memberID: idOf(key.subarray(0, 8)), alarm: key[8] as etcdserverpb.AlarmType };
+  return { memberID: decodeID(key.subarray(0, 8)), alarm: key[8] as etcdserverpb.AlarmType };
 }
 
 function encodeAlarm({ memberID, alarm }: etcdserverpb.AlarmMember): Uint8Array {
@@ -197,7 +198,7 @@ function formatConfState(members: readonly MemberRecord[]): string {
 /** From this store's record: granted and remaining seconds, 8 bytes each. */
 function encodeLease(id: Uint8Array, record: Uint8Array): Uint8Array {
   return leasepb.Lease.encode({
-    ID: BigInt.asIntN(64, idOf(id)),
+    ID: BigInt.asIntN(64, decodeID(id)),
     TTL: readUint64(record, 0),
     RemainingTTL: readUint64(record, 8),
   }).finish();
@@ -209,10 +210,6 @@ function decodeLease(value: Uint8Array): Uint8Array {
   writeUint64(record, 0, Math.max(0, TTL));
   writeUint64(record, 8, Math.max(0, RemainingTTL));
   return record;
-}
-
-function idOf(bytes: Uint8Array): bigint {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getBigUint64(0);
 }
 
 function counterBytes(value: number): Uint8Array {

@@ -126,6 +126,6 @@ function encodeID(id: bigint): Uint8Array {
   return bytes;
 }
 
-function decodeID(bytes: Uint8Array): bigint {
+export function decodeID(bytes: Uint8Array): bigint {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getBigUint64(0);
 }

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { openSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "./free-port.js";
+import { freePort } from "@lenj/base/testing";
 
 export class EtcdProcess {
   private constructor(

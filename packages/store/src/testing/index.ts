@@ -1,4 +1,6 @@
 // For the simulator: the real parts, to be run over a network, disks and time of its own.
+
+export { freePort } from "@lenj/base/testing";
 export type { HashReport } from "../core/compare-hashes.js";
 export { CorruptionChecker } from "../drivers/corruption-checker.js";
 export { type LeaseForwarder, LeaseKeeper } from "../drivers/lease-keeper.js";
@@ -32,7 +34,6 @@ export type { ServiceContext } from "../services/context.js";
 export { checkCall, clientServices } from "../services/index.js";
 export { MembershipChanges, type PromotionForwarder } from "../services/membership-changes.js";
 export { EtcdProcess } from "./etcd-process.js";
-export { freePort } from "./free-port.js";
 export { leaderName } from "./leader.js";
 export { LoopDisk, mebibytes } from "./loop-disk.js";
 export { type ClusterOptions, eventually, type MemberAddress, StoreCluster } from "./store-process.js";

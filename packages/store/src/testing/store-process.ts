@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programOf } from "@lenj/base/programs";
-import { freePort } from "./free-port.js";
+import { freePort } from "@lenj/base/testing";
 
 const mainFile = programOf("store");
 /** Of each member's log, when something did not come. */

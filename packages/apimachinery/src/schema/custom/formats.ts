@@ -1,5 +1,7 @@
 // Formats that strings of custom resources may be asked to have. Others in a schema are ignored.
 // Source: k8s.io/kube-openapi pkg/validation/strfmt, k8s.io/apiextensions-apiserver pkg/apiserver/validation/formats.go.
+
+import { parseIP } from "@lenj/base";
 import { parseDurationNs } from "../scalar-text.js";
 
 type Check = (text: string) => boolean;
@@ -87,13 +89,7 @@ function isIPv4Sloppy(text: string): boolean {
 }
 
 function isIPv6(text: string): boolean {
-  if (!text.includes(":")) return false;
-  const ipv4 = /^(.*:)(\d+\.\d+\.\d+\.\d+)$/.exec(text);
-  if (ipv4 !== null && (!isIPv4Sloppy(ipv4[2] as string) || /(^|\.)0\d/.test(ipv4[2] as string))) return false;
-  const halves = (ipv4 === null ? text : `${ipv4[1]}0:0`).split("::");
-  if (halves.length > 2) return false;
-  const groups = halves.flatMap((half) => (half === "" ? [] : half.split(":")));
-  return groups.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group)) && (halves.length === 2 ? groups.length < 8 : groups.length === 8);
+  return parseIP(text)?.family === "IPv6";
 }
 
 function isCIDR(text: string): boolean {

@@ -4,6 +4,7 @@
 // Source: k8s.io/apiserver pkg/authentication/request/headerrequest/requestheader.go.
 import { X509Certificate } from "node:crypto";
 import type { Clock } from "@lenj/base";
+import { percentDecode } from "../../core/request-info.js";
 import type { Authenticator, ClientCertificate, RequestHeaders } from "../ports.js";
 
 export interface FrontProxyOptions {
@@ -66,16 +67,8 @@ function extraOf(headers: RequestHeaders, prefixes: readonly string[]): Record<s
   for (const prefix of prefixes.map((each) => each.toLowerCase()))
     for (const [name, values] of headers) {
       if (!name.startsWith(prefix)) continue;
-      const key = decoded(name.slice(prefix.length));
+      const key = percentDecode(name.slice(prefix.length));
       extra[key] = [...(extra[key] ?? []), ...values];
     }
   return extra;
-}
-
-function decoded(key: string): string {
-  try {
-    return decodeURIComponent(key);
-  } catch {
-    return key;
-  }
 }

@@ -5,8 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SystemClock } from "@lenj/base";
+import { freePort } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient, EtcdError } from "@lenj/etcd-client";
-import { ended, freePort, storeFlags, stores, until } from "../../testing/process-cluster.js";
+import { ended, storeFlags, stores, until } from "../../testing/process-cluster.js";
 import { type GuardedOutcome, type GuardedWrite, GuardedWriter } from "./guarded-write.js";
 
 jest.setTimeout(120_000);
