@@ -43,6 +43,8 @@ class Trail implements AuditTrail {
   readonly #annotations: Record<string, string> = {};
   #requestObject: unknown;
   #responseObject: unknown;
+  /** The URL of a create has no name. */
+  #nameInBody = "";
 
   constructor(
     readonly record: RequestRecord,
@@ -58,7 +60,9 @@ class Trail implements AuditTrail {
   }
 
   requestObject(object: () => unknown): void {
-    if (this.detail.level !== "Metadata") this.#requestObject = this.#copy(object());
+    const body = object() as { metadata?: { name?: string } } | undefined;
+    this.#nameInBody = body?.metadata?.name ?? "";
+    if (this.detail.level !== "Metadata") this.#requestObject = this.#copy(body);
   }
 
   responseObject(object: () => unknown): void {
@@ -108,9 +112,7 @@ class Trail implements AuditTrail {
 
   #objectRef(): Record<string, string> {
     const { resource, namespace, name, apiGroup, apiVersion, subresource } = this.record.arrival.info;
-    // The name of an object that is made stands in the object.
-    const made = (this.#requestObject as { metadata?: { name?: string } } | undefined)?.metadata?.name ?? "";
-    const given = { resource, namespace, name: name || made, apiGroup, apiVersion, subresource };
+    const given = { resource, namespace, name: name || this.#nameInBody, apiGroup, apiVersion, subresource };
     return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== ""));
   }
 }
