@@ -1,7 +1,7 @@
 import { SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
-import { unavailableError } from "../errors.js";
+import { ApiError, unavailableError } from "../errors.js";
 import { resources } from "../resources.js";
 import { FakeApiClient } from "../testing/fake-api-client.js";
 import { settle } from "../testing/settle.js";
@@ -52,6 +52,19 @@ describe("Informer", () => {
       await factory.close();
     },
   );
+
+  it("lists when the server's storage cannot stream the initial events", async () => {
+    const { client, factory, log } = setUp();
+    await client.seed(resources.configMaps, configMap("a"));
+    const message = "a watch stream was requested by the client but the required storage feature RequestWatchProgress is disabled";
+    client.onCall = ({ verb }) => {
+      if (verb === "watch") throw new ApiError({ code: 500, reason: "InternalError", message });
+    };
+    factory.start();
+    await settle();
+    expect(log).toEqual(["add a (initial)"]);
+    await factory.close();
+  });
 
   it("tells handlers of adds, updates and deletes in order", async () => {
     const { client, factory, log } = setUp();

@@ -1,7 +1,7 @@
 // Reflector: feeds an informer from the api-server.
 //
 // R1. The first complete state comes from one watch with initial events (WatchList); a server that refuses that
-//     (400, 405 or 422) gets list and watch requests from then on.
+//     gets list and watch requests from then on.
 // R2. A broken or ended watch is resumed from the last resource version seen; only "too old" (410) leads to a new
 //     complete state, which replaces the store in one step.
 // R3. Every failure waits with backoff; a watch that delivered anything resets it. A healthy end is resumed at once.
@@ -22,6 +22,10 @@ const BACKOFF = { initialMs: 200, maxMs: 10_000 } as const;
 const REPORT_EVERY_MS = 60_000;
 /** A watch that ends sooner than this without an event did not work, whatever the server says. */
 const SHORT_WATCH_MS = 1_000;
+
+/** kube-apiserver responds with 500 if its etcd cannot report watch progress. */
+const refusesWatchList = (error: unknown): boolean =>
+  isApiError(error) && ([400, 405, 422].includes(error.code) || error.message.includes("a watch stream was requested"));
 
 export interface ReflectorDependencies {
   readonly client: ApiClient;
@@ -79,7 +83,7 @@ export class Reflector<T extends KubeObject> {
       const isFirstTry = this.#resourceVersion !== undefined;
       this.#resourceVersion = undefined;
       if (isFirstTry) return;
-    } else if (this.#resourceVersion === undefined && this.#useWatchList && isApiError(error) && [400, 405, 422].includes(error.code)) {
+    } else if (this.#resourceVersion === undefined && this.#useWatchList && refusesWatchList(error)) {
       this.#deps.logger.debug("Server refused initial events in a watch, falling back to list and watch", fields);
       this.#useWatchList = false;
       return;
