@@ -1,7 +1,8 @@
-// Lenj's own small images, made from what is on the machine: nothing has to be pulled for a first pod.
+// Lenj's own small images, made from what is on the host: nothing has to be pulled for a first pod.
 import { spawnSync } from "node:child_process";
 import { createHash, type Hash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import type { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { encodePause } from "@lenj/syscalls";
@@ -23,7 +24,7 @@ const architecture = process.arch === "x64" ? "amd64" : process.arch;
 const epoch = new Date(0);
 const searchPath = "PATH=/usr/local/bin:/usr/bin:/bin";
 
-/** Programs of the machine that the web image takes along where they exist: enough to look around inside a pod. */
+/** Programs of the host that the web image takes along where they exist: enough to look around inside a pod. */
 const programs = [
   "sh",
   "cat",
@@ -47,7 +48,7 @@ const programs = [
   "dd",
   "true",
   "false",
-  // `kubectl cp` runs tar in both directions, and test to learn whether its destination is a folder.
+  // `kubectl cp` runs tar in both directions, and test to learn whether its destination is a directory.
   "tar",
   "test",
   "tr",
@@ -68,9 +69,9 @@ const programs = [
 
 /** Builds whatever image the store lacks. Returns the names that it made. */
 export async function ensureBuiltInImages(store: ImageStore): Promise<string[]> {
-  // The images are the machine's node binary and what is listed here: another node or list means other images.
+  // The images are the host's node binary and what is listed here: another node or list means other images.
   const recipe = createHash("sha256")
-    .update(programs.join())
+    .update([process.execPath, ...programs].join())
     .update(readApplication("web/server.mjs"))
     .update(readApplication("web/wget.mjs"));
   let made: Promise<Descriptor[]> | undefined;
@@ -139,11 +140,15 @@ function recipeOf(store: ImageStore, image: Descriptor | undefined): string | un
 }
 
 function addBase(tar: Pack): void {
-  const found = [process.execPath, ...programs.flatMap((name) => findProgram(name) ?? [])];
-  const files = new Set([...found, ...librariesOf(found)]);
-  for (const library of ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"].map(findLibrary))
-    if (library !== undefined) files.add(library);
-  for (const folder of [
+  const found = programs.flatMap((name) => findProgram(name) ?? []);
+  // By the resolver, and by prebuilt native modules.
+  const loadedLater = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2", "libpthread.so.0", "libdl.so.2", "librt.so.1"].flatMap(
+    (name) => findLibrary(name) ?? [],
+  );
+  // Where two files want one path, Node.js's own library wins.
+  const all = [...found, ...loadedLater, ...librariesOf([...found, process.execPath]), ...externalBuiltins(), process.execPath];
+  const files = new Map(all.map((file) => [imagePath(file), file]));
+  for (const directory of [
     "tmp",
     "etc",
     "app",
@@ -158,22 +163,34 @@ function addBase(tar: Pack): void {
     "var",
     "var/run",
   ]) {
-    tar.entry({ name: `${folder}/`, type: "directory", mode: folder === "tmp" ? 0o1777 : 0o755, mtime: epoch });
+    tar.entry({ name: `${directory}/`, type: "directory", mode: directory === "tmp" ? 0o1777 : 0o755, mtime: epoch });
   }
   for (const link of ["bin", "lib", "lib64", "sbin"])
     tar.entry({ name: link, type: "symlink", linkname: link === "sbin" ? "usr/bin" : `usr/${link}`, mtime: epoch });
-  for (const file of [...files].sort()) addFile(tar, imagePath(file), readFileSync(file), 0o755);
+  for (const [path, file] of files) addFile(tar, path, readFileSync(file), 0o755);
   addFile(tar, "etc/passwd", Buffer.from("root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n"), 0o644);
   addFile(tar, "etc/group", Buffer.from("root:x:0:\nnogroup:x:65534:\n"), 0o644);
   addFile(tar, "etc/nsswitch.conf", Buffer.from("passwd: files\ngroup: files\nhosts: files dns\n"), 0o644);
 }
 
-/** Programs all go to /usr/bin; libraries stay where the loader looks for them, below /usr. */
+/** Binaries all go to /usr/bin. Libraries go where the loader will look for them. */
 function imagePath(file: string): string {
   if (file === process.execPath) return "usr/bin/node";
-  const inRoot = file.replace(/^\//, "");
-  if (/^(usr\/)?s?bin\//.test(inRoot)) return `usr/bin/${inRoot.split("/").at(-1)}`;
-  return inRoot.startsWith("usr/") ? inRoot : `usr/${inRoot}`;
+  // ldd prints a run path like conda's $ORIGIN/../lib without normalizing it.
+  const origin = `${dirname(process.execPath)}/`;
+  if (file.startsWith(origin)) return join("usr/bin", file.slice(origin.length));
+  if (/^\/(usr\/)?s?bin\//.test(file)) return `usr/bin/${basename(file)}`;
+  return join(/^\/lib(64)?\//.test(file) ? "usr" : ".", file);
+}
+
+/** Distributions build Node.js to load some of its built-in modules from files, which load WebAssembly from beside them. */
+function externalBuiltins(): string[] {
+  const defines = (process.config.target_defaults?.defines ?? []) as readonly string[];
+  const directories = defines.flatMap((define) => /^NODE_SHARED_BUILTIN_\w+_PATH=(.+)\/[^/]+$/.exec(define)?.[1] ?? []);
+  return directories
+    .filter((directory) => existsSync(directory))
+    .flatMap((directory) => readdirSync(directory, { recursive: true, encoding: "utf8" }).map((name) => join(directory, name)))
+    .filter((file) => /\.([cm]?js|wasm)$/.test(file) && existsSync(file));
 }
 
 const readApplication = (name: string): Buffer => readFileSync(fileURLToPath(new URL(`../../assets/${name}`, import.meta.url)));
@@ -193,7 +210,7 @@ function addStore(tar: Pack, { main, files }: ProgramFiles): void {
 }
 
 function findProgram(name: string): string | undefined {
-  return ["/usr/bin", "/bin", "/usr/sbin", "/sbin"].map((folder) => `${folder}/${name}`).find((path) => existsSync(path));
+  return ["/usr/bin", "/bin", "/usr/sbin", "/sbin"].map((directory) => `${directory}/${name}`).find((path) => existsSync(path));
 }
 
 function findLibrary(name: string): string | undefined {
@@ -206,14 +223,16 @@ function findLibrary(name: string): string | undefined {
     "/usr/lib64",
     "/usr/lib",
   ]
-    .map((folder) => `${folder}/${name}`)
+    .map((directory) => `${directory}/${name}`)
     .find((path) => existsSync(path));
 }
 
 /** Static programs and scripts have none. One shell for all: a process is started far sooner from there than from here. */
 function librariesOf(files: readonly string[]): string[] {
   const { stdout } = spawnSync("sh", ["-c", 'for file; do ldd "$file"; done', "sh", ...files], { encoding: "utf8" });
-  return [...(stdout ?? "").matchAll(/(?:=> )?(\/\S+) \(0x/g)].map((match) => match[1] as string);
+  return [...(stdout ?? "").matchAll(/^\s*(?:(\/.+?) => )?(?:\S+ => )?(\/.+) \(0x/gm)].map(
+    ([, interpreter, path = ""]) => interpreter ?? path,
+  );
 }
 
 async function layerOf(store: ImageStore, fill: (tar: Pack) => void): Promise<Descriptor> {
