@@ -2,7 +2,7 @@
 import { kubeconfigVariableOf, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { quoteForShell } from "@lenj/lab/text/shell";
 
-/** Lines for `eval "$(lenj env)"`. */
+/** Lines for `eval "$(lenj env)"`, or on Windows for PowerShell's `lenj env | Invoke-Expression`. */
 export function formatEnvironment(options: { state: string }): string {
   const { config, paths } = readOwnLab(options.state);
   const variables = {
@@ -20,7 +20,10 @@ export function formatEnvironment(options: { state: string }): string {
     LENJ_CERT: `${paths.pki}/admin.crt`,
     LENJ_KEY: `${paths.pki}/admin.key`,
   };
+  const isPowerShell = process.platform === "win32" && process.env["SHELL"] === undefined;
   return Object.entries(variables)
-    .map(([name, value]) => `export ${name}=${quoteForShell(value)}\n`)
+    .map(([name, value]) =>
+      isPowerShell ? `$env:${name} = '${value.replace(/['\u2018-\u201b]/g, "$&$&")}'\n` : `export ${name}=${quoteForShell(value)}\n`,
+    )
     .join("");
 }
