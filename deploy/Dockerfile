@@ -1,18 +1,23 @@
-# One image for every process of Lenj.
+# One image for every process of Lenj. The build context is a checkout or the installed package.
 #
-# From a checkout with internet: `docker-compose build`. Where no registry can be reached, BASE names an image made from the
-# host itself and the context is an already built tree: see test.sh.
-ARG BASE=node:20-bookworm-slim
-FROM ${BASE}
+# BASE is any Debian image with Node.js and npm.
+ARG BASE=node:24-bookworm-slim
 
-RUN command -v ip nft unshare mount > /dev/null \
-  || (apt-get update && apt-get install --yes --no-install-recommends iproute2 nftables conntrack procps util-linux mount && rm -rf /var/lib/apt/lists/*)
-
-WORKDIR /opt/lenj
+FROM ${BASE} AS build
+WORKDIR /src
 COPY . .
-# A checkout is built and then replaced by its staged tree. A staged tree needs no build.
-RUN test -d node_modules \
-  || (npm run build && deploy/stage.sh /tmp/staged && find . -mindepth 1 -delete && cp -a /tmp/staged/. . && rm -rf /tmp/* /root/.npm)
+# Files from Windows may have CRLF line endings and no execute permission.
+RUN sed -i 's/\r$//' deploy/*.sh packages/images/assets/*/*.mjs && chmod +x deploy/*.sh && rm -rf deploy/state \
+  && if [ -e scripts/setup.mjs ]; then node scripts/setup.mjs --to-run && deploy/stage.sh /opt/lenj; \
+  elif [ -d node_modules/classic-level ] && [ -d node_modules/bcrypt ]; then mkdir -p /opt && cp -a /src /opt/lenj; \
+  else npm install --omit=dev --no-audit --no-fund && cp -a /src /opt/lenj; fi \
+  && chmod -R a+rX /opt/lenj
 
+FROM ${BASE}
+RUN (for binary in ip nft conntrack ps strace unshare mount; do command -v $binary > /dev/null || exit 1; done) \
+  || (apt-get update && apt-get install --yes --no-install-recommends iproute2 nftables conntrack procps strace util-linux mount \
+  && rm -rf /var/lib/apt/lists/*)
+COPY --from=build /opt/lenj /opt/lenj
+WORKDIR /opt/lenj
 ENV NODE_ENV=production
-ENTRYPOINT ["node", "--max-semi-space-size=2"]
+ENTRYPOINT ["/opt/lenj/deploy/run.sh"]

@@ -15,6 +15,10 @@ x-healthy: &healthy
   retries: 6
   start_period: 120s
 
+# Clients that start before the API, their roles and the registry are there would back off.
+x-api-ready: &api-ready
+  addons: { condition: service_completed_successfully }
+
 x-store: &store
   <<: *lenj
   entrypoint: [/opt/lenj/deploy/store.sh]
@@ -30,8 +34,7 @@ x-node: &node
   healthcheck:
     <<: *healthy
     test: [CMD-SHELL, "node deploy/healthy.mjs node $$(hostname)"]
-  depends_on:
-    credentials: { condition: service_completed_successfully }
+  depends_on: *api-ready
   cap_add: [SYS_ADMIN, NET_ADMIN, SYS_PTRACE]
   security_opt: [seccomp=unconfined, apparmor=unconfined]
   sysctls:
@@ -41,28 +44,40 @@ services:
   # Creates the cluster's certificates and kubeconfigs once, then exits. The administrator's kubeconfig goes to ./state/kubeconfig.
   credentials:
     image: ${LENJ_IMAGE:-lenj:local}
-    build: { context: .., dockerfile: deploy/Dockerfile }
-    command: [packages/lab/dist/deploy.js, credentials, --state=/credentials, --kubeconfig=/host/kubeconfig, --nodes=2]
+    build: { context: .., dockerfile: deploy/Dockerfile, args: { BASE: "${LENJ_BASE_IMAGE:-node:24-bookworm-slim}" } }
+    command:
+      - packages/lab/dist/deploy.js
+      - credentials
+      - --state=/credentials
+      - --kubeconfig=/host/kubeconfig
+      - --owner-of=/project
+      - --nodes=2
+      - --store-ports=${LENJ_STORE_1_PORT:-23791},${LENJ_STORE_2_PORT:-23792},${LENJ_STORE_3_PORT:-23793}
+      - --ingress-ports=${LENJ_HTTP_PORT:-9080},${LENJ_HTTPS_PORT:-9443}
+      - --registry-port=${LENJ_REGISTRY_PORT:-9500}
     environment:
       LENJ_PORT: ${LENJ_PORT:-6443}
       LENJ_GRPC_PORT: ${LENJ_GRPC_PORT:-6444}
-    volumes: [credentials:/credentials, "${LENJ_HOST_DIR:-./state}:/host"]
+    volumes: [credentials:/credentials, "${LENJ_HOST_DIR:-./state}:/host", ".:/project:ro"]
     network_mode: none
 
   store-1:
     <<: *store
     hostname: store-1
     networks: { fabric: { ipv4_address: 10.200.0.11 } }
+    ports: ["127.0.0.1:${LENJ_STORE_1_PORT:-23791}:2379"]
     volumes: [credentials:/credentials:ro, store-1:/data]
   store-2:
     <<: *store
     hostname: store-2
     networks: { fabric: { ipv4_address: 10.200.0.12 } }
+    ports: ["127.0.0.1:${LENJ_STORE_2_PORT:-23792}:2379"]
     volumes: [credentials:/credentials:ro, store-2:/data]
   store-3:
     <<: *store
     hostname: store-3
     networks: { fabric: { ipv4_address: 10.200.0.13 } }
+    ports: ["127.0.0.1:${LENJ_STORE_3_PORT:-23793}:2379"]
     volumes: [credentials:/credentials:ro, store-3:/data]
 
   apiserver:
@@ -100,6 +115,10 @@ services:
       - --service-account-signing-key-file=/credentials/pki/sa.key
       - --service-cluster-ip-range=10.96.0.0/16
       - --authorization-mode=Node,RBAC
+      - --kubelet-preferred-address-types=InternalIP
+    # For routes to pods and Services.
+    cap_add: [NET_ADMIN]
+    environment: { LENJ_GATEWAY_ROUTES: 10.244.0.0/16 10.96.0.0/16 }
     networks: { fabric: { ipv4_address: 10.200.0.21 } }
     ports: ["127.0.0.1:${LENJ_PORT:-6443}:6443", "127.0.0.1:${LENJ_GRPC_PORT:-6444}:6444"]
     volumes: [credentials:/credentials:ro]
@@ -108,8 +127,7 @@ services:
     <<: *lenj
     hostname: scheduler-1
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "https://127.0.0.1:10259/healthz"] }
-    depends_on:
-      credentials: { condition: service_completed_successfully }
+    depends_on: *api-ready
     command: [packages/scheduler/dist/main.js, --kubeconfig=/credentials/kubeconfigs/scheduler, --leader-elect=true]
     networks: { fabric: { ipv4_address: 10.200.0.31 } }
     volumes: [credentials:/credentials:ro]
@@ -118,8 +136,7 @@ services:
     <<: *lenj
     hostname: controller-manager-1
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "https://127.0.0.1:10257/healthz"] }
-    depends_on:
-      credentials: { condition: service_completed_successfully }
+    depends_on: *api-ready
     command:
       - packages/controller-manager/dist/main.js
       - --kubeconfig=/credentials/kubeconfigs/controller-manager
@@ -131,6 +148,7 @@ services:
       - --service-account-private-key-file=/credentials/pki/sa.key
       - --allocate-node-cidrs=true
       - --cluster-cidr=10.244.0.0/16
+      - --load-balancer-range=10.200.64.0/18
       - --volume-folder=/claims
     networks: { fabric: { ipv4_address: 10.200.0.41 } }
     volumes: [credentials:/credentials:ro, claims:/claims]
@@ -139,31 +157,59 @@ services:
     <<: *lenj
     hostname: dns-1
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:8181/healthz"] }
-    depends_on:
-      credentials: { condition: service_completed_successfully }
-      # The addons create the role that DNS needs.
-      addons: { condition: service_completed_successfully }
-    command: [packages/dns/dist/main.js, --kubeconfig=/credentials/kubeconfigs/dns, --cluster-domain=cluster.local]
+    depends_on: *api-ready
+    command:
+      - packages/dns/dist/main.js
+      - --kubeconfig=/credentials/kubeconfigs/dns
+      - --cluster-domain=cluster.local
+      - --listen-address=10.200.0.53:53
+      - --forward=/etc/resolv.conf
     networks: { fabric: { ipv4_address: 10.200.0.53 } }
     volumes: [credentials:/credentials:ro]
 
-  # Creates the Service and the role of cluster DNS, then exits.
+  # Creates the objects of cluster DNS, Ingress and storage, then exits.
   addons:
     <<: *lenj
     restart: on-failure
     depends_on:
       credentials: { condition: service_completed_successfully }
-    command: [packages/lab/dist/deploy.js, addons, --kubeconfig=/credentials/kubeconfigs/admin-inside]
+    command:
+      - packages/lab/dist/deploy.js
+      - addons
+      - --kubeconfig=/credentials/kubeconfigs/admin-inside
+      - --state=/credentials
+      - --wait-for=http://10.200.0.5:5000/v2/
     networks: { fabric: { ipv4_address: 10.200.0.54 } }
     volumes: [credentials:/credentials:ro]
 
-  # Builds and serves the built-in images (lenj.local/web, lenj.local/pause). Nodes use it as a registry mirror.
+  # Serves the built-in images (lenj.local/web, lenj.local/pause) and yours. Nodes use it as a registry mirror.
   registry:
     <<: *lenj
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:5000/v2/"] }
-    command: [packages/lab/dist/deploy.js, registry, --folder=/images, --port=5000]
+    depends_on:
+      credentials: { condition: service_completed_successfully }
+    command: [packages/lab/dist/deploy.js, registry, --folder=/host/registry, --owner-of=/host, --port=5000, --push-port=5001]
     networks: { fabric: { ipv4_address: 10.200.0.5 } }
-    volumes: [images:/images]
+    ports: ["127.0.0.1:${LENJ_REGISTRY_PORT:-9500}:5001"]
+    volumes: ["${LENJ_HOST_DIR:-./state}:/host"]
+
+  # The host's way to Ingresses and Services, and the API server's way to pods.
+  gateway:
+    <<: *lenj
+    hostname: gateway
+    healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:10256/readyz"] }
+    depends_on: *api-ready
+    command: [packages/lab/dist/deploy.js, gateway, --state=/credentials, "--node-ports=${LENJ_NODE_PORTS:-30080}"]
+    cap_add: [NET_ADMIN]
+    sysctls: { net.ipv4.ip_forward: 1 }
+    networks: { fabric: { ipv4_address: 10.200.0.80 } }
+    ports:
+      - 127.0.0.1:${LENJ_HTTP_PORT:-9080}:20080
+      - 127.0.0.1:${LENJ_HTTPS_PORT:-9443}:20443
+      - 127.0.0.1:${LENJ_NODE_PORTS:-30080}:${LENJ_NODE_PORTS:-30080}
+      # Tunnels for `lenj` commands, at a port that Docker chooses.
+      - 127.0.0.1::20000
+    volumes: [credentials:/credentials:ro]
 
   node-1:
     <<: *node
@@ -193,7 +239,6 @@ volumes:
   store-1:
   store-2:
   store-3:
-  images:
   # PersistentVolumes, which every node sees.
   claims:
   node-1:

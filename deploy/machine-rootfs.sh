@@ -1,12 +1,12 @@
 #!/bin/sh
-# Writes a tar with a small root file system made from this machine's own programs, for `docker import` where no registry can be
+# Writes a tar with a small root file system made from this host's binaries, for `docker import` where no registry can be
 # reached: node, a shell, and what the image's processes call, each with the libraries it is linked to.
 set -eu
 programs="node sh bash cat ls cp mv ln rm mkdir rmdir touch chmod sleep env echo id head tail wc date hostname grep sed sort tr dd stty true false test
-  dirname basename readlink kill ps ip tc nft conntrack unshare nsenter mount umount ldd tar find which"
-folder=$(mktemp -d /tmp/lenj-rootfs-XXXXXX)
-trap 'rm -rf "$folder"' EXIT
-cd "$folder"
+  dirname basename readlink kill ps ip tc nft conntrack unshare nsenter mount umount ldd tar find which strace"
+directory=$(mktemp -d /tmp/lenj-rootfs-XXXXXX)
+trap 'rm -rf "$directory"' EXIT
+cd "$directory"
 mkdir -p usr/bin usr/sbin usr/lib usr/lib64 etc proc sys dev tmp run var/lib root
 chmod 1777 tmp
 for name in bin sbin lib lib64; do ln -s "usr/$name" "$name"; done
@@ -23,7 +23,7 @@ for program in $programs; do
   path=$(PATH=/usr/bin:/bin:/usr/sbin:/sbin:/usr/local/bin command -v "$program" || true)
   case "$path" in /*) ;; *) path=/usr/bin/$program ;; esac
   if [ ! -e "$path" ]; then
-    echo "not on this machine, left out: $program" >&2
+    echo "not on this host, left out: $program" >&2
     continue
   fi
   path=$(readlink -f "$path")

@@ -23,11 +23,11 @@ mount_cgroups() {
   while IFS=: read -r _ controllers _; do
     case "$controllers" in
     "") continue ;;
-    name=*) folder=${controllers#name=} options=none,$controllers ;;
-    *) folder=$controllers options=$controllers ;;
+    name=*) directory=${controllers#name=} options=none,$controllers ;;
+    *) directory=$controllers options=$controllers ;;
     esac
-    mkdir -p "/sys/fs/cgroup/$folder"
-    mount -t cgroup -o "$options" cgroup "/sys/fs/cgroup/$folder"
+    mkdir -p "/sys/fs/cgroup/$directory"
+    mount -t cgroup -o "$options" cgroup "/sys/fs/cgroup/$directory"
   done < /proc/self/cgroup
 }
 
@@ -47,11 +47,13 @@ address=$(hostname -i)
   || node packages/lab/dist/deploy.js join --state=/credentials --name="$name" --address="$address"
 # The kubelet knows pods' names by the cluster's DNS; a packet from this host to a service needs a route before it is rewritten.
 ip route add 10.96.0.0/16 dev eth0 src "$address"
+# Docker's resolver listens on this container's loopback interface, which pods cannot reach.
+echo 'nameserver 10.200.0.53' > /run/lenj/resolv.conf
 
 stopping=
 keep() {
   while [ -z "$stopping" ]; do
-    node --max-semi-space-size=2 "$@" &
+    deploy/run.sh "$@" &
     child=$!
     trap 'stopping=1; kill "$child" 2> /dev/null || true' TERM
     wait "$child" || true
@@ -68,6 +70,7 @@ keep packages/runtime/dist/main.js \
   --registry-mirror=http://10.200.0.5:5000 \
   --health-port=10351 &
 runtime=$!
+# The disk is the host's: how full it is must not evict pods.
 keep packages/kubelet/dist/main.js \
   --kubeconfig="/credentials/kubeconfigs/$name" \
   --hostname-override="$name" \
@@ -79,6 +82,12 @@ keep packages/kubelet/dist/main.js \
   --tls-private-key-file="/credentials/pki/$name.key" \
   --cluster-dns=10.96.0.10 \
   --cluster-domain=cluster.local \
+  --resolv-conf=/run/lenj/resolv.conf \
+  --eviction-hard='memory.available<100Mi' \
+  --image-gc-high-threshold=100 \
+  --preloaded-images-url=http://10.200.0.5:5000/preloaded \
+  --shutdown-grace-period=30s \
+  --shutdown-grace-period-critical-pods=10s \
   --pod-log-dir=/var/lib/lenj/log/pods \
   --container-log-dir=/var/lib/lenj/log/containers \
   --pod-manifest-path=/var/lib/lenj/manifests &
@@ -87,6 +96,8 @@ keep packages/proxy/dist/main.js \
   --kubeconfig="/credentials/kubeconfigs/$name-proxy" \
   --hostname-override="$name" \
   --cluster-cidr=10.244.0.0/16 \
+  --dns-addresses=10.200.0.53 \
+  --ingress-addresses=10.200.0.80,10.200.8.0/22 \
   --healthz-bind-address=127.0.0.1:10256 &
 proxy=$!
 

@@ -1,21 +1,26 @@
 #!/usr/bin/env node
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, resolve } from "node:path";
-// One-shot and supporting services of set-ups whose processes the lab's supervisor does not start: containers, or a host a process.
+// One-shot and supporting services for clusters without a supervisor: a Compose lab, or one process per host.
 //
-// The addresses are those of the lab's plan (core/topology.ts), so that its certificates fit.
+// The addresses are those of topology/addresses.ts, so that a lab's certificates fit.
+import { statSync } from "node:fs";
+import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock } from "@lenj/base";
-import { createApiClient, formatKubeconfig, loadKubeconfig } from "@lenj/client";
+import { type ApiClient, createApiClient, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
 import { Command, InvalidArgumentError } from "commander";
+import { messageOf } from "./api/errors.js";
+import { createCredentials, importCredentials } from "./backends/compose/drivers/credentials.js";
+import { isStartedByCompose } from "./backends/compose/status.js";
+import { announceLocalRegistry } from "./backends/drivers/announce-registry.js";
 import { ensureObject } from "./backends/drivers/ensure-object.js";
-import { findLab } from "./state/drivers/lab-state.js";
-import { ensureCredentials, issueNodeCredentials } from "./state/drivers/pki.js";
+import { readLab } from "./state/drivers/lab-state.js";
+import { issueNodeCredentials } from "./state/drivers/pki.js";
+import { readPage } from "./status/drivers/read-page.js";
 import { clusterObjects } from "./topology/cluster-objects.js";
-import type { LabConfig, LabPaths } from "./topology/config.js";
+import { ingressObjects } from "./topology/ingress-objects.js";
 
 const retryMs = 500;
-const exportedKeys = ["ca.crt", "admin.crt", "admin.key"];
+const parsePorts = (text: string): number[] => text.split(",").map(parseCount);
 
 const program = new Command("lenj-deploy")
   .description("services for clusters that run as containers or on hosts of their own")
@@ -23,19 +28,30 @@ const program = new Command("lenj-deploy")
 
 program
   .command("credentials")
-  .description("make what is missing of the cluster's authorities, certificates and kubeconfigs, then end")
-  .requiredOption("--state <folder>", "where they are kept: pki/ and kubeconfigs/ below it")
+  .description("create the cluster's missing CAs, certificates and kubeconfigs, then exit")
+  .requiredOption("--state <directory>", "where they are kept: pki/ and kubeconfigs/ below it")
   .option("--kubeconfig <file>", "write the administrator's kubeconfig for 127.0.0.1 here too")
   .option("--store-replicas <number>", "store replicas", parseCount, 3)
   .option("--nodes <number>", "nodes", parseCount, 2)
   .option("--port <port>", "port of the api-server on 127.0.0.1", parseCount, Number(process.env["LENJ_PORT"] ?? 6443))
   .option("--grpc-port <port>", "port of its gRPC API on 127.0.0.1", parseCount, Number(process.env["LENJ_GRPC_PORT"] ?? 6444))
-  .action(makeCredentials);
+  .option("--store-ports <ports>", "ports of the store members on 127.0.0.1, separated by commas", parsePorts)
+  .option("--ingress-ports <ports>", "HTTP and HTTPS ports of Ingresses on 127.0.0.1, separated by a comma", parsePorts)
+  .option("--registry-port <port>", "port of the image registry on 127.0.0.1", parseCount)
+  .option("--owner-of <file>", "give the exported files to the owner of their directory or, if Docker created it, of this file")
+  .action(createCredentials);
+
+program
+  .command("import", { hidden: true })
+  .description("copy the credentials and configuration of a lab of `lenj up`, then exit")
+  .argument("<from>", "the lab's state directory")
+  .argument("<to>", "where the containers read them")
+  .action((from: string, to: string) => importCredentials(readLab(from), to));
 
 program
   .command("join")
-  .description("make certificates and kubeconfigs for one more node, then end")
-  .requiredOption("--state <folder>", "where the cluster's credentials are kept")
+  .description("create certificates and kubeconfigs for one more node, then exit")
+  .requiredOption("--state <directory>", "where the cluster's credentials are kept")
   .requiredOption("--name <name>", "the node's name")
   .requiredOption("--address <address>", "its address")
   .action(({ state, ...node }: { state: string; name: string; address: string }) =>
@@ -44,24 +60,29 @@ program
 
 program
   .command("addons")
-  .description("wait for the api-server, add cluster DNS's Service and role to the cluster, then end")
+  .description("wait for the api-server, add cluster DNS's Service and role to the cluster, then exit")
   .requiredOption("--kubeconfig <file>", "kubeconfig of an administrator")
+  .option("--state <directory>", "also add the objects for this lab's ingress proxy and registry")
+  .option("--wait-for <url>", "exit only when this HTTP URL responds with 200")
   .action(addAddons);
 
 program
   .command("registry")
-  .description("make Lenj's own images where missing and serve the folder to runtimes")
-  .requiredOption("--folder <folder>", "where the images are kept")
+  .description("build the missing built-in images and serve the directory to runtimes")
+  .requiredOption("--folder <directory>", "where the images are kept")
   .option("--address <address>", "address to listen on", "0.0.0.0")
   .option("--port <port>", "port to listen on", parseCount, 5000)
+  .option("--push-port <port>", "port of a second registry that accepts pushes without authentication", parseCount)
+  .option("--owner-of <file>", "run as the owner of this file")
   .action(runRegistry);
 
 program
-  .command("entrance")
-  .description("lead connections to the cluster's Services for a program that is outside the network, until standard input ends")
-  .requiredOption("--state <folder>", "where the cluster's credentials are kept")
-  .action(async ({ state }: { state: string }) =>
-    (await import("./backends/compose/drivers/entrance.js")).serveEntrance({ kubeconfigs: `${state}/kubeconfigs` }),
+  .command("gateway")
+  .description("forward the published ports of a Compose lab to Ingresses and Services")
+  .requiredOption("--state <directory>", "where the cluster's credentials are kept")
+  .option("--node-ports <range>", "node ports to listen on, such as 30080 or 30000-30009", parseRange, [])
+  .action(async ({ state, nodePorts }: { state: string; nodePorts: number[] }) =>
+    (await import("./backends/compose/drivers/gateway.js")).serveGateway(readLab(state), nodePorts),
   );
 
 program
@@ -80,103 +101,71 @@ program
   .description("serve the lab API of a Compose lab for as long as it has clients or faults")
   .requiredOption("--state <directory>", "the lab's state directory")
   .action(async ({ state }: { state: string }) => {
-    const lab = (await import("./state/drivers/lab-state.js")).readLab(state);
-    await (await import("./backends/compose/drivers/server.js")).serveCompose(lab);
+    await (await import("./backends/compose/drivers/server.js")).serveCompose(readLab(state));
     process.exit(0);
   });
 
-interface CredentialsOptions {
-  readonly state: string;
-  readonly kubeconfig?: string;
-  readonly storeReplicas: number;
-  readonly nodes: number;
-  readonly port: number;
-  readonly grpcPort: number;
-}
-
-async function makeCredentials({ state, kubeconfig, storeReplicas, nodes, port, grpcPort }: CredentialsOptions): Promise<void> {
-  const config: LabConfig = {
-    id: "deploy",
-    nodes,
-    storeReplicas,
-    ports: { apiserver: port, grpc: grpcPort, stores: [] },
-    containerRuntime: "embedded",
-  };
-  const paths: LabPaths = {
-    state,
-    pki: `${state}/pki`,
-    kubeconfigs: `${state}/kubeconfigs`,
-    logs: `${state}/logs`,
-    hosts: `${state}/hosts`,
-    sockets: `${state}/sockets`,
-  };
-  if (kubeconfig !== undefined) checkExportTarget(kubeconfig, state);
-  mkdirSync(state, { recursive: true, mode: 0o700 });
-  await ensureCredentials(config, paths, new SystemClock().wallMs());
-  if (kubeconfig === undefined) return;
-  const pem = (file: string): string => readFileSync(`${paths.pki}/${file}`, "utf8");
-  const text = formatKubeconfig({
-    cluster: "lenj",
-    user: "admin",
-    server: `https://127.0.0.1:${port}`,
-    grpcServer: `127.0.0.1:${grpcPort}`,
-    ca: pem("ca.crt"),
-    cert: pem("admin.crt"),
-    key: pem("admin.key"),
-  });
-  writeFileSync(kubeconfig, text, { mode: 0o600 });
-  // By these `lenj --state FOLDER` knows the cluster, and clients find its gRPC API.
-  const folder = dirname(kubeconfig);
-  writeFileSync(`${folder}/lab.json`, `${JSON.stringify({ ...config, containers: true }, null, 2)}\n`);
-  mkdirSync(`${folder}/pki`, { recursive: true, mode: 0o700 });
-  for (const file of exportedKeys) writeFileSync(`${folder}/pki/${file}`, pem(file), { mode: 0o600 });
-}
-
-/** The exported files replace only those of an earlier export. */
-function checkExportTarget(kubeconfig: string, state: string): void {
-  const folder = dirname(kubeconfig);
-  const lab = findLab(folder);
-  if (lab?.config.containers === true) return;
-  if (lab !== undefined) throw new Error(`Cannot write ${kubeconfig}: ${folder} holds another lab`);
-  const isOwn = existsSync(kubeconfig) && readFileSync(kubeconfig, "utf8").includes("lenj.dev/grpc");
-  const others = resolve(folder) === resolve(state) ? [] : exportedKeys.map((file) => `${folder}/pki/${file}`);
-  const taken = [...(isOwn ? [] : [kubeconfig]), ...others].find((file) => existsSync(file));
-  if (taken !== undefined) throw new Error(`Cannot overwrite ${taken}: Lenj did not create it`);
-}
-
-async function addAddons({ kubeconfig }: { kubeconfig: string }): Promise<void> {
+async function addAddons({ kubeconfig, state, waitFor }: { kubeconfig: string; state?: string; waitFor?: string }): Promise<void> {
   const client = await createApiClient(await loadKubeconfig(kubeconfig), { clock: new SystemClock() });
-  for (const entry of clusterObjects()) {
-    const { object } = entry;
-    let reported = "";
-    for (;;) {
-      try {
-        await ensureObject(client, entry);
-        break;
-      } catch (error) {
-        // The api-server may not be up, or its namespace not be there yet: said once, then tried until it works.
-        const words = error instanceof Error ? error.message : String(error);
-        if (words !== reported) process.stderr.write(`Waiting to create ${object.kind ?? ""} ${object.metadata?.name ?? ""}: ${words}\n`);
-        reported = words;
-        await sleep(retryMs);
-      }
-    }
-    process.stdout.write(`${object.kind ?? ""} ${object.metadata?.name ?? ""} is there\n`);
-  }
+  const config = state === undefined ? undefined : readLab(state).config;
+  const { ingress, registry } = config?.ports ?? {};
+  for (const entry of [...clusterObjects(), ...(ingress === undefined ? [] : ingressObjects())])
+    await retry(`${entry.object.kind} ${entry.object.metadata?.name}`, () => ensureObject(client, entry));
+  if (registry !== undefined) await retry("ConfigMap local-registry-hosting", () => announceLocalRegistry(client, registry));
+  if (config !== undefined && !isStartedByCompose(config)) await retry("the list of nodes", () => deleteNodesAbove(client, config.nodes));
   await client.close();
+  if (waitFor !== undefined) await retry(waitFor, async () => (await readPage(waitFor)) ?? Promise.reject(new Error("no response")));
 }
 
-async function runRegistry({ folder, address, port }: { folder: string; address: string; port: number }): Promise<void> {
-  const [{ ensureBuiltInImages }, { ImageStore }, { serveRegistry }] = await Promise.all([
+/** `lenj up --nodes` may ask for fewer than the last start. */
+async function deleteNodesAbove(client: ApiClient, count: number): Promise<void> {
+  for (const { metadata: { name = "" } = {} } of (await client.list<KubeObject>(resources.nodes)).items)
+    if (Number(/^node-(\d+)$/.exec(name)?.[1]) > count) await client.delete(resources.nodes, { name });
+}
+
+/** Compose gives up the whole start if a one-shot service fails. */
+async function retry(what: string, attempt: () => Promise<unknown>): Promise<void> {
+  for (let reported = ""; ; await sleep(retryMs))
+    try {
+      await attempt();
+      return void process.stdout.write(`${what} is ready\n`);
+    } catch (error) {
+      if (messageOf(error) !== reported) process.stderr.write(`Waiting for ${what}: ${messageOf(error)}\n`);
+      reported = messageOf(error);
+    }
+}
+
+interface RegistryOptions {
+  readonly folder: string;
+  readonly address: string;
+  readonly port: number;
+  readonly pushPort?: number;
+  readonly ownerOf?: string;
+}
+
+async function runRegistry({ folder, address, port, pushPort, ownerOf }: RegistryOptions): Promise<void> {
+  const [{ ensureBuiltInImages }, { ImageStore }, { serveLocalRegistry, serveRegistry }] = await Promise.all([
     import("@lenj/images/build"),
     import("@lenj/images/store"),
     import("@lenj/images"),
   ]);
+  // `lenj image` writes to the same directory on the host.
+  if (ownerOf !== undefined) {
+    process.setgid?.(statSync(ownerOf).gid);
+    process.setuid?.(statSync(ownerOf).uid);
+  }
   const made = await ensureBuiltInImages(new ImageStore(folder));
   for (const name of made) process.stdout.write(`made ${name}\n`);
   const close = await serveRegistry({ address, port, folder });
+  if (pushPort !== undefined) serveLocalRegistry(createServer().listen(pushPort, address), folder);
   process.stdout.write(`serving images on ${address}:${port}\n`);
   process.once("SIGTERM", () => void close().then(() => process.exit(0)));
+}
+
+function parseRange(text: string): number[] {
+  const [first = 0, last = first] = text.split("-").map(parseCount);
+  if (first < 30_000 || last < first || last > 32_767) throw new InvalidArgumentError("Must be within 30000-32767.");
+  return Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
 }
 
 function parseCount(text: string): number {
@@ -187,6 +176,6 @@ function parseCount(text: string): number {
 try {
   await program.parseAsync();
 } catch (error) {
-  process.stderr.write(`lenj-deploy: ${error instanceof Error ? error.message : String(error)}\n`);
-  process.exitCode = 1;
+  process.stderr.write(`lenj-deploy: ${messageOf(error)}\n`);
+  process.exit(1);
 }

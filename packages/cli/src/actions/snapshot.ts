@@ -1,12 +1,17 @@
 // `lenj snapshot`, `lenj rewind` and `lenj fork`: going back in time, and going on from there twice.
 import { SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { readStatus } from "@lenj/lab/api/drivers/connect";
+import { readStatus, withLab } from "@lenj/lab/api/drivers/connect";
+import { rewindContainers } from "@lenj/lab/backends/compose/drivers/snapshots";
 import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
 import { run } from "@lenj/lab/host/drivers/run";
 import { forkState, listSnapshots, readFacts, removeSnapshot, rewindState, saveSnapshot } from "@lenj/lab/snapshots/drivers/snapshots";
-import { labIdentity, labPaths, readLabPid, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { withPatience } from "../commands/context.js";
+import { startProgress } from "../drivers/follow-start.js";
+import { launcherOf } from "../launchers/choose.js";
 import { formatTable } from "../table.js";
+import { backendOf } from "../up-options.js";
 import { down } from "./down.js";
 import { storeCommand } from "./store.js";
 import { up } from "./up.js";
@@ -19,18 +24,26 @@ const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 export async function save(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
+  const backend = backendOf(lab.config);
+  if (backend === "namespaces") await saveFromHost(lab, name);
+  else await withPatience(withLab(lab, (client) => client.saveSnapshot(name)));
+  const orFork = backend === "compose" ? "" : `, or create another lab from it with \`lenj fork ${name} --state DIRECTORY\``;
+  say(`Saved. Go back to it with \`lenj rewind ${name}\`${orFork}`);
+}
+
+async function saveFromHost(lab: Lab, name: string): Promise<void> {
   const { processes } = await readStatus(lab);
   const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock: new SystemClock() });
   const saveStore = async (file: string): Promise<void> => {
     say("Saving the store and the volumes; pods are paused meanwhile (some seconds)");
-    const [program = "", ...args] = await storeCommand(["snapshot", "save", file], state);
+    const [program = "", ...args] = await storeCommand(["snapshot", "save", file], lab.paths.state);
     await run(program, args);
   };
   // The controller-manager creates and deletes volumes.
   const controllers = processes.filter(({ kind }) => kind === "controller-manager").map(({ pid }) => pid);
-  const world = readLabPid(lab);
+  const init = readLabPid(lab);
   const listWriters = (): number[] =>
-    (world === undefined ? [] : descendantsOf(world))
+    (init === undefined ? [] : descendantsOf(init))
       .filter(({ pid, nestedPids }) => nestedPids.length > 1 || controllers.includes(pid))
       .map(({ pid }) => pid);
   try {
@@ -38,7 +51,6 @@ export async function save(name: string, { state }: StateOption): Promise<void> 
   } finally {
     await client.close();
   }
-  say(`Saved. Go back to it with \`lenj rewind ${name}\`, or make another lab of it with \`lenj fork ${name} --state FOLDER\``);
 }
 
 export function list({ state }: StateOption): void {
@@ -61,6 +73,12 @@ export function remove(name: string, { state }: StateOption): void {
 export async function rewind(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
   readFacts(lab.paths, name); // An unknown name leaves the lab running.
+  if (backendOf(lab.config) === "compose") {
+    const progress = startProgress();
+    say(`Going back to ${name}`);
+    await rewindContainers(lab, name);
+    return await (await launcherOf("compose")).waitUntilReady(lab, progress, false);
+  }
   await down({ state, purge: false });
   say(`Going back to ${name}`);
   await rewindState(lab, name);
@@ -69,6 +87,8 @@ export async function rewind(name: string, { state }: StateOption): Promise<void
 
 export async function fork(name: string, { state, target }: StateOption & { readonly target: string }): Promise<void> {
   const origin = readOwnLab(state);
+  if (backendOf(origin.config) === "compose")
+    throw new Error("Cannot fork a Compose lab: Docker can run only one at a time. Use `lenj rewind`.");
   say(`Making a lab of ${name} in ${target}`);
   await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) });
   await up({ state: target });

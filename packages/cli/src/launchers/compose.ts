@@ -1,7 +1,140 @@
-import type { Launcher } from "./launcher.js";
-import { launcher as namespaces } from "./namespaces.js";
+// Starts and stops a lab as a Docker Compose project.
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { withLab } from "@lenj/lab/api/drivers/connect";
+import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
+import { ContainerEngine } from "@lenj/lab/backends/compose/drivers/engine";
+import { FaultFile } from "@lenj/lab/backends/compose/drivers/fault-file";
+import { isStartedByCompose, lasting, projectOf } from "@lenj/lab/backends/compose/status";
+import { run, tryRun } from "@lenj/lab/host/drivers/run";
+import { type Lab, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
+import { lastingProblems } from "@lenj/lab/status/drivers/lasting-problems";
+import { followStart, type Progress } from "../drivers/follow-start.js";
+import type { UpFlags } from "../up-options.js";
+import { planComposeFile } from "./compose-file.js";
+import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
+
+/** The checkout or the installed package. */
+const root = fileURLToPath(new URL("../../../../", import.meta.url));
+const startMsMax = 600_000;
+const pollMs = 500;
+
+const supportedFlags = [
+  "backend",
+  "config",
+  "nodes",
+  "storeReplicas",
+  "port",
+  "registryPort",
+  "ingressPort",
+  "ingressTlsPort",
+  "publish",
+  "evictionAfter",
+];
+/** Other flags are accepted with the value that every Compose lab has. */
+const fixedValues: Readonly<Record<string, unknown>> = {
+  apiservers: 1,
+  dnsReplicas: 1,
+  fakeNodes: 0,
+  compact: false,
+  containerRuntime: "embedded",
+  ipFamilies: ["ipv4"],
+  egress: true,
+  isolateNodes: true,
+  pullThrough: true,
+} satisfies UpFlags;
 
 export const launcher: Launcher = {
-  ...namespaces,
-  checkHost: () => Promise.reject(new Error("`lenj up` cannot start the compose backend.")),
+  checkHost: async () => {
+    const { code, stderr } = await tryRun("docker", ["version"]);
+    if (code === -1) throw new Error("The compose backend needs the command docker. Install Docker Desktop or Docker Engine.");
+    const fix = /permission denied/i.test(stderr) ? "Run `sudo usermod -aG docker $USER`, and log in again." : "Start Docker.";
+    if (code !== 0) throw new Error(`The compose backend cannot connect to Docker: ${stderr.trim()}\n${fix}`);
+  },
+  isUp: async (lab) => {
+    if (isStartedByCompose(lab.config)) refuseContainers(lab, "docker compose up -d");
+    const states = lasting(await new ContainerEngine(lab).containers()).map(({ State }) => State.Status);
+    // An interrupted start leaves containers that never ran.
+    return states.includes("running") && !states.includes("created");
+  },
+  start,
+  waitUntilReady: async (lab, say) => {
+    const engine = new ContainerEngine(lab);
+    const deadlineMs = performance.now() + startMsMax;
+    while ((await engine.ids("status=running", "health=starting")).length > 0 && performance.now() < deadlineMs) await setTimeout(pollMs);
+    await withLab(lab, (client) => lastingProblems(client, 60_000));
+    await followStart(lab, say, true);
+  },
+  stop,
 };
+
+async function start(request: StartRequest): Promise<Lab> {
+  const { flags, existing, say } = request;
+  checkFlags(flags);
+  const compose = await findCompose();
+  const image = process.env["LENJ_IMAGE"] || (await buildImage(say));
+  if (existing !== undefined) await stop(existing, false);
+  const { ports, listeners } = await openListeners(request);
+  for (const { server } of listeners) server.close();
+  const { labApi: _, ...published } = ports;
+  // The ID names the volumes. It does not follow from the path, so they stay with a state directory that is moved.
+  const config = { ...request.config, id: existing?.config.id ?? randomBytes(5).toString("hex") };
+  const lab = await saveLab({ ...request, config }, published);
+  const file = join(lab.paths.hosts, "docker-compose.yml");
+  mkdirSync(lab.paths.hosts, { recursive: true });
+  writeFileSync(file, planComposeFile(readFileSync(join(root, "deploy/docker-compose.yml"), "utf8"), lab, image));
+  say(`starting the Compose project ${projectOf(lab.config)}`);
+  if (await succeeds([...compose, "--project-name", projectOf(lab.config), "--file", file, "up", "--detach"], startMsMax)) return lab;
+  throw new Error(
+    "Compose could not start the lab. Docker runs one lab at a time: if the network overlaps with another, " +
+      "find that project with `docker compose ls --all`, and stop it with `docker compose -p NAME down`.",
+  );
+}
+
+function checkFlags(flags: UpFlags): void {
+  const refused = Object.entries(flags)
+    .filter(([name, value]) => !supportedFlags.includes(name) && value !== undefined && String(value) !== String(fixedValues[name]))
+    .map(([name, value]) => `--${value === false ? "no-" : ""}${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`);
+  if (refused.length > 0) throw new Error(`The compose backend does not support ${refused.join(", ")}. Use --backend namespaces on Linux.`);
+}
+
+async function findCompose(): Promise<string[]> {
+  if ((await tryRun("docker", ["compose", "version"])).code === 0) return ["docker", "compose"];
+  if ((await tryRun("docker-compose", ["version"])).code === 0) return ["docker-compose"];
+  throw new Error("The compose backend needs `docker compose` or `docker-compose`. Install Docker's Compose plugin.");
+}
+
+async function buildImage(say: Progress): Promise<string> {
+  const [image, base] = ["lenj:local", process.env["LENJ_BASE_IMAGE"]];
+  say(`building the image ${image} (a few minutes the first time)`);
+  const options = ["--tag", image, "--file", join(root, "deploy/Dockerfile"), ...(base ? ["--build-arg", `BASE=${base}`] : [])];
+  if (await succeeds(["docker", "build", ...options, root])) return image;
+  throw new Error(`Cannot build the image ${image}. To use an image that Docker already has, set LENJ_IMAGE to its name.`);
+}
+
+/** The user sees the command's own progress and errors. */
+async function succeeds([program = "", ...args]: readonly string[], timeout?: number): Promise<boolean> {
+  const child = spawn(program, args, { stdio: ["ignore", "inherit", "inherit"], timeout });
+  await once(child, "exit");
+  return child.exitCode === 0;
+}
+
+/** Finds everything by the project's label, so it also removes the volumes of nodes that the lab no longer has. */
+async function stop(lab: Lab, purge: boolean): Promise<void> {
+  if (isStartedByCompose(lab.config)) refuseContainers(lab, "docker compose down");
+  await requestStop(lab);
+  const ids = await new ContainerEngine(lab).ids();
+  if (ids.length > 0 && !purge) await run("docker", ["stop", "-t", "5", ...ids]);
+  if (ids.length > 0) await run("docker", ["rm", "--force", ...ids]);
+  for (const kind of ["network", ...(purge ? ["volume"] : [])]) {
+    const listed = await run("docker", [kind, "ls", "--quiet", `--filter=label=com.docker.compose.project=${projectOf(lab.config)}`]);
+    if (listed.trim() !== "") await run("docker", [kind, "rm", ...listed.trim().split(/\s+/)]);
+  }
+  new FaultFile(lab.paths.state).update({ cuts: [], links: [] });
+  rmSync(lab.paths.sockets, { recursive: true, force: true });
+}

@@ -1,7 +1,21 @@
-// A lab of containers (deploy/docker-compose.yml) as the engine sees it, in the words of any lab. Pure.
+// The containers of a Compose lab (deploy/docker-compose.yml), and the lab's status derived from them. Pure.
 import type { LabStatus, NodeStatus, ProcessStatus } from "../../api/control.js";
 import type { StoreStatus } from "../../status/store-status.js";
+import type { LabConfig } from "../../topology/config.js";
 import type { ProcessPhase } from "../namespaces/process-state.js";
+
+export interface ComposeConfig extends LabConfig {
+  /** The ID of the container that wrote lab.json, if `lenj up` did not. */
+  readonly writtenBy?: string;
+}
+
+/** Whether the user runs `docker compose` for this lab, and not `lenj up`. */
+export const isStartedByCompose = ({ id }: LabConfig): boolean => id === "deploy";
+/** The Compose project of a lab of `lenj up`. */
+export const projectOf = ({ id }: LabConfig): string => `lenj-${id}`;
+
+/** Inside the gateway container. Published Services get consecutive ports. */
+export const gatewayPorts = { http: 20080, https: 20443, tunnel: 20000, firstPublished: 21000 } as const;
 
 /** What is read of `docker inspect`. */
 export interface Container {
@@ -9,8 +23,11 @@ export interface Container {
   readonly RestartCount: number;
   readonly State: { readonly Status: string; readonly Pid: number; readonly ExitCode: number };
   readonly Config: { readonly Image: string; readonly Hostname: string; readonly Labels: Readonly<Record<string, string>> };
-  readonly Mounts: readonly { readonly Name?: string; readonly Destination: string }[];
-  readonly NetworkSettings: { readonly Networks: Readonly<Record<string, { readonly IPAddress?: string }>> };
+  readonly Mounts: readonly { readonly Name?: string; readonly Source?: string; readonly Destination: string }[];
+  readonly NetworkSettings: {
+    readonly Networks: Readonly<Record<string, { readonly IPAddress?: string }>>;
+    readonly Ports?: Readonly<Record<string, readonly { readonly HostPort: string }[] | null>> | null;
+  };
 }
 
 export type Cut = LabStatus["cuts"][number];

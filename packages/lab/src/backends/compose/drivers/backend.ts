@@ -1,137 +1,52 @@
-// A lab of containers (deploy/docker-compose.yml) as a LabBackend.
+// A Compose lab (deploy/docker-compose.yml) as a LabBackend.
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { unknownName } from "../../../api/errors.js";
 import type { Change } from "../../../api/lab-client.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
+import { readPage } from "../../../status/drivers/read-page.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { storePorts } from "../../../topology/addresses.js";
 import type { FaultHandlers, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { isNodeReady } from "../../namespaces/drivers/bring-up.js";
+import { canThrottle, Throttles } from "../../namespaces/faults/drivers/throttle.js";
+import { withSkew } from "../../namespaces/faults/skewed-clock.js";
 import { describeHeal, linkHandlers } from "../../network-faults.js";
 import { everybody, healed } from "../network-rules.js";
 import { addressOf, type Container, isNode, lasting, nameOf, statusOfContainers } from "../status.js";
-import { ContainerEngine, readPage } from "./engine.js";
-import { openEntrance } from "./entrance.js";
+import { ContainerEngine } from "./engine.js";
+import { FaultFile } from "./fault-file.js";
+import { FaultHelpers, straceArguments, stressArguments } from "./fault-helpers.js";
 import { ContainerNetwork } from "./network.js";
+import { snapshotOperations } from "./snapshots.js";
+import { componentOf, Targets } from "./targets.js";
+import { findTunnel, readPageInside } from "./tunnel.js";
 
 const apiMsMax = 2_000;
-/** A node's container keeps these running. Each is a target of its own: "node-1/kubelet". */
-const nodeProcesses = ["kubelet", "runtime", "proxy"];
-const isProcess = (target: string): boolean => target.includes("/");
-const isUp = (state: string | undefined): boolean => state === "running" || state === "paused";
+const componentsWithClock = ["apiserver", "scheduler", "controller-manager", "dns", "kubelet", "runtime", "proxy"];
 
 export class ComposeBackend implements LabBackend {
   readonly name = "compose";
+  readonly faults: FaultHandlers;
+  readonly operations: LabBackend["operations"];
   readonly network: ContainerNetwork;
   readonly #engine: ContainerEngine;
-  /** The PIDs, in their containers, of the node processes that are paused. */
-  readonly #paused = new Map<string, string>();
-  /** Containers that a fault keeps down. One may still be running, because a signal takes time. */
-  readonly #held = new Map<string, Container>();
 
   constructor(
     readonly lab: Lab,
     readonly client: ApiClient,
   ) {
-    this.#engine = new ContainerEngine(lab.paths.state);
-    this.network = new ContainerNetwork(this.#engine);
+    this.#engine = new ContainerEngine(lab);
+    this.network = new ContainerNetwork(this.#engine, new FaultFile(lab.paths.state));
+    const targets = new Targets(this.#engine, this.network);
+    this.faults = { ...lifecycleFaults(targets), ...this.#networkFaults(targets), ...this.#componentFaults(targets) };
+    this.operations = { ...this.#operationsOn(targets), ...snapshotOperations(this.#engine, this.status) };
   }
-
-  readonly faults: FaultHandlers = {
-    kill: {
-      targets: () => this.#targets(),
-      check: ({ target, hold }) => {
-        if (isProcess(target) && hold) throw new Error(`${target} is started again as soon as it ends: kill, pause or resume it`);
-      },
-      inject: async ({ target, signal = "SIGKILL", hold }) => {
-        if (isProcess(target)) return void (await this.#signal(target, signal));
-        await this.network.inTurn(async () => {
-          await this.#kill(target, signal);
-          // Docker does not restart a container that its user killed.
-          if (!hold) await this.#start(target);
-        });
-      },
-      clear: ({ target }) => this.#startAgain(target),
-      isActive: ({ target }) => this.#isHeld(target),
-    },
-    pause: {
-      targets: () => this.#targets(),
-      inject: async ({ target }) => {
-        if (isProcess(target)) this.#paused.set(target, await this.#signal(target, "SIGSTOP"));
-        else await this.#docker(target, "pause");
-      },
-      clear: async ({ target }) => {
-        const container = await this.#lookUp(target);
-        const pid = this.#paused.get(target);
-        if (!isProcess(target) && container?.State.Status === "paused") await this.#docker(target, "unpause");
-        if (pid !== undefined && container !== undefined && isUp(container.State.Status))
-          await this.#engine.docker("exec", container.Id, "sh", "-c", `kill -CONT ${pid} 2>/dev/null || true`);
-        this.#paused.delete(target);
-      },
-      isActive: async ({ target }) => {
-        const state = (await this.#lookUp(target))?.State.Status;
-        return isProcess(target) ? isUp(state) && this.#paused.has(target) : state === "paused";
-      },
-    },
-    restart: {
-      targets: () => this.#names(),
-      inject: ({ target }) =>
-        this.network.inTurn(async () => {
-          await this.#docker(target, "restart");
-          this.#held.delete(target);
-          this.network.forget(target);
-        }),
-      clear: async () => {},
-    },
-    "power-off": {
-      targets: () => this.#names(isNode),
-      inject: ({ target }) => this.network.inTurn(() => this.#kill(target, "SIGKILL")),
-      clear: ({ target }) => this.#startAgain(target),
-      isActive: ({ target }) => this.#isHeld(target),
-    },
-    partition: {
-      targets: () => this.#names(),
-      inject: ({ target, from = everybody, oneWay }) =>
-        this.network.change(({ cuts, links }) => ({
-          links,
-          cuts: [...healed(cuts, target, from), oneWay ? [target, from, "one-way"] : [target, from]],
-        })),
-      clear: ({ target, from = everybody }) => this.#heal(target, from),
-      isActive: ({ target, from = everybody }) => this.network.faults.cuts.some((cut) => cut.includes(target) && cut.includes(from)),
-    },
-    ...linkHandlers({
-      targets: () => this.#names(),
-      get: (name) => this.network.faults.links.flatMap(({ host, ...quality }) => (host === name ? [quality] : []))[0],
-      set: (host, quality) =>
-        this.network.change(({ cuts, links }) => ({
-          cuts,
-          links: [...links.filter((link) => link.host !== host), ...(quality === undefined ? [] : [{ host, ...quality }])],
-        })),
-    }),
-  };
-
-  readonly operations: LabBackend["operations"] = {
-    resume: async (target) => {
-      await (isProcess(target) ? this.#signal(target, "SIGCONT") : this.#docker(target, "unpause"));
-      this.#paused.delete(target);
-      return { subject: target, text: "resumed" };
-    },
-    start: (target) => this.#start(target),
-    powerOn: async (node) => {
-      if (!isNode(await this.#find(node))) throw new Error(`${node} is not a node`);
-      return await this.#start(node);
-    },
-    heal: (host, other) => this.#heal(host, other).then(() => describeHeal(host, other)),
-    flows: async () => [],
-    openServiceProxy: async () => openEntrance(await this.#engine.containers()),
-  };
 
   readonly status: LabBackend["status"] = async () => {
     const containers = await this.#engine.containers();
     const [stores, nodes] = await Promise.all([
-      storesAmong(containers),
+      this.#readStores(containers),
       this.client.list<corev1.Node>(resources.nodes, { signal: AbortSignal.timeout(apiMsMax) }).catch(() => undefined),
     ]);
     const readyNodes = nodes && new Set(nodes.items.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
@@ -141,87 +56,134 @@ export class ComposeBackend implements LabBackend {
   readonly deleteObject: LabBackend["deleteObject"] = (object) => deleteObject(this.client, object);
 
   async hasContainers(): Promise<boolean> {
-    return (await this.#engine.containers()).length > 0;
+    return (await this.#engine.ids()).length > 0;
   }
 
-  async #names(filter: (container: Container) => boolean = () => true): Promise<string[]> {
-    return lasting(await this.#engine.containers())
-      .filter(filter)
-      .map(nameOf);
+  #networkFaults(targets: Targets): FaultHandlers {
+    return {
+      partition: {
+        targets: () => targets.hosts(),
+        inject: ({ target, from = everybody, oneWay }) =>
+          this.network.change(({ cuts, links }) => ({
+            links,
+            cuts: [...healed(cuts, target, from), oneWay ? [target, from, "one-way"] : [target, from]],
+          })),
+        clear: ({ target, from = everybody }) => this.#heal(target, from),
+        isActive: ({ target, from = everybody }) => this.network.faults.cuts.some((cut) => cut.includes(target) && cut.includes(from)),
+      },
+      ...linkHandlers({
+        targets: () => targets.hosts(),
+        get: (name) => this.network.faults.links.flatMap(({ host, ...quality }) => (host === name ? [quality] : []))[0],
+        set: (host, quality) =>
+          this.network.change(({ cuts, links }) => ({
+            cuts,
+            links: [...links.filter((link) => link.host !== host), ...(quality === undefined ? [] : [{ host, ...quality }])],
+          })),
+      }),
+    };
   }
 
-  async #targets(): Promise<string[]> {
-    return lasting(await this.#engine.containers()).flatMap((container) => [
-      nameOf(container),
-      ...(isNode(container) ? nodeProcesses.map((part) => `${nameOf(container)}/${part}`) : []),
-    ]);
+  #componentFaults(targets: Targets): FaultHandlers {
+    const { file } = this.network;
+    const [helpers, throttles] = [new FaultHelpers(), new Throttles(this.client)];
+    const among = async (components: readonly string[]): Promise<string[]> =>
+      (await targets.all()).filter((target) => components.includes(componentOf(target)));
+    return {
+      stress: {
+        targets: () => targets.hosts(isNode),
+        check: ({ target, diskBytes }) => {
+          if (diskBytes !== undefined) throw new Error(`Cannot fill the disk of ${target}: it is shared by all of Docker's containers.`);
+        },
+        inject: (fault) => helpers.start(fault, async () => stressArguments(await targets.find(fault.target), fault)),
+        clear: (fault) => helpers.stop(fault),
+      },
+      "io-fault": {
+        targets: () => among(["store", ...componentsWithClock]),
+        inject: (fault) =>
+          helpers.start(fault, async () => {
+            const container = await targets.find(fault.target);
+            return straceArguments(container, await targets.pidOf(container, fault.target), fault);
+          }),
+        clear: (fault) => helpers.stop(fault),
+      },
+      "clock-skew": file.recording<"clock-skew">({
+        targets: () => among(componentsWithClock),
+        inject: ({ target, skewMs }) => targets.setFlag(target, withSkew([], skewMs).join()),
+        clear: ({ target }) => targets.setFlag(target, ""),
+      }),
+      throttle: file.recording<"throttle">({
+        targets: async () => (await targets.all()).filter(canThrottle),
+        inject: ({ target }) => throttles.add(target),
+        clear: ({ target }) => throttles.remove(target),
+      }),
+    };
   }
 
-  /** The container that is, or runs, the target. */
-  async #lookUp(target: string): Promise<Container | undefined> {
-    return lasting(await this.#engine.containers()).find((container) => nameOf(container) === target.split("/")[0]);
-  }
-
-  async #find(target: string): Promise<Container> {
-    const found = await this.#lookUp(target);
-    if (found === undefined) throw unknownName("name", target, await this.#names());
-    return found;
-  }
-
-  async #docker(name: string, ...args: string[]): Promise<Container> {
-    if (isProcess(name)) throw new Error(`${name} is started again as soon as it ends: kill, pause or resume it`);
-    const container = await this.#find(name);
-    await this.#engine.docker(...args, container.Id);
-    return container;
-  }
-
-  async #kill(name: string, signal: string): Promise<void> {
-    this.#held.set(name, await this.#docker(name, "kill", `--signal=${signal}`));
-    this.network.forget(name);
-  }
-
-  /** Also false once the user has started the container with Docker itself. */
-  async #isHeld(name: string): Promise<boolean> {
-    const [killed, now] = [this.#held.get(name), await this.#lookUp(name)];
-    return killed !== undefined && killed.Id === now?.Id && [0, killed.State.Pid].includes(now.State.Pid);
-  }
-
-  async #start(name: string): Promise<Change> {
-    await this.#docker(name, "start");
-    this.#held.delete(name);
-    return { subject: name, text: "started by the user" };
-  }
-
-  /** Accepts a container that was restored or removed meanwhile. */
-  async #startAgain(name: string): Promise<void> {
-    if (![undefined, "paused"].includes((await this.#lookUp(name))?.State.Status)) await this.#start(name);
+  #operationsOn(targets: Targets): LabBackend["operations"] {
+    const start = (subject: string): Promise<Change> => targets.start(subject).then(() => ({ subject, text: "started by the user" }));
+    return {
+      resume: (subject) => targets.resume(subject).then(() => ({ subject, text: "resumed" })),
+      start,
+      powerOn: async (node) => {
+        if (!isNode(await targets.find(node))) throw new Error(`${node} is not a node`);
+        return await start(node);
+      },
+      heal: (host, other) => this.#heal(host, other).then(() => describeHeal(host, other)),
+      flows: async () => [],
+      openServiceProxy: async () => {
+        const server = findTunnel(await this.#engine.containers(), this.lab.paths);
+        if (server !== undefined) return { server, close: async () => {} };
+        throw new Error(
+          "Cannot reach the lab's Services: its gateway is not running. Run `lenj start gateway`, or add it with `docker compose up -d --build`.",
+        );
+      },
+    };
   }
 
   #heal(host: string | undefined, other: string | undefined): Promise<void> {
     return this.network.change(({ cuts, links }) => ({ links, cuts: healed(cuts, host, other) }));
   }
 
-  /** Signals a process of a node, and returns its PID. */
-  async #signal(target: string, signal: string): Promise<string> {
-    const { Id } = await this.#find(target);
-    const part = nodeProcesses.find((known) => target.endsWith(`/${known}`));
-    if (part === undefined) throw unknownName("process", target, await this.#targets());
-    const running = await this.#engine.docker("exec", Id, "ps", "-eo", "pid,args");
-    const pid = new RegExp(`^ *(\\d+) .*packages/${part}/dist/main\\.js`, "m").exec(running)?.[1];
-    if (pid === undefined) throw new Error(`${target} is not running at the moment`);
-    await this.#engine.docker("exec", Id, "kill", `-${signal.replace(/^SIG/, "")}`, pid);
-    if (signal === "SIGKILL") this.#paused.delete(target);
-    return pid;
+  async #readStores(containers: readonly Container[]): Promise<ReadonlyMap<string, StoreStatus>> {
+    const tunnel = findTunnel(containers, this.lab.paths);
+    const stores = lasting(containers).filter(
+      (container) => nameOf(container).startsWith("store-") && container.State.Status === "running",
+    );
+    const read = async (store: Container): Promise<[string, StoreStatus][]> => {
+      const url = `http://${addressOf(store)}:${storePorts.metrics}/metrics`;
+      // A Linux host reaches containers without the gateway, too.
+      const text = await (tunnel === undefined ? readPage(url) : readPageInside(tunnel, url));
+      return text === undefined ? [] : [[nameOf(store), parseStoreStatus(text)]];
+    };
+    return new Map((await Promise.all(stores.map(read))).flat());
   }
 }
 
-async function storesAmong(containers: readonly Container[]): Promise<ReadonlyMap<string, StoreStatus>> {
-  const stores = lasting(containers).filter((container) => nameOf(container).startsWith("store-") && container.State.Status === "running");
-  const answers = await Promise.all(stores.map((store) => readPage(`http://${addressOf(store)}:${storePorts.metrics}/metrics`)));
-  return new Map(
-    stores.flatMap((store, position) => {
-      const text = answers[position];
-      return text === undefined ? [] : [[nameOf(store), parseStoreStatus(text)] as const];
-    }),
-  );
+function lifecycleFaults(targets: Targets): FaultHandlers {
+  return {
+    kill: {
+      targets: () => targets.all(),
+      inject: ({ target, signal = "SIGKILL", hold = false }) => targets.kill(target, signal, hold),
+      clear: ({ target }) => targets.release(target),
+      isActive: ({ target }) => targets.isHeld(target),
+    },
+    pause: {
+      targets: () => targets.all(),
+      inject: ({ target }) => targets.pause(target),
+      clear: async ({ target }) => {
+        if (await targets.isPaused(target)) await targets.resume(target);
+      },
+      isActive: ({ target }) => targets.isPaused(target),
+    },
+    restart: { targets: () => targets.all(), inject: ({ target }) => targets.restart(target), clear: async () => {} },
+    "power-off": {
+      targets: () => targets.hosts(isNode),
+      inject: async ({ target, graceful }) => {
+        if (graceful) await targets.shutDownPods(target);
+        await targets.kill(target, "SIGKILL", true);
+      },
+      clear: ({ target }) => targets.release(target),
+      isActive: ({ target }) => targets.isHeld(target),
+    },
+  };
 }

@@ -1,22 +1,25 @@
 // The containers of one compose project, by the `docker` command.
 import type { ChildProcess } from "node:child_process";
-import { request } from "node:http";
 import { createInterface } from "node:readline";
 import { run } from "../../../host/drivers/run.js";
-import type { Container } from "../status.js";
+import type { Lab } from "../../../state/drivers/lab-state.js";
+import { type ComposeConfig, type Container, isStartedByCompose, projectOf } from "../status.js";
 
 /** An image that compose built hands the label of its project on to every container; this one only those of services have. */
-const startedByCompose = "com.docker.compose.config-hash";
+const serviceLabel = "com.docker.compose.config-hash";
 
 export class ContainerEngine {
   #project: string | undefined;
 
-  /** `state`: the folder that the project has its administrator's credentials written to; by it the project is found. */
-  constructor(readonly state: string) {}
+  constructor(readonly lab: Lab) {}
+
+  async ids(...filters: string[]): Promise<string[]> {
+    this.#project ??= await this.#findProject();
+    return await this.#list([`label=com.docker.compose.project=${this.#project}`, `label=${serviceLabel}`, ...filters], "{{.ID}}");
+  }
 
   async containers(): Promise<Container[]> {
-    this.#project ??= await this.#findProject();
-    const ids = await this.#list([`label=com.docker.compose.project=${this.#project}`, `label=${startedByCompose}`], "{{.ID}}");
+    const ids = await this.ids();
     return ids.length === 0 ? [] : (JSON.parse(await this.docker("inspect", ...ids)) as Container[]);
   }
 
@@ -25,8 +28,13 @@ export class ContainerEngine {
   }
 
   async #findProject(): Promise<string> {
-    const [project] = await this.#list([`volume=${this.state}`], '{{.Label "com.docker.compose.project"}}');
-    if (!project) throw new Error(`No containers belong to ${this.state}: start them with \`docker compose up -d\``);
+    const { state } = this.lab.paths;
+    const config: ComposeConfig = this.lab.config;
+    if (!isStartedByCompose(config)) return projectOf(config);
+    // Earlier releases recorded no container. Docker Desktop knows a bind mount by another path than the host does.
+    const filter = config.writtenBy === undefined ? `volume=${state}` : `id=${config.writtenBy}`;
+    const [project] = await this.#list([filter], '{{.Label "com.docker.compose.project"}}');
+    if (!project) throw new Error(`No containers belong to ${state}: start them with \`docker compose up -d\``);
     return project;
   }
 
@@ -47,21 +55,5 @@ export function firstLine(child: ChildProcess, failure: string): Promise<string>
     child.stdin?.on("error", () => {}); // It ended first, and says why.
     child.once("error", reject);
     child.once("close", () => reject(new Error(`${failure}: ${complaint.trim()}`)));
-  });
-}
-
-const answerMsMax = 1_000;
-
-/** A page of a container's own server; undefined when it does not answer in time. */
-export function readPage(url: string): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const call = request(url, { timeout: answerMsMax }, (response) => {
-      let text = "";
-      response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-      response.once("end", () => resolve(text));
-    });
-    call.once("timeout", () => call.destroy());
-    call.once("error", () => resolve(undefined)).once("close", () => resolve(undefined));
-    call.end();
   });
 }

@@ -3,22 +3,22 @@
 // Owns:  the rules in the containers' networks, and the file that remembers them. Rules end with a container's life, and so do its faults.
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { isUnknownDiscipline } from "../../netem/link-plan.js";
 import { delayArguments, leavingDelayMs, type NetworkFaults, networkRules } from "../network-rules.js";
 import { addressOf, type Container, lasting, nameOf } from "../status.js";
 import { type ContainerEngine, firstLine } from "./engine.js";
+import type { FaultFile } from "./fault-file.js";
 
 export class ContainerNetwork {
-  readonly #file: string;
   #changing: Promise<unknown> = Promise.resolve();
 
-  constructor(readonly engine: ContainerEngine) {
-    this.#file = `${engine.state}/faults.json`;
-  }
+  constructor(
+    readonly engine: ContainerEngine,
+    readonly file: FaultFile,
+  ) {}
 
   get faults(): NetworkFaults {
-    return existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, "utf8")) as NetworkFaults) : { cuts: [], links: [] };
+    return this.file.read();
   }
 
   change(next: (before: NetworkFaults) => NetworkFaults): Promise<void> {
@@ -35,7 +35,7 @@ export class ContainerNetwork {
   /** The network that they were in ended with it. */
   forget(name: string): void {
     const { cuts, links } = this.faults;
-    this.#write({ cuts: cuts.filter(([host]) => host !== name), links: links.filter(({ host }) => host !== name) });
+    this.file.update({ cuts: cuts.filter(([host]) => host !== name), links: links.filter(({ host }) => host !== name) });
   }
 
   async #set(faults: NetworkFaults): Promise<void> {
@@ -50,7 +50,7 @@ export class ContainerNetwork {
       const rulesOf = (some: NetworkFaults): string => networkRules(name, some, (other) => addresses.get(other) || undefined);
       if (rulesOf(before) !== rulesOf(faults)) await this.#inNetworkOf(container, "nft", rulesOf(faults));
     }
-    this.#write(faults);
+    this.file.update(faults);
   }
 
   async #delay(container: Container, faults: NetworkFaults): Promise<void> {
@@ -68,10 +68,6 @@ export class ContainerNetwork {
   #inNetworkOf({ Id, Config }: Container, program: string, ...args: readonly string[]): Promise<string> {
     const once = ["run", "--rm", `--network=container:${Id}`, "--cap-add=NET_ADMIN", `--entrypoint=${program}`];
     return this.engine.docker(...once, Config.Image, ...args);
-  }
-
-  #write(faults: NetworkFaults): void {
-    writeFileSync(this.#file, JSON.stringify(faults));
   }
 }
 

@@ -5,7 +5,7 @@ import { existsSync, rmdirSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { deprecatedSpellings, faultsOf } from "@lenj/faults";
+import { deprecatedSpellings, type FaultType, faultsOf } from "@lenj/faults";
 import { isListening } from "../../../api/drivers/connect.js";
 import { serveLab } from "../../../api/drivers/lab-server.js";
 import { LabService } from "../../../api/lab-service.js";
@@ -13,6 +13,7 @@ import { EventLog } from "../../../events/drivers/event-log.js";
 import { recordAnswers } from "../../../events/drivers/record-reactions.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 import { apiSocketOf } from "../../../topology/config.js";
+import type { FaultHandler } from "../../backend.js";
 import { ComposeBackend } from "./backend.js";
 
 const checkMs = 2_000;
@@ -29,7 +30,14 @@ export async function serveCompose(lab: Lab): Promise<void> {
   const service = new LabService(backend, { clock, events });
   if (await isListening(apiSocketOf(paths))) return;
   await adoptLinks(service, backend);
-  const server = await serveLab(paths, service);
+  await clearLeftovers(backend);
+  let isStopped = false;
+  const stop = (): object => {
+    isStopped = true;
+    server.listener.close();
+    return {};
+  };
+  const server = await serveLab(paths, service, { stop });
   let idleChecks = 0;
   server.listener.on("connection", () => {
     idleChecks = 0;
@@ -37,7 +45,7 @@ export async function serveCompose(lab: Lab): Promise<void> {
   recordAnswers({ status: backend.status, client, clock, events });
   const hasWork = async (): Promise<boolean> =>
     ((await service.faults()).length > 0 || service.isClearing) && (await backend.hasContainers().catch(() => true));
-  while (idleChecks < idleChecksMax && existsSync(`${paths.state}/lab.json`)) {
+  while (!isStopped && idleChecks < idleChecksMax && existsSync(`${paths.state}/lab.json`)) {
     await setTimeout(checkMs);
     idleChecks = server.connections > 0 || (await hasWork()) ? 0 : idleChecks + 1;
   }
@@ -47,6 +55,13 @@ export async function serveCompose(lab: Lab): Promise<void> {
   } catch {
     // The next server is already using it.
   }
+}
+
+async function clearLeftovers({ network, faults }: ComposeBackend): Promise<void> {
+  // A fault that cannot be cleared now stays listed for the next server.
+  await Promise.allSettled(
+    (network.file.read().toClear ?? []).map((fault) => (faults[fault.type] as FaultHandler<FaultType>).clear(fault)),
+  );
 }
 
 /** Link faults outlive a server that was killed, and must stay clearable. */

@@ -1,0 +1,11 @@
+#!/bin/sh
+# Runs a component in its container. Usage: run.sh packages/COMPONENT/dist/main.js FLAG...
+set -eu
+component=${1#packages/}
+component=${component%%/*}
+# The API server calls webhooks and extension servers, which are pods.
+for range in ${LENJ_GATEWAY_ROUTES:-}; do ip route replace "$range" via 10.200.0.80; done
+# Faults write these files: `kill --hold` of a node's process, and `clock-skew`.
+while [ -e "/dev/shm/lenj-hold-$component" ]; do sleep 0.2; done
+flag=$(cat "/etc/lenj-flag-$component" 2> /dev/null || true)
+exec node --max-semi-space-size=2 "$@" ${flag:+"$flag"}
