@@ -1,116 +1,90 @@
 #!/bin/sh
-# Tests docker-compose.yml with Debian's docker engine, without any registry: builds the image from this machine's own programs, brings
-# the cluster up, deploys to it with kubectl, reads through a Service from a pod, and takes everything down.
-#
-# The engine is one of the test's own: its socket and data are in a temporary folder, and it runs in network, mount and pid namespaces
-# that end with the test, so its bridge and firewall rules never touch the machine's. Needs root and the packages docker.io and
-# docker-compose (unpacked is enough; no service). Prints "docker-compose lab: passed" at the end.
+# Tests both ways to run a Compose lab, `docker compose up` and `lenj up`, from the installed package. Needs root, for test-engine.sh.
+# Prints "docker-compose lab: passed" at the end.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
-export PATH="$PATH:/usr/sbin:/sbin"
+[ "${1:-}" = inside ] || exec "$here/test-engine.sh" deploy/test.sh inside
 
-if [ "${1:-}" != inside ]; then
-  for program in dockerd "${LENJ_COMPOSE:-docker-compose}" kubectl nft ip tc curl chromium unshare; do
-    command -v "$program" > /dev/null || { echo "test.sh: the program $program is missing" >&2; exit 1; }
-  done
-  work=$(mktemp -d /tmp/lenj-compose-XXXXXX)
-  group=lenj-$(basename "$work" | tr 'A-Z' 'a-z')
-  child=
-  clean() {
-    trap '' INT TERM
-    [ -z "$child" ] || { kill -KILL "$child" 2> /dev/null || true; wait "$child" 2> /dev/null || true; }
-    # The kernel empties the groups moments after their last process is gone.
-    for _ in $(seq 100); do
-      find /sys/fs/cgroup -depth -type d -path "*/$group*" -exec rmdir {} + 2> /dev/null || true
-      [ -n "$(find /sys/fs/cgroup -type d -name "$group" 2> /dev/null | head -n 1)" ] || break
-      sleep 0.1
-    done
-    rm -rf "$work"
-  }
-  trap clean EXIT
-  trap 'exit 130' INT TERM
-  unshare --net --mount --pid --fork --kill-child=SIGKILL --mount-proc --propagation private "$0" inside "$work" "$group" &
-  child=$!
-  wait "$child" && status=0 || status=$?
-  child=
-  exit "$status"
-fi
-
-work=$2
-group=$3
-say() { printf '[%5d s] %s\n' "$(($(date +%s) - started))" "$1"; }
+work=$HOME
+cli=$HOME/lenj/packages/cli/dist/main.js
 started=$(date +%s)
-mount -t tmpfs -o mode=755 tmpfs /run
-# What the machine mounted by default here belongs to an engine of the machine's own.
-ip link set lo up
-
-socket=$work/docker.sock
-export DOCKER_HOST=unix://$socket COMPOSE_PROJECT_NAME=lenj DOCKER_CONFIG=$work/config DOCKER_BUILDKIT=0 COMPOSE_DOCKER_CLI_BUILD=0
-dockerd --host="$DOCKER_HOST" --data-root="$work/data" --exec-root="$work/exec" --pidfile="$work/docker.pid" --cgroup-parent="/$group" \
-  --storage-driver=overlay2 --log-level=warn > "$work/dockerd.log" 2>&1 &
-engine=$!
-docker=/usr/bin/docker
-until "$docker" version > /dev/null 2>&1; do
-  kill -0 "$engine" 2> /dev/null || { cat "$work/dockerd.log" >&2; exit 1; }
-  sleep 0.1
-done
-say "engine $("$docker" version --format '{{.Server.Version}}') answers"
-
-# What the manual types as `docker compose` is done by the program that LENJ_COMPOSE names, or the older one, which Debian has.
-docker() { if [ "$1" = compose ]; then shift; compose "$@"; else command docker "$@"; fi; }
-compose() { "${LENJ_COMPOSE:-docker-compose}" --file "$here/docker-compose.yml" --project-directory "$here" "$@"; }
+step=start
+say() {
+  step=$1
+  printf '[%5d s] %s\n' "$(($(date +%s) - started))" "$1"
+}
+lenj() { node "$cli" "$@"; }
+docker() { if [ "$1" = compose ]; then shift; docker-compose "$@"; else command docker "$@"; fi; }
 failed() {
-  echo "--- what the containers said last" >&2
-  compose ps >&2 || true
-  compose logs --no-color --tail=15 >&2 || true
+  exec >&2
+  set +e
+  echo "--- failed at $(($(date +%s) - started)) s, after the step: $step"
+  kubectl --request-timeout=20s get nodes -o 'custom-columns=NODE:.metadata.name,TAINTS:.spec.taints[*].key,CONDITIONS:.status.conditions[*].reason'
+  kubectl --request-timeout=20s get pods,deployments,serviceaccounts -o wide
+  kubectl --request-timeout=20s get events --sort-by=.metadata.resourceVersion | tail -n 30
+  lenj status
+  df -h "$work"
+  cat /proc/loadavg
+  docker ps --all --format '{{.Names}} {{.Status}}' | sort | while read -r name state; do
+    echo "--- $name: $state"
+    docker logs --tail=12 "$name" 2>&1 | cut -c 1-300
+  done
   exit 1
 }
-
-"$here/machine-rootfs.sh" | "$docker" import - lenj-machine:local > /dev/null
-mkdir "$work/stage"
-"$here/stage.sh" "$work/stage"
-"$docker" build --quiet --network=none --build-arg BASE=lenj-machine:local --tag lenj:local --file "$here/Dockerfile" "$work/stage" > /dev/null
-rm -rf "$work/stage"
-say "image built: $("$docker" image inspect lenj:local --format '{{.Size}}' | awk '{ printf "%d MB", $1 / 1e6 }')"
-
-export LENJ_HOST_DIR="$work/host" LENJ_PORT=16443 LENJ_GRPC_PORT=16444
-mkdir "$LENJ_HOST_DIR"
-wait=$(compose up --help | grep -o -e '--wait ' || true)
-compose up --detach --no-build $wait > "$work/compose.log" 2>&1 || { cat "$work/compose.log" >&2; failed; }
-say "containers started by $(compose version | head -n 1) $wait"
-privileged=$("$docker" ps --quiet | xargs "$docker" inspect --format '{{.HostConfig.Privileged}}' | sort -u)
-[ "$privileged" = false ] || { echo "a container is privileged" >&2; failed; }
-
-# kubectl dispatchers choose another binary by the server's version; any kubectl will do here.
-export KUBECONFIG="$LENJ_HOST_DIR/kubeconfig" HOME="$work"
-[ "$(stat --format=%a "$KUBECONFIG")" = 600 ] || { echo "the kubeconfig can be read by others" >&2; failed; }
-
-# eventually WHAT COMMAND...: asks again and again until the command succeeds; some minutes, for a machine that is busy.
+# eventually WHAT COMMAND...: repeats the command until it succeeds, for five minutes.
 eventually() {
   what=$1
   shift
-  for _ in $(seq 720); do
-    if "$@" > "$work/out" 2>&1; then return; fi
-    sleep 0.25
+  deadline=$(($(date +%s) + 300))
+  until "$@" > "$work/out" 2>&1; do
+    [ "$(date +%s)" -lt "$deadline" ] || { echo "gave up waiting for $what:" >&2; cat "$work/out" >&2; failed; }
+    sleep 0.5
   done
-  echo "gave up waiting for $what:" >&2
-  cat "$work/out" >&2
-  failed
 }
+# expect TEXT COMMAND...: the command succeeds, and its output has the text.
+expect() {
+  text=$1
+  shift
+  "$@" > "$work/out" 2>&1 || { echo "$* failed:" >&2; cat "$work/out" >&2; failed; }
+  [ -z "$text" ] || grep -q -- "$text" "$work/out" || { echo "$* does not say \"$text\":" >&2; cat "$work/out" >&2; failed; }
+}
+fails() { ! "$@"; }
+says_hello() { curl --silent --show-error --max-time 10 "$@" | grep "Hello from"; }
+nothing_is_left() { ! { docker ps --all --quiet; docker volume ls --quiet; docker network ls --quiet --filter type=custom; } | grep .; }
+
+cd "$HOME/lenj/deploy"
+# As Git for Windows may check them out.
+sed -i 's/$/\r/' ./*.sh Dockerfile docker-compose.yml
+chmod -x ./*.sh
+[ -n "${LENJ_IMAGE:-}" ] || expect "" docker compose build
+say "image built: $(docker image inspect lenj:local --format '{{.Size}}' | awk '{ printf "%d MB", $1 / 1e6 }')"
+
+export COMPOSE_PROJECT_NAME=lenj LENJ_PORT=16443 LENJ_GRPC_PORT=16444
+export KUBECONFIG=$PWD/state/kubeconfig
+export LENJ_STATE=$PWD/state
+wait=$(docker compose up --help | grep -o -e '--wait ' || true)
+expect "" docker compose up -d $wait
+say "containers started by $(docker compose version | head -n 1) $wait"
+privileged=$(docker ps --quiet | xargs docker inspect --format '{{.HostConfig.Privileged}}' | sort -u)
+[ "$privileged" = false ] || { echo "a container is privileged" >&2; failed; }
+expect "^600 nobody$" stat --format='%a %U' "$KUBECONFIG"
+expect "" fails curl --silent --max-time 1 http://10.200.0.5:5000/v2/
+
+is_available() { kubectl wait --for=condition=Available deployment/web --timeout=30s; }
 both_ready() { [ "$(kubectl get nodes --no-headers | grep -cw Ready)" = 2 ]; }
 eventually "two Ready nodes" both_ready
 say "nodes Ready"
 # What `up --wait` waits for. Two containers have ended by now and have no check.
 all_healthy() {
-  states=$("$docker" ps --quiet | xargs "$docker" inspect --format '{{.Name}} {{if .State.Health}}{{.State.Health.Status}}{{else}}without a check{{end}}')
+  states=$(docker ps --quiet | xargs docker inspect --format '{{.Name}} {{if .State.Health}}{{.State.Health.Status}}{{else}}without a check{{end}}')
   echo "$states"
-  [ "$(echo "$states" | grep -c ' healthy$')" = 10 ] && [ "$(echo "$states" | wc -l)" = 10 ]
+  [ "$(echo "$states" | grep -c ' healthy$')" = 11 ] && [ "$(echo "$states" | wc -l)" = 11 ]
 }
-eventually "ten healthy containers" all_healthy
+eventually "eleven healthy containers" all_healthy
 say "containers healthy"
 
 kubectl apply -f "$here/../examples/deployment.yaml" -f "$here/../examples/service.yaml" || failed
-kubectl wait --for=condition=Available deployment/web --timeout=300s || failed
+eventually "the Deployment" is_available
 say "deployment Available"
 kubectl get pods -o wide
 [ "$(kubectl get pods -l app=web -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sort -u | wc -l)" = 2 ] || { echo "pods are not on both nodes" >&2; failed; }
@@ -127,15 +101,30 @@ say "every pod answers through the cluster IP $address"
 eventually "an answer through the Service's name" from_pod web.default.svc.cluster.local
 say "and through its name: $(cat "$work/out")"
 
-# The commands of a lab of namespaces know this one, too.
-export LENJ_STATE="$LENJ_HOST_DIR"
-lenj() { PATH="$(dirname "$docker"):$PATH" node "$here/../packages/cli/dist/main.js" "$@"; }
-expect() { # expect TEXT COMMAND...: its output has the text
-  text=$1
-  shift
-  "$@" > "$work/out" 2>&1 || { echo "$* failed:" >&2; cat "$work/out" >&2; failed; }
-  grep -q -- "$text" "$work/out" || { echo "$* does not say \"$text\":" >&2; cat "$work/out" >&2; failed; }
-}
+expect "" kubectl apply -f "$here/../examples/ingress.yaml" -f "$here/../examples/service-nodeport.yaml"
+eventually "an answer at the node port" says_hello http://127.0.0.1:30080/
+eventually "an answer through the Ingress" says_hello --header "Host: web.localhost" http://127.0.0.1:9080/
+eventually "the API server to reach a pod" kubectl --request-timeout=10s get --raw "/api/v1/namespaces/default/pods/$pod:8080/proxy/"
+tunnel=$(docker compose port gateway 20000)
+expect "407" fails curl --silent --show-error --proxytunnel --proxy "$tunnel" "http://$address/"
+(cd "$here/.." && exec node -e '
+  const packet = require("dns-packet");
+  const socket = require("node:dgram").createSocket("udp4").bind(53, "192.0.2.53");
+  socket.on("message", (bytes, { port, address }) => {
+    const { id, questions } = packet.decode(bytes);
+    const answers = questions.filter(({ type }) => type === "A").map((question) => ({ ...question, data: "192.0.2.7" }));
+    socket.send(packet.encode({ id, type: "response", flags: packet.RECURSION_AVAILABLE, questions, answers }), port, address);
+  });') &
+resolves() { kubectl exec "$pod" -- node -e 'dns.promises.resolve4("outside.test").then(console.log)' | grep 192.0.2.7; }
+eventually "a pod to resolve an outside name" resolves
+kill $!
+say "node port, Ingress and outside DNS"
+
+read_store() (
+  eval "$(lenj env)"
+  etcdctl get --prefix --keys-only /registry/deployments | grep default/web
+)
+eventually "etcdctl to read the store" read_store
 has_leader() { lenj status | grep leader; }
 eventually "a store leader" has_leader
 cat "$work/out"
@@ -146,13 +135,12 @@ expect "all cuts healed" lenj heal
 say "status, kill and partition by lenj"
 
 # Bad links.
-address_of() { lenj status -o json | node -e 'let text = ""; process.stdin.on("data", (part) => (text += part)).on("end", () => console.log(JSON.parse(text).nodes.find(({ name }) => name === process.argv[1]).address))' "$1"; }
-milliseconds_to() { curl --silent --insecure --output "$work/out" --write-out '%{time_connect}' "https://$1:10250/healthz" | awk '{ print int($1 * 1000) }'; }
-expect "has a link 60 ms slower" lenj link node-1 --delay 60ms
-slow=$(milliseconds_to "$(address_of node-1)")
+milliseconds_to() { curl --silent --output "$work/out" --write-out '%{time_total}' "$1" | awk '{ print int($1 * 1000) }'; }
+expect "has a link 60 ms slower" lenj link registry --delay 60ms
+slow=$(milliseconds_to http://127.0.0.1:9500/v2/)
 [ "$slow" -ge 120 ] || { echo "a link that is 60 ms slower both ways answers after $slow ms" >&2; failed; }
 say "a slow link: $slow ms"
-expect "has its whole link again" lenj link node-1
+expect "has its whole link again" lenj link registry
 expect "losing 10 %, at 1 Mbit/s" lenj link node-1 --loss 10% --rate 1mbit
 expect "node-1 *losing 10 %" lenj status
 expect "has its whole link again" lenj link node-1
@@ -160,10 +148,10 @@ expect "paused until" lenj pause apiserver-1
 expect "resumed" lenj resume apiserver-1
 
 # The dashboard, in a browser: what it shows, and that its buttons work here.
-node "$here/../packages/e2e/dist/dashboard-of-containers.js" "$LENJ_HOST_DIR" > "$work/out" 2>&1 || { cat "$work/out" >&2; failed; }
+node "$here/../packages/e2e/dist/dashboard-of-containers.js" "$LENJ_STATE" > "$work/out" 2>&1 || { cat "$work/out" >&2; failed; }
 say "dashboard: $(tail -n 1 "$work/out")"
 
-# Load, faults of every kind and a verdict. The entrance to the Services is one more container, which is gone afterwards.
+# Load, faults of every kind and a verdict.
 cat > "$work/experiment.yaml" << EOF
 name: Containers under faults
 load:
@@ -180,14 +168,13 @@ expect: { failedRequests: 0, healedWithin: 120s }
 EOF
 expect "PASSED: Containers under faults" lenj experiment run "$work/experiment.yaml"
 cat "$work/out"
-[ -z "$("$docker" ps --all --quiet --filter name=lenj-entrance)" ] || { echo "the experiment's entrance is left" >&2; failed; }
 say "an experiment passed"
 expect "PASSED: The control plane stumbles" lenj experiment run "$here/../examples/experiments/control-plane.yaml" --backend compose
 
 # A fault is undone even if its command is killed.
 printf 'name: Killed\nduration: 10m\nfaults: [{ at: 0, pause: scheduler-1 }]\n' > "$work/killed.yaml"
 scheduler_is() { lenj status | grep "^scheduler-1  *$1"; }
-PATH="$(dirname "$docker"):$PATH" node "$here/../packages/cli/dist/main.js" experiment run "$work/killed.yaml" > "$work/killed" 2>&1 &
+node "$cli" experiment run "$work/killed.yaml" > "$work/killed" 2>&1 &
 experiment=$!
 eventually "a paused scheduler" scheduler_is paused
 kill -KILL "$experiment"
@@ -200,22 +187,23 @@ expect "has a link 5 ms slower" lenj link node-2 --delay 5ms
 expect "node-2 powered off" lenj power off node-2
 expect "node-2 started" lenj power on node-2
 eventually "two Ready nodes after node-2 was killed" both_ready
-kubectl wait --for=condition=Available deployment/web --timeout=300s || failed
+eventually "the Deployment after node-2 was killed" is_available
 eventually "an answer after node-2 was killed" from_pod "$address"
 say "node-2 killed and back"
 
-# The contract of every backend. It takes minutes, so it runs only with LENJ_CONTRACT=1.
-if [ "${LENJ_CONTRACT:-}" = 1 ]; then
-  PATH="$(dirname "$docker"):$PATH" node "$here/../packages/e2e/dist/contract-of-containers.js" "$LENJ_HOST_DIR" || failed
-  eventually "two Ready nodes after the contract" both_ready
-  say "the backend keeps the contract"
-fi
+# The contract of every backend. All of it takes minutes, so only LENJ_CONTRACT=1 includes the faults that are tested above.
+cases='^(stress|io-fault|clock-skew|throttle) '
+[ "${LENJ_CONTRACT:-}" != 1 ] || cases=.
+node "$here/../packages/e2e/dist/contract-of-containers.js" "$LENJ_STATE" "$cases" || failed
+eventually "two Ready nodes after the contract" both_ready
+say "the backend keeps the contract"
 
+expect "docker compose down" fails lenj down --purge
 expect "apiserver" docker compose ps
 expect "lenj.node.1" docker compose up -d --scale node=1
 three_ready() { [ "$(kubectl get nodes --no-headers | grep -cw Ready)" = 3 ]; }
 eventually "a third node" three_ready
-third=$("$docker" inspect --format '{{.Config.Hostname}}' "$(compose ps -q node)")
+third=$(docker inspect --format '{{.Config.Hostname}}' "$(docker compose ps -q node)")
 kubectl run third --image=lenj.local/web:1 --overrides="{\"spec\":{\"nodeName\":\"$third\"}}" || failed
 kubectl wait --for=condition=Ready pod/third --timeout=300s || failed
 eventually "an answer on the third node" kubectl exec third -- wget -qO- -T 5 "http://$address/"
@@ -227,13 +215,79 @@ say "a third node joined by --scale, and left"
 expect "" docker compose stop
 expect "" docker compose up -d
 eventually "two Ready nodes after a stop" both_ready
-kubectl wait --for=condition=Available deployment/web --timeout=300s || failed
+eventually "the Deployment after a stop" is_available
 say "stopped, and gone on where it was"
 
 kubectl delete -f "$here/../examples/deployment.yaml" -f "$here/../examples/service.yaml" --timeout=60s || failed
 expect "" docker compose down -v
-[ -z "$("$docker" ps --all --quiet)$("$docker" volume ls --quiet)" ] || { echo "containers or volumes are left" >&2; exit 1; }
-kill "$engine"
-wait "$engine" || true
+eventually "Docker to be empty" nothing_is_left
 say "down, nothing left"
+
+# The same through `lenj up`, in a directory whose name Compose must not interpolate.
+rm -r "$LENJ_STATE"
+mkdir "$work/a \$b"
+cd "$work/a \$b"
+unset LENJ_STATE
+# A second build adds only time.
+[ "${LENJ_CONTRACT:-}" = 1 ] || export LENJ_IMAGE=lenj:local
+export KUBECONFIG="$PWD/.lenj/kubeconfig"
+expect "does not support --compact" fails lenj up --backend compose --compact
+expect "lab is ready" lenj up --backend compose --nodes 1 --store-replicas 1 --publish 8080:web
+say "started by lenj up"
+
+# The user's own images: one pushed, one loaded from an archive.
+mkdir image
+cp "$(command -v busybox)" image
+cat > image/Dockerfile << EOF
+FROM scratch
+COPY busybox /bin/
+RUN ["busybox", "sh", "-c", "/bin/busybox --install -s /bin && echo Hello from version mine > index.html"]
+CMD ["httpd", "-f", "-p", "8080"]
+EOF
+expect "" docker build --tag localhost:9500/mine:1 --tag loaded:1 image
+expect "digest" docker push localhost:9500/mine:1
+expect "" docker save --output loaded.tar loaded:1
+expect "loaded:1" lenj image load loaded.tar
+expect "localhost:9500" kubectl get configmap local-registry-hosting --namespace kube-public -o yaml
+cat > mine.yaml << EOF
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: data }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: mine, labels: { app: web } }
+spec:
+  volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }, { name: scratch, emptyDir: {} }]
+  initContainers: [{ name: loaded, image: "loaded:1", imagePullPolicy: Never, command: ["true"] }]
+  containers:
+    - name: web
+      image: localhost:9500/mine:1
+      volumeMounts: [{ name: data, mountPath: /data }, { name: scratch, mountPath: /scratch }]
+EOF
+eventually "the pod to be accepted" kubectl apply -f mine.yaml -f "$here/../examples/service.yaml"
+eventually "an answer at the published port" says_hello http://127.0.0.1:8080/
+grep -q "version mine" "$work/out" || failed
+say "a pushed image answers at a published port"
+
+write() { kubectl exec mine -- sh -c "echo $1 > /data/file; echo $1 > /scratch/file" && kubectl annotate --overwrite pod mine "note=$1"; }
+holds() { [ "$(kubectl exec mine -- cat /data/file /scratch/file | tr -d '\n')$(kubectl get pod mine -o 'jsonpath={..note}')" = "$1$1$1" ]; }
+eventually "a write" write before
+eventually "a store leader" has_leader
+expect "Saved" lenj snapshot save good
+eventually "another write" write after
+expect "lab is ready" lenj rewind good
+eventually "the data of the snapshot" holds before
+say "rewound to a snapshot"
+
+if [ "${LENJ_CONTRACT:-}" = 1 ]; then
+  expect "Lab is down" lenj down
+  expect "lab is ready" lenj up
+  eventually "the data after a restart" holds before
+fi
+expect "its state is gone" lenj down --purge
+eventually "Docker to be empty" nothing_is_left
+expect "" test ! -e .lenj
+say "purged, nothing left"
 echo "docker-compose lab: passed"
