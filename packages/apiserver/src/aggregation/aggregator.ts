@@ -90,8 +90,10 @@ export class Aggregator {
 
   #onChange(before: APIService | undefined, after: APIService | undefined): void {
     const nameOf = ({ spec }: APIService): string => `${spec?.group ?? ""}/${spec?.version ?? ""}`;
-    if (after?.spec?.service !== undefined && semanticEqual(before?.spec, after.spec)) {
+    if (after?.spec?.service !== undefined && before?.spec?.service !== undefined) {
       this.#services.set(nameOf(after), after);
+      // As upstream, it stays available until a check of the new spec fails.
+      if (!semanticEqual(before.spec, after.spec)) this.#wake();
       return;
     }
     if (before !== undefined && this.#services.delete(nameOf(before))) this.#note(nameOf(before), undefined);

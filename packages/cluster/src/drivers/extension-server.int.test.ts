@@ -44,6 +44,7 @@ describe("an extension server", () => {
   let server: Server;
   let folder: string;
   let isBroken = false;
+  let held: (() => void)[] | undefined;
 
   beforeAll(async () => {
     const tls = await createSelfSigned({ organization: "lenj-test", hosts: ["weather.default.svc"], validDays: 1, nowMs: Date.now() });
@@ -58,7 +59,9 @@ describe("an extension server", () => {
         "/openapi/v3": { paths: { [`apis/${groupVersion}`]: { serverRelativeURL: openapiURL } } },
         [`/openapi/v3/apis/${groupVersion}`]: openapi,
       };
-      response.end(JSON.stringify(documents[request.url?.replace(/\?.*/, "") ?? ""] ?? list));
+      const respond = () => void response.end(JSON.stringify(documents[request.url?.replace(/\?.*/, "") ?? ""] ?? list));
+      if (held !== undefined && request.url === `/apis/${groupVersion}`) held.push(respond);
+      else respond();
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     cluster = await startCluster({ clock: "real", nodes: 0 });
@@ -98,6 +101,16 @@ describe("an extension server", () => {
     const env = { ...process.env, HOME: folder, KUBECONFIG: `${folder}/kubeconfig` };
     return (await promisify(execFile)("kubectl", args, { env })).stdout;
   };
+
+  it("stays available while a change of its APIService is checked", async () => {
+    await kubectl("wait", "--for=condition=Available", "apiservice/v1.weather.example.com", "--timeout=30s");
+    held = [];
+    const apiServices = { group: "apiregistration.k8s.io", version: "v1", resource: "apiservices" };
+    await cluster.client.patch(apiServices, { name: "v1.weather.example.com" }, { type: "merge", body: { spec: { versionPriority: 70 } } });
+    expect(await kubectl("get", "--raw", `/apis/${groupVersion}/namespaces/default/reports`)).toContain("today");
+    for (const respond of held) respond();
+    held = undefined;
+  }, 60_000);
 
   it("is discovered and asked in the name of the client, and said to be away when it fails", async () => {
     await kubectl("wait", "--for=condition=Available", "apiservice/v1.weather.example.com", "--timeout=30s");
