@@ -56,7 +56,7 @@ describe("an image in a registry", () => {
 
   it("comes when a node asks for it, and the node hears why when it does not", async () => {
     const wishes = new PullRequestQueue();
-    const lab = { config: { id: labIdentity(folder) } as LabConfig, paths: labPaths(folder) };
+    const lab = { config: { id: labIdentity(folder), ports: { registry: 9500 } } as LabConfig, paths: labPaths(folder) };
     writeLab(lab);
     mkdirSync(lab.paths.logs);
     const server = await serveLab(lab.paths, {} as LabService, { ...pullHandlers(wishes), watchPorts: () => new Promise(() => {}) });
@@ -84,7 +84,7 @@ describe("an image in a registry", () => {
 });
 
 describe("the command", () => {
-  it("pulls with the host's proxy and CAs, removes, and refuses a Compose lab", async () => {
+  it("pulls with the host's proxy and CAs, removes, and refuses a process lab", async () => {
     const folder = mkdtempSync(`${tmpdir()}/lenj-pull-`);
     const registry = new TestRegistry();
     const { ca, tls } = makeCertificates(folder);
@@ -101,12 +101,13 @@ describe("the command", () => {
     });
     await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
     const paths = labPaths(folder);
-    writeLab({ config: { id: labIdentity(folder) } as LabConfig, paths });
+    writeLab({ config: { id: labIdentity(folder), ports: { registry: 9500 } } as LabConfig, paths });
     const env = {
       ...process.env,
       HTTPS_PROXY: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
       SSL_CERT_FILE: `${folder}/authorities.pem`,
       LENJ_STATE: folder,
+      LENJ_CACHE: folder,
     };
     const reader = { type: (command: string) => run(process.execPath, [program, ...command.split(" ").slice(1)], { env }) };
     try {
@@ -116,8 +117,8 @@ describe("the command", () => {
       expect(await reader.type("lenj image remove nginx:1.27")).toBe("docker.io/library/nginx:1.27\n");
       expect([await reader.type("lenj image list"), readdirSync(`${folder}/registry/blobs`)]).toEqual(["", []]);
       await expect(reader.type("lenj image remove nginx:1.27")).rejects.toThrow("the lab has no such image");
-      writeLab({ config: { id: labIdentity(folder), containers: {} } as LabConfig, paths });
-      await expect(reader.type("lenj image load web.tar")).rejects.toThrow("does not work in a Compose lab");
+      writeLab({ config: { id: labIdentity(folder), backend: "process" } as LabConfig, paths });
+      await expect(reader.type("lenj image load web.tar")).rejects.toThrow("The process backend does not support images");
     } finally {
       proxy.closeAllConnections();
       proxy.close();

@@ -35,9 +35,9 @@ export async function pull(state: string, name: string): Promise<void> {
 const registryOf = (state: string): string => `localhost:${readOwnLab(state).config.ports.registry}`;
 
 export function list(state: string): void {
-  const [store, registry] = [openStore(state), registryOf(state)];
+  const store = openStore(state);
   const pushed = new PushedImages(store.folder);
-  const tagged = pushed.repositories().flatMap((name) => pushed.tags(name).map((tag) => `${registry}/${name}:${tag}`));
+  const tagged = pushed.repositories().flatMap((name) => pushed.tags(name).map((tag) => `${registryOf(state)}/${name}:${tag}`));
   print([...new Set([...Object.keys(store.names()), ...tagged])].sort());
 }
 

@@ -11,8 +11,9 @@ import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory"
 import { quoteForShell } from "@lenj/lab/text/shell";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
-import { chooseBackend, launcherOf } from "../launchers/choose.js";
-import { backendOf, checkUnchanged, type PlannedConfig, planConfig, type UpFlags } from "../up-options.js";
+import { launcherOf, startOnBestBackend } from "../launchers/choose.js";
+import { type Backend, backendOf, checkUnchanged, type PlannedConfig, planConfig, type UpFlags } from "../up-options.js";
+import { down } from "./down.js";
 import { hasExamples } from "./examples.js";
 
 type UpOptions = UpFlags & { readonly state: string };
@@ -34,8 +35,20 @@ export async function up(options: UpOptions): Promise<void> {
   printNextSteps(lab);
 }
 
-async function start({ state, ...flags }: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
-  const backend = await chooseBackend(existing === undefined ? flags.backend : backendOf(existing.config), say);
+async function start(options: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
+  const { state } = options;
+  const required = existing === undefined ? options.backend : backendOf(existing.config);
+  if (required !== undefined) {
+    await (await launcherOf(required)).checkHost(say);
+    return startOn(required, options, existing, say);
+  }
+  const undo = async (): Promise<void> => (findLab(state) === undefined ? undefined : down({ state, purge: true }));
+  return startOnBestBackend((backend) => startOn(backend, options, undefined, say), undo, say);
+}
+
+async function startOn(backend: Backend, { state, ...flags }: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
+  if (backend === "process" && flags.backend === undefined)
+    say("using the process backend, whose pods run no containers; the lab keeps it until `lenj down --purge`");
   const config = planConfig({ backend, ...flags }, existing?.config, {
     isRoot: isRoot(),
     hasMkfs: findProgram("mkfs.ext4") !== undefined,

@@ -38,7 +38,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option(
       "--backend <name>",
       "namespaces (Linux; real containers), process (any host; fake nodes) or compose (Docker; real containers); fixed at creation " +
-        "(default: namespaces if the host allows it, otherwise process)",
+        "(default: the first that works of namespaces, compose and process)",
       oneOf("namespaces", "process", "compose"),
     )
     .optionsGroup("Size:")

@@ -11,16 +11,28 @@ const launchers: Readonly<Record<Backend, () => Promise<{ launcher: Launcher }>>
 
 export const launcherOf = async (backend: Backend): Promise<Launcher> => (await launchers[backend]()).launcher;
 
-/** Checks the host for the required backend. Without one, falls back from namespaces to the process backend, and says why. */
-export async function chooseBackend(required: Backend | undefined, say: Progress): Promise<Backend> {
-  const preferred = required ?? "namespaces";
+/**
+ * Starts a new lab on the best backend that works: namespaces, then Compose, then processes. Says what the host lacks.
+ * `undo` removes whatever a failed start has left.
+ */
+export async function startOnBestBackend<T>(start: (backend: Backend) => Promise<T>, undo: () => Promise<void>, say: Progress): Promise<T> {
+  const problemOf = async (backend: Backend): Promise<string | undefined> =>
+    (await launcherOf(backend)).checkHost(say).then(
+      () => undefined,
+      (error: Error) => error.message,
+    );
+  const problem = await problemOf("namespaces");
+  if (problem === undefined) return start("namespaces");
+  const hasDocker = (await problemOf("compose")) === undefined;
+  // On other systems, Docker is the fix.
+  if (!hasDocker || process.platform === "linux") for (const line of problem.split("\n")) say(line);
+  if (!hasDocker) return start("process");
   try {
-    await (await launcherOf(preferred)).checkHost(say);
-    return preferred;
+    say("using the compose backend");
+    return await start("compose");
   } catch (error) {
-    if (required !== undefined) throw error;
-    const lines = `Using the process backend, whose pods run no containers. ${(error as Error).message}`.split("\n");
-    for (const line of lines) say(line);
-    return chooseBackend("process", say);
+    say((error as Error).message);
+    await undo();
+    return start("process");
   }
 }
