@@ -29,7 +29,7 @@ export function openDecompressed(file: string): Readable {
   const { name, program } = compression;
   const path = program === undefined ? undefined : findProgram(program);
   if (path === undefined) {
-    const way = program === undefined ? "unpack it" : `install the program ${program}, or decompress it`;
+    const way = program === undefined ? "unpack it" : `install ${program}, or decompress it`;
     throw new Error(`it is compressed with ${name}, which cannot be read here: ${way} first`);
   }
   return throughProgram(file, path, name);

@@ -47,7 +47,8 @@ const hostOf = (name: string): string => name.replace(/^https?:\/\//, "").replac
 
 /** Source: docker-credential-helpers. A helper that knows nothing ends with an error, which is no login. */
 function askHelper(helper: string, key: string, env: NodeJS.ProcessEnv): RegistryCredentials | undefined {
-  if (!/^[\w.-]+$/.test(helper)) throw new Error(`Cannot run the credential helper ${JSON.stringify(helper)}: it is no name of a program`);
+  if (!/^[\w.-]+$/.test(helper))
+    throw new Error(`Cannot run the credential helper ${JSON.stringify(helper)}: it is not a valid command name`);
   const { status, stdout } = spawnSync(`docker-credential-${helper}`, ["get"], { input: key, env, encoding: "utf8", timeout: helperMsMax });
   if (status !== 0) return undefined;
   const { Username: username, Secret: secret } = JSON.parse(stdout) as { Username: string; Secret: string };

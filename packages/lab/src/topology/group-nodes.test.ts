@@ -31,8 +31,8 @@ describe("real nodes of groups", () => {
     ["work,kind=real,cpu=4,memory=8Gi", true, undefined],
     ["work,kind=real", false, "need cgroups"],
     ["node,kind=real", true, "node-1 is the name of one of the lab's own hosts"],
-    ["work,kind=real,cpu=5", true, "the machine's 4 processors"],
-    ["work,kind=real,memory=9Gi", true, "the machine's 8192Mi of memory"],
+    ["work,kind=real,cpu=5", true, "the host's 4 CPUs"],
+    ["work,kind=real,memory=9Gi", true, "the host's 8192Mi of memory"],
     ["work,kind=real,max=251", true, "adds up to 251"],
   ])("need a machine that can have them: %s", (text, hasCgroups, problem) => {
     const found = realGroupsProblem(realGroupsOf([text]), { cpus: 4, memoryBytes: 8 * 2 ** 30, hasCgroups });

@@ -28,9 +28,9 @@ export function realGroupsProblem(groups: readonly NodeGroup[], machine: HostCap
     const said = `node group ${group.name}`;
     if (takenNames.includes(group.name)) return `${said}: ${group.name}-1 is the name of one of the lab's own hosts; choose another`;
     if (!machine.hasCgroups) return `${said}: real nodes need cgroups for their size. See \`lenj doctor\`.`;
-    if (cpus > machine.cpus) return `${said}: a real node cannot have more than the machine's ${machine.cpus} processors`;
+    if (cpus > machine.cpus) return `${said}: a real node cannot have more than the host's ${machine.cpus} CPUs`;
     if (memoryBytes > machine.memoryBytes)
-      return `${said}: a real node cannot have more than the machine's ${Math.floor(machine.memoryBytes / 2 ** 20)}Mi of memory`;
+      return `${said}: a real node cannot have more than the host's ${Math.floor(machine.memoryBytes / 2 ** 20)}Mi of memory`;
   }
   const most = groups.reduce((sum, { max }) => sum + max, 0);
   return most > realNodesMax ? `node groups may have ${realNodesMax} real nodes together, and their max adds up to ${most}` : undefined;
