@@ -37,7 +37,7 @@ export class ProcessLab {
   }
 
   async start(): Promise<void> {
-    await this.lenj("up", "--backend", "process", "--nodes", "1");
+    await this.lenj("up", "--backend", "process", "--nodes", "1", "--component-arg", "scheduler:--log-format=text");
   }
 
   async close(): Promise<void> {
@@ -133,6 +133,7 @@ export const processLabCases: readonly { readonly name: string; readonly run: (l
       await rollOut(lab, "first");
       assert.match(await lab.get(`/api/v1/nodes/${node}/proxy/stats/summary`), /"first-0"/);
       assert.match(await lab.lenj("logs", kubelet), /"Started"/);
+      assert.match(await lab.lenj("logs", "scheduler-1"), /^[^{].*Started/m);
       assert.match(await lab.lenj("events", "--tail", "2"), /^.+\n.+\n$/);
       assert.match(await lab.lenj("store", "member", "list"), /started, store-3/);
       assert.match(await lab.lenj("list"), /lenj-process lab-/);
@@ -175,6 +176,16 @@ export const processLabCases: readonly { readonly name: string; readonly run: (l
       }),
   },
   {
+    name: "adds and removes a node",
+    run: (lab) =>
+      withLab(lab.stored, async (client) => {
+        await client.scale(2);
+        await eventually("node-2 to respond", () => lab.get("/api/v1/nodes/node-2/proxy/healthz"));
+        await client.scale(1);
+        await assert.rejects(lab.get("/api/v1/nodes/node-2"), /NotFound/);
+      }),
+  },
+  {
     name: "runs an experiment",
     run: async (lab) => {
       const faults = [{ at: "1s", pause: "store/leader", for: "1s" }];
@@ -207,8 +218,8 @@ export const processLabCases: readonly { readonly name: string; readonly run: (l
       const [pids, { paths }] = [await pidsOf(lab), lab.stored];
       await lab.lenj("down", "--purge");
       assert.deepEqual(pids.filter(isRunning), []);
-      const up = lab.lenj("up", "--backend", "process", "--dns-replicas", "2", "--publish", "8080:web");
-      await assert.rejects(up, /The process backend does not support --dns-replicas, --publish\./);
+      const up = lab.lenj("up", "--backend", "process", "--component-arg", "kubelet:--v=4", "--publish", "8080:web");
+      await assert.rejects(up, /The process backend does not support --publish, settings for kubelet\./);
       assert.deepEqual(
         [paths.state, paths.sockets].filter((path) => existsSync(path)),
         [],

@@ -1,16 +1,18 @@
 // Starts and stops a lab of the process backend, which needs only Node.js.
+
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { programFile } from "@lenj/base/programs";
 import { isUp } from "@lenj/lab/api/drivers/connect";
 import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
-import { planProcessTopology } from "@lenj/lab/backends/process/topology";
+import { absentKinds, planProcessTopology } from "@lenj/lab/backends/process/topology";
 import { handOver } from "@lenj/lab/backends/supervision/drivers/hand-over";
 import { nodeArgs } from "@lenj/lab/host/drivers/own-programs";
 import { finishRewind } from "@lenj/lab/snapshots/drivers/snapshots";
 import { type Lab, labMark, readLabPid, writeLabPid } from "@lenj/lab/state/drivers/lab-state";
 import { groupByProcess } from "@lenj/lab/topology/compact";
+import { kindOfComponent } from "@lenj/lab/topology/component-settings";
 import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
 import { followStart } from "../drivers/follow-start.js";
 import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
@@ -31,8 +33,16 @@ function checkOptions({ config, flags }: StartRequest): void {
     "--registry-port": flags.registryPort,
     "--ip-families ipv4,ipv6": config.hasIPv6,
     "--egress": config.hasOutside,
+    "--ingress-port": flags.ingressPort,
+    "--ingress-tls-port": flags.ingressTlsPort,
+    "--isolate-nodes": config.isolateNodes,
     "--mount": config.mounts?.length,
   };
+  for (const [name, { binary }] of Object.entries(config.components ?? {})) {
+    // Only a Node.js process can load the agent that puts it on the lab's network.
+    isRequested[`--component-binary for ${name}`] = binary;
+    isRequested[`settings for ${name}`] = absentKinds.some((kind) => kind === kindOfComponent(name));
+  }
   const refused = Object.keys(isRequested).filter((option) => isRequested[option]);
   if (refused.length > 0)
     throw new Error(

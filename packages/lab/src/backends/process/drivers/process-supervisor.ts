@@ -16,6 +16,7 @@ import { RelayNetwork } from "./relay-network.js";
 export class ProcessSupervisor extends LabSupervisor implements NodeFreezer {
   protected readonly network: RelayNetwork = new RelayNetwork(() => this.hosts);
   readonly #agents: Agents;
+  readonly #poweredOn = new Set(this.hosts.map(({ name }) => name));
 
   constructor({ config, paths }: Lab, events: EventLog) {
     const agents = new Agents(paths);
@@ -36,7 +37,7 @@ export class ProcessSupervisor extends LabSupervisor implements NodeFreezer {
   }
 
   isPoweredOn(node: string): boolean {
-    return !this.network.unplugged.has(node);
+    return this.#poweredOn.has(node);
   }
 
   async freeze(node: string): Promise<void> {
@@ -52,12 +53,14 @@ export class ProcessSupervisor extends LabSupervisor implements NodeFreezer {
   }
 
   protected async startNode({ name }: Host): Promise<void> {
+    this.#poweredOn.add(name);
     this.network.plugIn(name);
   }
 
   protected async stopNode(node: string, isGraceful: boolean): Promise<void> {
     if (isGraceful)
       throw new Error(`The process backend does not support a graceful power-off. Run \`kubectl drain ${node}\` first instead.`);
+    this.#poweredOn.delete(node);
     this.network.unplugged.add(node);
     await Promise.all(this.processesOf(node).map((process) => process.stop(0, "SIGKILL")));
   }
