@@ -53,7 +53,8 @@ const textOf = (value: unknown): string => (typeof value === "string" ? value : 
 
 function decisionOf(message: string, fields: LogFields): Omit<Decision, "atMs"> | undefined {
   const pod = textOf(fields["pod"]);
-  if (message === "Bound pod") return { verb: "bind", resource: "pods", object: pod, because: `${textOf(fields["node"])} suits it best` };
+  if (message === "Bound pod")
+    return { verb: "bind", resource: "pods", object: pod, because: `${textOf(fields["node"])} has the highest score` };
   if (message === "Unable to schedule pod") return { verb: "wait", resource: "pods", object: pod, because: textOf(fields["reason"]) };
   const because = textOf(fields["because"]);
   if (because === "") return undefined;

@@ -17,7 +17,7 @@ describe("explain()", () => {
       "Unschedulable: 0/1 nodes are available",
       pod("a", { conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message: "0/1 nodes are available" }] }),
     ],
-    ["container c ended with code 3, restarted 2 times", pod("a", state({ terminated: { exitCode: 3 } }, 2))],
+    ["container c exited with code 3, restarted 2 times", pod("a", state({ terminated: { exitCode: 3 } }, 2))],
     ["container c: ErrImagePull no such image", pod("a", state({ waiting: { reason: "ErrImagePull", message: "no such image" } }))],
     ["Pending, not ready on n", pod("a", { phase: "Pending" })],
     ["being deleted on n", { ...pod("a", {}), metadata: { namespace: "default", name: "a", deletionTimestamp: "2026-01-01T00:00:00Z" } }],

@@ -30,7 +30,7 @@ function whyNotReady({ metadata, spec, status }: corev1.Pod): string | undefined
   for (const { name, state, restartCount = 0 } of [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]) {
     const restarts = restartCount === 0 ? "" : `, restarted ${restartCount} times`;
     if (state?.terminated !== undefined && state.terminated.exitCode !== 0)
-      return `container ${name} ended with code ${state.terminated.exitCode}${restarts}`;
+      return `container ${name} exited with code ${state.terminated.exitCode}${restarts}`;
     if (state?.waiting !== undefined)
       return `container ${name}: ${state.waiting.reason ?? "waiting"} ${state.waiting.message ?? ""}`.trimEnd();
     if (restarts !== "") return `container ${name}: not ready${restarts}`;

@@ -69,7 +69,7 @@ function checkCounter(
     } else if (value !== 0 && !evidence.writes.some((write) => mayHaveApplied(write) && write.atMs <= first.atMs)) {
       report(
         first.atMs,
-        `the object held ${value}, but ${evidence.writes.length > 0 ? "every write of that value until then was refused" : "nobody wrote that"}`,
+        `the object held ${value}, but ${evidence.writes.length > 0 ? "every write of that value until then was refused" : "no client wrote that value"}`,
       );
     } else if (previous !== undefined && previous.resourceVersion >= first.resourceVersion) {
       report(

@@ -64,7 +64,7 @@ describe("a history", () => {
     ["more than one update from 0 to 1 succeeded", [write(0, 1), write(0, 1)]],
     ["more than one update from 0 to 1 succeeded", [write(0, 1, "unknown"), read(2, 1), write(4, 1)]],
     ["the object held 1, but every write of that value until then was refused", [write(0, 1, "conflict"), read(2, 1)]],
-    ["the object held 1, but nobody wrote that", [read(2, 1)]],
+    ["the object held 1, but no client wrote that value", [read(2, 1)]],
     ["2 has resourceVersion 5, but the earlier 1 has 10", [write(0, 1), write(2, 2, "acknowledged", 5)]],
     ["a read did not find the object", [{ type: "read", atMs: 0, endMs: 1 }]],
   ])("is wrong if %s", (text, calls) => {
@@ -179,7 +179,7 @@ describe("the verdict", () => {
 
   test("is written to reports in which users' text stays text", () => {
     const written = reports({ record: record(), verdict: judge(record(), { ...bounds, failedRequestsMax: 0 }) });
-    expect(written[".txt"]).toContain("FAILED: Leader lost (again with the same choices: --seed 7)");
+    expect(written[".txt"]).toContain("FAILED: Leader lost (repeat with --seed 7)");
     expect(written[".xml"]).toContain('failures="1"');
     for (const extension of [".html", ".xml"]) expect(written[extension]).not.toContain("</script><b>");
   });

@@ -22,7 +22,7 @@ export function formatFigures(verdict: Verdict): string[] {
     `faults injected: ${verdict.faultsInjected}`,
     ...verdict.requests.map(
       ({ name, requests, failed, longestOutageMs, medianMs, p99Ms }) =>
-        `requests to ${name}: ${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}${failed === requests ? "" : `; half within ${Math.round(medianMs)} ms, 99 % within ${Math.round(p99Ms)} ms`}`,
+        `requests to ${name}: ${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}${failed === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`}`,
     ),
     ...(verdict.writes === undefined
       ? []
@@ -43,7 +43,7 @@ export function formatText({ experiment, record, verdict }: Outcome): string {
     ...["", ...formatFigures(verdict), ""],
     ...verdict.violations.flatMap((violation) => [...formatViolation(violation), ""]),
     ...verdict.inconclusive.flatMap((text) => [`UNPROVEN: ${text}`, ""]),
-    `${verdict.result}: ${experiment.name}${verdict.passed ? "" : ` (again with the same choices: --seed ${record.seed})`}`,
+    `${verdict.result}: ${experiment.name}${verdict.passed ? "" : ` (repeat with --seed ${record.seed})`}`,
   ];
   return lines.map((line) => `${line}\n`).join("");
 }

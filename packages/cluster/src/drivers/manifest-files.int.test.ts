@@ -30,6 +30,6 @@ describe("readManifests()", () => {
     expect(() => readManifests("web.yaml")).toThrow('No manifest to apply: there is no file or directory "web.yaml"');
     expect(() => readManifests("apiVersion: v1\nkind: [")).toThrow(/^manifest: /);
     writeFileSync(`${folder}/notes.txt`, "- 1\n");
-    expect(() => readManifests(`${folder}/notes.txt`)).toThrow(`${folder}/notes.txt: document 1 is [1], which is no object`);
+    expect(() => readManifests(`${folder}/notes.txt`)).toThrow(`${folder}/notes.txt: document 1 is [1], which is not an object`);
   });
 });

@@ -45,7 +45,7 @@ function readText(text: string | Uint8Array, from: string): KubeObject[] {
   return documents.flatMap(({ value }, position) => {
     if (value === null || value === undefined) return [];
     if (typeof value !== "object" || Array.isArray(value))
-      throw new Error(`${from}: document ${position + 1} is ${JSON.stringify(value)}, which is no object`);
+      throw new Error(`${from}: document ${position + 1} is ${JSON.stringify(value)}, which is not an object`);
     return itemsOf(value as KubeObject);
   });
 }

@@ -88,14 +88,14 @@ export function claimActions<T extends KubeObject>(
       patch(
         object,
         [...(object.metadata?.ownerReferences ?? []), controllerReference(owner, kind)],
-        "it has no controller and the selector finds it",
+        "it has no controller and matches the selector",
       ),
     ),
     ...release.map((object) =>
       patch(
         object,
         (object.metadata?.ownerReferences ?? []).filter(({ uid }) => uid !== owner.metadata?.uid),
-        "the selector finds it no more",
+        "it no longer matches the selector",
       ),
     ),
   ];

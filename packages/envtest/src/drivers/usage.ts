@@ -11,7 +11,7 @@ Usage:
 
 It takes etcd's flags; lenj-store --help lists them. One that envtest looks for:
       --unsafe-no-fsync
-          Accepted; what is promised is on disk all the same
+          Accepted and ignored: acknowledged writes are always synced to disk
 `;
 
 export const apiserverUsage = `Lenj's api-server as the kube-apiserver of an envtest environment.
@@ -19,5 +19,5 @@ export const apiserverUsage = `Lenj's api-server as the kube-apiserver of an env
 Usage:
   kube-apiserver [flags]
 
-It takes the flags that lenj-apiserver --help lists. Others are named on standard error and change nothing.
+It takes the flags that lenj-apiserver --help lists. Others are ignored with a warning.
 `;

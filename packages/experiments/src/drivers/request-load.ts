@@ -110,7 +110,7 @@ async function requestOnce({ load, address, proxy }: RequestLoadOptions): Promis
       call.end();
     });
   } catch (error) {
-    if (late.aborted) throw new Error(`no answer within ${load.timeoutMs / 1_000} s`, { cause: error });
+    if (late.aborted) throw new Error(`no response within ${load.timeoutMs / 1_000} s`, { cause: error });
     throw error;
   }
 }

@@ -31,7 +31,7 @@ export function planSignatures({ object, secrets, nowMs }: ObservedClusterInfo):
   if (isSameJSON(data, object.data)) return {};
   const next: corev1.ConfigMap = { ...object, data };
   return {
-    actions: [{ verb: "update", resource: resources.configMaps, object: next, because: "what it says or who may sign it changed" }],
+    actions: [{ verb: "update", resource: resources.configMaps, object: next, because: "its content or the signing tokens changed" }],
   };
 }
 

@@ -136,7 +136,7 @@ export function planCleaning({
   const isIssued = Boolean(object.status?.certificate);
   const isUntouched = (object.status?.conditions ?? []).length === 0;
   const ends: readonly [sinceMs: number | undefined, afterMs: number, because: string][] = [
-    [isUntouched ? parseTime(object.metadata?.creationTimestamp) : undefined, 24 * HOUR_MS, "nobody decided for a day"],
+    [isUntouched ? parseTime(object.metadata?.creationTimestamp) : undefined, 24 * HOUR_MS, "it has been pending for a day"],
     [
       updatedMs("Approved"),
       isIssued ? HOUR_MS : 24 * HOUR_MS,

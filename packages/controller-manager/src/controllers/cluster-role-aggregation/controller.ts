@@ -44,6 +44,6 @@ export function planAggregation({
   });
   const rules = [...new Map(selected.flatMap((role) => role.rules ?? []).map((rule) => [canonicalJSON(rule), rule])).values()];
   if (isSameJSON(rules, object.rules ?? [])) return {};
-  const because = "the roles that it aggregates have other rules";
+  const because = "the rules of the aggregated ClusterRoles changed";
   return { actions: [{ verb: "patch", type: "merge", resource: resources.clusterRoles, object, body: { rules }, because }] };
 }

@@ -103,7 +103,7 @@ function planRun({ object: cronJob, jobNamed, nowMs }: ObservedCronJob, active: 
     verb: "create",
     resource: resources.jobs,
     object: job,
-    because: `it is due since ${formatTime(run.atMs)}`,
+    because: `it was scheduled for ${formatTime(run.atMs)}`,
     report: {
       done: { reason: "SuccessfulCreate", text: "Created job " },
       failed: { reason: "FailedCreate", text: "Error creating job: " },

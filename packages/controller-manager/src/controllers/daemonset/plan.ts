@@ -60,8 +60,8 @@ export function planDaemonSet(observed: ObservedDaemonSet): Plan {
   const stranded = pods.filter((pod) => !pod.spec?.nodeName && !isKnown.has(nodeOf(pod) ?? ""));
   const lacking = steps.filter(({ needsPod }) => needsPod).map(({ name }) => name);
   const managing = podActions(set, revisions.hash, {
-    create: { nodes: lacking, because: "the node has no pod of the set" },
-    remove: { pods: [...steps.flatMap(({ surplus }) => surplus), ...stranded], because: "the node should not have it, or it ended" },
+    create: { nodes: lacking, because: "the node has no pod of the DaemonSet" },
+    remove: { pods: [...steps.flatMap(({ surplus }) => surplus), ...stranded], because: "it should not run on the node, or it terminated" },
   });
   const isUpdating = managing.length === 0 && set.spec?.updateStrategy?.type !== "OnDelete";
   const update = isUpdating ? planUpdate(set, nodes, rules) : { surplus: [], surge: [] };

@@ -30,11 +30,11 @@ export function planRevisions(
   const forget = forgetRevisions(old, old.length - (set.spec?.revisionHistoryLimit ?? 10), (revision) => used.has(hashOf(revision)));
   if (current === undefined) {
     const object = newRevision(set, number);
-    const because = "no revision has the set's template";
+    const because = "no revision has the current pod template";
     return { hash: hashOf(object), actions: [{ verb: "create", resource: resources.controllerRevisions, object, because }], forget };
   }
   const hash = hashOf(current);
-  const renumbering = current.revision < number ? [renumbered(current, number, "the set went back to this template")] : [];
+  const renumbering = current.revision < number ? [renumbered(current, number, "the pod template was rolled back to this revision")] : [];
   return { hash, actions: [...renumbering, ...mergeRevisions(same.slice(0, -1), hash, pods)], forget };
 }
 

@@ -25,7 +25,7 @@ export function planDeviceEviction({ object: pod, devices, nowMs }: ObservedDevi
   const dueMs = Math.min(...devices.flatMap(({ taints, tolerations }) => taints.map((taint) => endOf(taint, tolerations, nowMs))));
   if (dueMs === Number.POSITIVE_INFINITY) return {};
   if (dueMs > nowMs) return { requeueAfterMs: dueMs - nowMs };
-  const because = "a device of its claims has a taint that is not tolerated";
+  const because = "a device of its ResourceClaims has a taint that is not tolerated";
   const condition: corev1.PodCondition = {
     type: "DisruptionTarget",
     status: "True",

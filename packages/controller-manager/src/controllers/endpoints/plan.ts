@@ -34,7 +34,7 @@ export function planEndpointsWrite({ service, pods, existing }: ObservedEndpoint
   // Without a selector somebody else says where the Service is.
   if (Object.keys(service.spec?.selector ?? {}).length === 0) return {};
   const wanted = planEndpoints(service, pods);
-  if (existing === undefined) return write("create", wanted, "the Service has none");
+  if (existing === undefined) return write("create", wanted, "the Service has no Endpoints");
   const { subsets = [], metadata } = wanted;
   if (isSameJSON(existing.subsets ?? [], subsets) && isSameJSON(existing.metadata?.labels, metadata?.labels)) return {};
   return write("update", { ...existing, metadata: { ...existing.metadata, ...metadata }, subsets }, "the Service or its pods changed");

@@ -24,7 +24,7 @@ export function createEndpointSliceMirroringController(context: ControllerContex
     const service = services.lister.getByKey(name);
     if (object === undefined || object.metadata?.deletionTimestamp !== undefined) return "the Endpoints object is gone";
     if (object.metadata?.labels?.[SKIP_LABEL] === "true") return `the Endpoints object has the label ${SKIP_LABEL}`;
-    if (object.metadata?.annotations?.[LEADER_ANNOTATION] !== undefined) return "the Endpoints object is a leader's lease";
+    if (object.metadata?.annotations?.[LEADER_ANNOTATION] !== undefined) return "the Endpoints object is a leader election lock";
     if (service === undefined) return "there is no Service of this name";
     return Object.keys(service.spec?.selector ?? {}).length > 0 ? "the Service has a selector" : undefined;
   }

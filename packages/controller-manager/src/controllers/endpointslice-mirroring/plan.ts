@@ -61,7 +61,7 @@ export function planMirror(observed: ObservedEndpoints): Plan {
     if (reused !== undefined) actions.push(replacement(reused, wanted));
     else actions.push({ verb: "create", resource: resources.endpointSlices, object: wanted, because });
   }
-  actions.push(...[...spare].map((slice) => removal(slice, "nothing of the Endpoints object is in it")));
+  actions.push(...[...spare].map((slice) => removal(slice, "it has no address of the Endpoints object")));
   return { actions, events: limitEvents(invalidCount, skippedCount, endpointsPerSubsetMax) };
 }
 
@@ -149,7 +149,7 @@ function replacement(current: discoveryv1.EndpointSlice, wanted: discoveryv1.End
     verb: "update",
     resource: resources.endpointSlices,
     object: { ...wanted, ...(metadata !== undefined && { metadata }) },
-    because: "the Endpoints object says something else",
+    because: "the Endpoints object changed",
   };
 }
 

@@ -56,7 +56,7 @@ export function planSliceWrites(observed: Omit<ObservedService, "service"> & { r
     actions: [
       ...create.map(write("create", "the Service needs a new slice for its endpoints")),
       ...update.map(write("update", "the Service or its pods changed")),
-      ...remove.map(write("delete", "nothing of the Service is left in it")),
+      ...remove.map(write("delete", "it has no endpoint of the Service left")),
     ],
     ...(create.length + update.length > 0 && {
       events: hintProblems.flatMap((problem, position) => hintEvent(problem, addressTypes(observed.object)[position] ?? "", hadHints)),

@@ -45,7 +45,7 @@ export function planEphemeralClaims({ object: pod, claimNamed }: ObservedPodVolu
       verb: "create",
       resource: resources.persistentVolumeClaims,
       object,
-      because: `the volume ${volume} stands on it`,
+      because: `the ephemeral volume ${volume} needs it`,
       report,
     });
   }

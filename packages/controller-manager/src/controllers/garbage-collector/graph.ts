@@ -103,7 +103,7 @@ export function planCollect(
   if (uidsIn("solid").length > 0)
     return gone.length === 0 ? { verb: "keep" } : { verb: "dropOwners", uids: gone, because: "another owner keeps the object" };
   if (uidsIn("waiting").length > 0 && hasDependents)
-    return { verb: "delete", policy: "Foreground", because: "an owner waits for its dependents to go" };
+    return { verb: "delete", policy: "Foreground", because: "an owner waits for its dependents to be deleted" };
   if (finalizers.includes(ORPHAN)) return { verb: "delete", policy: "Orphan", because: "no owner is left" };
   return { verb: "delete", policy: finalizers.includes(FOREGROUND) ? "Foreground" : "Background", because: "no owner is left" };
 }

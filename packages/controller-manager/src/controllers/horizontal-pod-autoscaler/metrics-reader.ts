@@ -77,7 +77,7 @@ async function readCustom(
   signal: AbortSignal,
 ): Promise<Reading> {
   const metric = (spec.pods ?? spec.object)?.metric;
-  if (metric === undefined) throw new Error(`a metric of type ${spec.type} says nothing`);
+  if (metric === undefined) throw new Error(`a metric of type ${spec.type} has no source`);
   const described = spec.object?.describedObject;
   const resource = described === undefined ? "pods" : resourceOf(described);
   if (resource === undefined) throw new Error(`no matches for kind ${JSON.stringify(described?.kind)}`);

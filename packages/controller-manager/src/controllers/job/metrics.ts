@@ -34,7 +34,7 @@ export function countJobs(
   const syncs = new Counter({ name: "job_controller_job_syncs_total", help: "The number of job syncs", labelNames: syncLabels, registers });
   const judged = new Counter({
     name: "job_controller_pod_failures_handled_by_failure_policy_total",
-    help: "The number of failed Pods that a rule of their job's failure policy spoke of, by the rule's action",
+    help: "The number of failed Pods that matched a rule of their job's failure policy, by the rule's action",
     labelNames: ["action"],
     registers,
   });

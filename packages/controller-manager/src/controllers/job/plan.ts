@@ -47,7 +47,7 @@ export function planJob({ object: job, pods: claims, nowMs }: ObservedJob): Plan
   const { status, events, end } = nextStatus(decision);
   return {
     actions: [
-      ...accounts.done.map((pod) => letGo(pod, "its end is on record")),
+      ...accounts.done.map((pod) => letGo(pod, "its termination is recorded in the Job's status")),
       // Pods that the job itself does not want are no failures.
       ...pods.remove.filter(isSpared).map((pod) => letGo(pod, pods.because)),
       ...pods.remove.map(
@@ -76,7 +76,7 @@ function decide(job: batchv1.Job, owned: readonly corev1.Pod[], nowMs: number): 
   const early = findOutcome(job, tally, nowMs);
   const idle: PodsStep = { remove: [], create: [], because: "" };
   const running = isLeaving ? idle : planJobPods(job, tally, nowMs);
-  const pods = early === undefined ? running : { ...idle, remove: tally.active, because: `the job is over: ${early.reason}` };
+  const pods = early === undefined ? running : { ...idle, remove: tally.active, because: `the job has finished: ${early.reason}` };
   const outcome = early ?? findCompletion(job, tally, tally.active.length - pods.remove.length + pods.create.length);
   return { job, tally, outcome, pods, accounts: accountsOf(job, tally, outcome), nowMs };
 }

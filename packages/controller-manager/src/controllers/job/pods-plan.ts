@@ -28,10 +28,10 @@ export function planJobPods(job: batchv1.Job, tally: Tally, nowMs: number): Pods
   const wanted = spec?.completions === undefined ? oneIsEnough : Math.max(0, Math.min(parallelism, spec.completions - succeeded));
   const remove = surplusOf(job, active, { count: active.length - wanted, nowMs }).slice(0, BURST_MAX);
   // Never both at once: what is too much goes first.
-  if (remove.length > 0) return { ...nothing, remove, because: `${active.length} pods are active, ${wanted} should be` };
+  if (remove.length > 0) return { ...nothing, remove, because: `${active.length} pods are active, ${wanted} desired` };
   const lacking = Math.min(wanted - active.length - (waitsForEnd(job) ? tally.terminating.length : 0), BURST_MAX);
   if (lacking <= 0) return nothing;
-  const because = `${active.length} pods are active, ${wanted} should be`;
+  const because = `${active.length} pods are active, ${wanted} desired`;
   const isLimitedByIndex = spec?.backoffLimitPerIndex !== undefined;
   const waitMs = isLimitedByIndex ? 0 : jobDelayMs(job, tally.pods, nowMs);
   if (waitMs > 0) return { ...nothing, waitMs };

@@ -83,9 +83,9 @@ export function planLegacyToken({ object, isAutomatic, isInUse, trackedSinceMs, 
     const body = { metadata: { labels: { [INVALID_SINCE]: new Date(nowMs).toISOString().slice(0, 10) } } };
     return {
       ...tomorrow,
-      actions: [{ verb: "patch", type: "merge", resource, object, body, because: "nobody has used its token for long" }],
+      actions: [{ verb: "patch", type: "merge", resource, object, body, because: "its token was not used during the clean-up period" }],
     };
   }
   if (!isOld(invalidMs)) return tomorrow;
-  return { actions: [{ verb: "delete", resource, object, because: "nobody has missed its token since it was made invalid" }] };
+  return { actions: [{ verb: "delete", resource, object, because: "its token was not used since it was invalidated" }] };
 }

@@ -37,9 +37,9 @@ function findVolume(namespace: string | undefined, name: string, { claims, volum
   const claim = claims.lister.get(namespace, name);
   const volume = volumes.lister.get(undefined, claim?.spec?.volumeName ?? "");
   if (claim === undefined) return { problem: `persistentvolumeclaim ${JSON.stringify(name)} not found` };
-  if (claim.status?.phase !== "Bound" || volume === undefined) return { problem: `the source claim ${name} is not bound` };
+  if (claim.status?.phase !== "Bound" || volume === undefined) return { problem: `the source PVC ${name} is not bound` };
   if (volume.metadata?.annotations?.[provisionedBy] !== FOLDER_PROVISIONER)
-    return { problem: `the source claim ${name} has a volume of another driver` };
+    return { problem: `the source PVC ${name} has a volume of another driver` };
   return { folder: volume.metadata.name ?? "", size: Quantity.parse(volume.spec?.capacity?.["storage"] ?? "0") };
 }
 
@@ -54,7 +54,7 @@ async function findSnapshot(namespace: string | undefined, name: string, { clien
       { name: status.boundVolumeSnapshotContentName },
       { signal },
     );
-    if (content.spec.driver !== FOLDER_PROVISIONER) return { problem: `snapshot ${name} is of the driver ${content.spec.driver}` };
+    if (content.spec.driver !== FOLDER_PROVISIONER) return { problem: `snapshot ${name} belongs to the driver ${content.spec.driver}` };
     return { folder: content.status?.snapshotHandle ?? "", size: Quantity.of(content.status?.restoreSize ?? 0, "BinarySI") };
   } catch (error) {
     if (!isNotFound(error)) throw error;

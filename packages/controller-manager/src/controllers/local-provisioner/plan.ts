@@ -80,7 +80,7 @@ export function planFolderClaim({ object: claim, storageClass, volume, path, has
         verb: "create",
         resource: resources.persistentVolumes,
         object,
-        because: `the claim ${namespace ?? ""}/${name ?? ""} asks for it`,
+        because: `the PVC ${namespace ?? ""}/${name ?? ""} requests it`,
         report: {
           done: { reason: "ProvisioningSucceeded", text: "Successfully provisioned volume " },
           failed: {
@@ -119,7 +119,7 @@ function planGrowth(claim: corev1.PersistentVolumeClaim, storageClass: storagev1
   const capacity = { storage: wanted };
   if (claim.status?.phase !== "Bound" || storageClass.allowVolumeExpansion !== true || !isSmaller(claim.status.capacity?.["storage"]))
     return {};
-  const because = `the claim asks for ${wanted} now`;
+  const because = `the PVC now requests ${wanted}`;
   const grow = { verb: "update", resource: resources.persistentVolumes, object: changed(volume, { spec: { capacity } }), because } as const;
   const tell = {
     verb: "update",
@@ -138,7 +138,7 @@ export function planFolderRemoval({ object }: { readonly object: corev1.Persiste
   if (object.metadata?.deletionTimestamp !== undefined) return {};
   return {
     actions: [
-      { verb: "delete", resource: resources.persistentVolumes, object, because: "its claim is gone (persistentVolumeReclaimPolicy)" },
+      { verb: "delete", resource: resources.persistentVolumes, object, because: "its PVC was deleted (persistentVolumeReclaimPolicy)" },
     ],
   };
 }

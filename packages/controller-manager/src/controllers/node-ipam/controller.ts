@@ -75,5 +75,5 @@ function planRanges({ object, ranges }: { readonly object: corev1.Node; readonly
     };
   }
   const body = { spec: { podCIDR: ranges[0], podCIDRs: ranges } };
-  return { actions: [{ verb: "patch", type: "merge", resource: resources.nodes, object, body, because: "it has no range for its pods" }] };
+  return { actions: [{ verb: "patch", type: "merge", resource: resources.nodes, object, body, because: "it has no pod CIDR" }] };
 }

@@ -66,7 +66,7 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
     const zone = zones.get(zoneOf(node));
     if (!awaitsEviction || zone === undefined) granted.delete(name);
     else if (!granted.has(name) && limiter.tryTake(zoneOf(node), evictionRate(zone, config), clock.monotonicMs())) {
-      logger.info("Emptying a node that is not ready", { node: name, isSilent });
+      logger.info("Evicting the pods of a node that is not ready", { node: name, isSilent });
       granted.add(name);
       evicted?.inc({ zone: zoneLabelOf(node) });
     }

@@ -66,6 +66,6 @@ export function planNodeTTL({ object, seconds }: { readonly object: corev1.Node;
   if (object.metadata?.annotations?.[TTL_ANNOTATION] === String(seconds)) return {};
   const body = { metadata: { annotations: { [TTL_ANNOTATION]: String(seconds) } } };
   return {
-    actions: [{ verb: "patch", type: "merge", resource: resources.nodes, object, body, because: "the cluster's size asks for it" }],
+    actions: [{ verb: "patch", type: "merge", resource: resources.nodes, object, body, because: "the TTL depends on the number of nodes" }],
   };
 }

@@ -74,7 +74,7 @@ function planUnbound({ object: claim, volumes, classNamed, defaultClass, waiting
   const volume = findVolume(claim, isSchedulers ? volumes.filter((candidate) => isReservedFor(candidate, claim)) : volumes);
   if (volume !== undefined) return bind(claim, volume);
   if (claim.spec?.storageClassName === undefined && className === "" && defaultClass !== undefined) {
-    const because = "it names no class, and there is a default one now";
+    const because = "it has no StorageClass, and there is now a default one";
     return { actions: [changeClaim(claim, { spec: { storageClassName: defaultClass } }, because)] };
   }
   if (isSchedulers && annotations[selectedNode] === undefined) {
@@ -99,7 +99,7 @@ function planUnbound({ object: claim, volumes, classNamed, defaultClass, waiting
   if (annotations[storageProvisioner] === provisioner) return pending(claim);
   const body = { metadata: { annotations: { [storageProvisioner]: provisioner, [BETA_PROVISIONER]: provisioner } } };
   return {
-    actions: [changeClaim(claim, body, "no volume suits it: its class says who makes one")],
+    actions: [changeClaim(claim, body, "no volume matches, so the provisioner of its StorageClass must create one")],
     events: [
       {
         type: "Normal",
@@ -122,13 +122,13 @@ function bind(claim: Claim, volume: Volume): Plan {
       verb: "update",
       resource: resources.persistentVolumes,
       object: changed(volume, { metadata: chosen, spec: { claimRef } }),
-      because: `it suits the claim ${namespace ?? ""}/${name ?? ""}`,
+      because: `it matches the PVC ${namespace ?? ""}/${name ?? ""}`,
     });
   }
   if (claim.spec?.volumeName !== volumeName || annotations[bindCompleted] === undefined) {
     const chosen = claim.spec?.volumeName ? {} : { [boundByController]: "yes" };
     const body = { metadata: { annotations: { [bindCompleted]: "yes", ...chosen } }, spec: { volumeName } };
-    actions.push(changeClaim(claim, body, `the volume ${volumeName} is its own`));
+    actions.push(changeClaim(claim, body, `the volume ${volumeName} is bound to it`));
   }
   if (actions.length > 0) return { actions };
   const isNew = claim.status?.phase !== "Bound";

@@ -31,7 +31,7 @@ export function planVolume({ object: volume, claim }: ObservedVolume): Plan {
       ...(chosen && { metadata: { annotations: { [boundByController]: null } } }),
       spec: { claimRef: chosen ? null : { uid: null, resourceVersion: null } },
     };
-    const because = `its claim has the volume ${claim?.spec?.volumeName ?? ""}`;
+    const because = `its PVC is bound to the volume ${claim?.spec?.volumeName ?? ""}`;
     return { actions: [{ verb: "update", resource: resources.persistentVolumes, object: changed(volume, change), because }] };
   }
   const policy = spec.persistentVolumeReclaimPolicy ?? "Retain";

@@ -17,7 +17,7 @@ export function createPodGCController(context: ControllerContext): Controller {
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
   const missingSinceMs = new Map<string, number>();
   const collect = async ({ pod, because, status }: Collected, signal: AbortSignal): Promise<void> => {
-    logger.info("Deleting pod that nobody cleans up", { pod: objectName(pod), because });
+    logger.info("Garbage collecting pod", { pod: objectName(pod), because });
     const { namespace = "", name = "", uid = "" } = pod.metadata ?? {};
     const key = { namespace, name };
     try {
@@ -28,7 +28,7 @@ export function createPodGCController(context: ControllerContext): Controller {
       await client.delete(resources.pods, key, { gracePeriodSeconds: 0, preconditions: { uid }, signal });
     } catch (error) {
       if (!isNotFound(error) && !signal.aborted)
-        logger.warn("Failed to delete pod that nobody cleans up", { pod: objectName(pod), error: (error as Error).message });
+        logger.warn("Failed to garbage collect pod", { pod: objectName(pod), error: (error as Error).message });
     }
   };
   return makePeriodicLoop(context, {

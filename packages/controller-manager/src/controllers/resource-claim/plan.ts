@@ -43,14 +43,14 @@ export function planPodClaims({ object: pod, claims, template }: ObservedPodClai
         verb: "create",
         resource: resourceClaims,
         object: claimFor(pod, name, source),
-        because: `the pod's claim ${name} stands on it`,
+        because: `the pod's resource claim ${name} needs it`,
       });
   }
   const known = new Map((pod.status?.resourceClaimStatuses ?? []).map(({ name, resourceClaimName }) => [name, resourceClaimName]));
   const news = statuses.filter(({ name, resourceClaimName }) => known.get(name) !== resourceClaimName);
   if (news.length > 0) {
     const body = { status: { resourceClaimStatuses: news } };
-    const because = "the scheduler and the kubelet find the claims by it";
+    const because = "the pod's status must list its ResourceClaims";
     actions.push({ verb: "patch", type: "strategic", subresource: "status", resource: resources.pods, object: pod, body, because });
   }
   const [problem] = problems;
@@ -116,6 +116,6 @@ export function planClaim({ object: claim, pod }: ObservedClaim): Plan {
     maker !== undefined &&
     isDone(maker);
   return isLeftOver
-    ? { actions: [{ verb: "delete", resource: resourceClaims, object: claim, because: "the pod that it was made for is done" }] }
+    ? { actions: [{ verb: "delete", resource: resourceClaims, object: claim, because: "the pod that it was created for has terminated" }] }
     : {};
 }

@@ -54,5 +54,5 @@ function planPublication({ object, published, rootCA }: ObservedPublication): Pl
   if (isSameJSON(published.data, data)) return {};
   const metadata = { ...published.metadata, annotations: { ...published.metadata?.annotations, ...annotations } };
   const mended: corev1.ConfigMap = { ...published, data, metadata };
-  return { actions: [{ verb: "update", resource, object: mended, because: "it holds something else" }] };
+  return { actions: [{ verb: "update", resource, object: mended, because: "its content differs from the root CA bundle" }] };
 }

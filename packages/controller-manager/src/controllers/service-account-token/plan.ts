@@ -32,5 +32,5 @@ export function planTokenSecret({ object, account, rootCA, sign }: ObservedToken
   if (isComplete) return {};
   const metadata = { ...object.metadata, annotations: { ...annotations, [ACCOUNT_UID]: uid } };
   const filled = { ...object, metadata, data: { ...object.data, ...data } };
-  return { actions: [{ verb: "update", resource, object: filled, because: "it does not hold all that its ServiceAccount needs" }] };
+  return { actions: [{ verb: "update", resource, object: filled, because: "its ServiceAccount data is missing or outdated" }] };
 }

@@ -33,7 +33,9 @@ export function planServiceCIDR({ object, all, addresses, nowMs }: ObservedServi
     actions: [{ verb: "update", resource: serviceCIDRs, object: changed(object, { metadata: { finalizers: next } }), because }],
   });
   if (deletionTimestamp === undefined) {
-    const protection = finalizers.includes(finalizer) ? {} : keep([...finalizers, finalizer], "it must not vanish under its addresses");
+    const protection = finalizers.includes(finalizer)
+      ? {}
+      : keep([...finalizers, finalizer], "it must not be deleted while its addresses are in use");
     return { ...protection, status: condition("True", "Kubernetes Service CIDR is ready") };
   }
   if (!finalizers.includes(finalizer)) return {};
@@ -45,7 +47,7 @@ export function planServiceCIDR({ object, all, addresses, nowMs }: ObservedServi
   if (leftMs > 0) return { requeueAfterMs: leftMs };
   return keep(
     finalizers.filter((name) => name !== finalizer),
-    "every address that was given out lies in another range",
+    "every allocated address is in another ServiceCIDR",
   );
 }
 

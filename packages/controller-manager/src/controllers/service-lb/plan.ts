@@ -26,11 +26,12 @@ export function planBalancer({ object, address }: ObservedBalancer): Plan {
   const { ingress = [] } = object.status?.loadBalancer ?? {};
   if (wantsBalancer(object)) {
     // The answer to this write leads back here, for the address.
-    if (!isGuarded(object)) return { actions: [guard(object, [...finalizers, CLEANUP_FINALIZER], "its address has to be given back")] };
+    if (!isGuarded(object))
+      return { actions: [guard(object, [...finalizers, CLEANUP_FINALIZER], "its address must be released on deletion")] };
     if (address === undefined) {
       const { loadBalancerIP = "" } = object.spec ?? {};
       const problem =
-        loadBalancerIP === "" ? "no address is free" : `address ${loadBalancerIP} is taken, or not one of the load balancers' range`;
+        loadBalancerIP === "" ? "no address is free" : `address ${loadBalancerIP} is in use, or outside the load balancer range`;
       const message = `Error syncing load balancer: failed to ensure load balancer: ${problem}`;
       return { problem, events: [{ type: "Warning", reason: "SyncLoadBalancerFailed", message }] };
     }

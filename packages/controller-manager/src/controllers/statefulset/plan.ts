@@ -110,7 +110,7 @@ function membersOf({ object: set, pods }: ObservedStatefulSet, { current, update
 function planMember(observed: ObservedStatefulSet, { pod, isNew }: Member, steps: Steps): boolean {
   const { object: set } = observed;
   if (isPodFinished(pod)) {
-    if (pod.metadata?.deletionTimestamp === undefined) steps.pods.push(deletion(set, pod, `it ended (${pod.status?.phase})`));
+    if (pod.metadata?.deletionTimestamp === undefined) steps.pods.push(deletion(set, pod, `it terminated (${pod.status?.phase})`));
     return false;
   }
   if (isNew) {
@@ -165,7 +165,7 @@ function correct(observed: ObservedStatefulSet, { pod, isNew }: Member, steps: S
       verb: "update",
       resource: resources.pods,
       object: corrected,
-      because: "its labels or volumes are not those of its number",
+      because: "its labels or volumes do not match its ordinal",
       report: podReport("Update", set, pod),
     });
   correctClaims(observed, pod, steps);
@@ -182,7 +182,7 @@ function correctClaims({ object: set, claimNamed }: ObservedStatefulSet, pod: co
         reason: "ConflictingController",
         message: `PersistentVolumeClaim ${metadata?.name ?? ""} has a conflicting OwnerReference that acts as a manging controller, the retention policy is ignored for this claim`,
       });
-    const because = "persistentVolumeClaimRetentionPolicy says with whom it goes";
+    const because = "persistentVolumeClaimRetentionPolicy determines its owner";
     steps.claims.push({ verb: "update", resource: resources.persistentVolumeClaims, object: corrected, because });
   }
 }

@@ -60,9 +60,10 @@ function updateRevision(
   const next = (newest?.revision ?? 0) + 1;
   const known = sorted.filter((revision) => holdsTemplate(revision, template)).at(-1);
   if (known !== undefined && known === newest) return { object: known, actions: [] };
-  if (known !== undefined) return { object: known, actions: [renumbered(known, next, "the set went back to this template")] };
+  if (known !== undefined)
+    return { object: known, actions: [renumbered(known, next, "the pod template was rolled back to this revision")] };
   const object = newRevision(set, next);
-  const because = "no revision has the set's template";
+  const because = "no revision has the current pod template";
   return { object, actions: [{ verb: "create", resource: resources.controllerRevisions, object, because }] };
 }
 

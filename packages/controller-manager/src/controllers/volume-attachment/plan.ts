@@ -135,7 +135,7 @@ function attachmentOf(name: string, volume: corev1.PersistentVolume, nodeName: s
 /** The kubelet mounts only what its node's status has. */
 function report(node: corev1.Node, volumes: readonly corev1.PersistentVolume[]): Action {
   const body = { status: { volumesAttached: volumes.map((volume) => ({ name: uniqueName(volume), devicePath: "" })) } };
-  const because = "its attached volumes are others now";
+  const because = "its attached volumes changed";
   return { verb: "patch", type: "merge", subresource: "status", resource: resources.nodes, object: node, body, because };
 }
 

@@ -19,7 +19,7 @@ export function planProtection({ object, resource, finalizer, isUsed }: Protecte
   const isLeaving = deletionTimestamp !== undefined;
   if (finalizers.includes(finalizer) !== isLeaving || (isLeaving && isUsed)) return {};
   const next = isLeaving ? finalizers.filter((name) => name !== finalizer) : [...finalizers, finalizer];
-  const because = isLeaving ? "nobody uses it any more" : "it must not vanish while it is used";
+  const because = isLeaving ? "it is no longer in use" : "it must not be deleted while it is in use";
   return { actions: [{ verb: "update", resource, object: changed(object, { metadata: { finalizers: next } }), because }] };
 }
 

@@ -29,7 +29,7 @@ export function planContent({ object: content, handle, problem, isInUse, sizeByt
     const finalizers = (metadata.finalizers ?? []).filter((finalizer) => finalizer !== contentProtection);
     const object = changed(content, { metadata: { finalizers } });
     return {
-      actions: [{ verb: "update", resource: snapshotResources.contents, object, because: "its folder is gone, or stays by itself" }],
+      actions: [{ verb: "update", resource: snapshotResources.contents, object, because: "its directory was deleted or is retained" }],
     };
   }
   if (problem !== undefined) {

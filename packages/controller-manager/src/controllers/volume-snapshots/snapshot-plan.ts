@@ -87,7 +87,7 @@ function planContent(observed: ObservedSnapshot): Plan {
     },
   };
   return {
-    actions: [{ verb: "create", resource: snapshotResources.contents, object: content, because: "the snapshot asks for it" }],
+    actions: [{ verb: "create", resource: snapshotResources.contents, object: content, because: "the VolumeSnapshot requests it" }],
     status: () => ({ boundVolumeSnapshotContentName: contentNameOf(snapshot), readyToUse: false }),
     requeueAfterMs: lookAgainMs,
     outcomeEvents: [
@@ -145,14 +145,14 @@ function planEnd(snapshot: VolumeSnapshot, content: VolumeSnapshotContent | unde
     };
   }
   const object = changed(snapshot, { metadata: { finalizers: finalizers.filter((finalizer) => finalizer !== boundProtection) } });
-  return { actions: [{ verb: "update", resource: snapshotResources.snapshots, object, because: "nothing is left that goes with it" }] };
+  return { actions: [{ verb: "update", resource: snapshotResources.snapshots, object, because: "its content needs no further cleanup" }] };
 }
 
 function protection(snapshot: VolumeSnapshot): Action[] {
   const { finalizers = [] } = snapshot.metadata ?? {};
   if (finalizers.includes(boundProtection)) return [];
   const object = changed(snapshot, { metadata: { finalizers: [...finalizers, boundProtection] } });
-  return [{ verb: "update", resource: snapshotResources.snapshots, object, because: "its content has to go first" }];
+  return [{ verb: "update", resource: snapshotResources.snapshots, object, because: "its content must be deleted first" }];
 }
 
 function planFailure({ object: { status }, nowMs }: ObservedSnapshot, problem: string): Plan {
