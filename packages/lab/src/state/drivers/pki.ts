@@ -1,4 +1,5 @@
 // The lab's certificates and kubeconfigs: made at the first start, kept after that until they would run out.
+
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { formatKubeconfig } from "@lenj/client";
@@ -14,6 +15,7 @@ import {
   ordinals,
   storeAddress,
 } from "../../topology/addresses.js";
+import { kindOfComponent } from "../../topology/component-settings.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { ingressAccount } from "../../topology/ingress-objects.js";
 import { nodesOf } from "../../topology/nodes.js";
@@ -138,7 +140,7 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
     // Made anew at each start: there may be more of them. It serves all their addresses, and may act for each of them.
     const leaf = { commonName: `lenj:${name}`, organizations: ["system:masters"], ipAddresses, usages: both };
     writeKeyed(`${paths.pki}/${name}`, await issueCertificate(authorities.cluster, { ...leaf, validDays: leafDays, nowMs }));
-    writeKubeconfigOf(paths, name, clusterAddress(config));
+    writeKubeconfigOf(paths, name, clusterAddress(config), servesGrpc(config));
   }
   writeKubeconfigs(config, paths);
 }
@@ -157,11 +159,15 @@ export async function issueNodeCredentials(
   }
 }
 
+/** Upstream's kube-apiserver serves only REST. */
+const servesGrpc = ({ components = {} }: LabConfig): boolean =>
+  !Object.entries(components).some(([name, { binary }]) => kindOfComponent(name) === "apiserver" && binary !== undefined);
+
 const serverOf = (address: string): string => `https://${address}:${apiserverPorts.rest}`;
 
 /** `address`: where an api-server is found. */
-function writeKubeconfigOf(paths: Pick<LabPaths, "pki" | "kubeconfigs">, user: string, address: string): void {
-  const endpoint = { server: serverOf(address), grpcServer: `${address}:${apiserverPorts.grpc}` };
+function writeKubeconfigOf(paths: Pick<LabPaths, "pki" | "kubeconfigs">, user: string, address: string, hasGrpc = true): void {
+  const endpoint = { server: serverOf(address), ...(hasGrpc && { grpcServer: `${address}:${apiserverPorts.grpc}` }) };
   write(`${paths.kubeconfigs}/${user}`, kubeconfigOf(paths, user, endpoint));
 }
 
@@ -169,11 +175,14 @@ function writeKubeconfigs(config: LabConfig, paths: LabPaths): void {
   const users = ["controller-manager", "scheduler", "dns", "ingress", ...nodesOf(config).flatMap(({ name }) => [name, `${name}-proxy`])];
   // A fake node watches the whole cluster, and impersonates its node for everything else.
   if (config.backend === "process") users.push("admin");
-  for (const user of users) writeKubeconfigOf(paths, user, clusterAddress(config));
+  for (const user of users) writeKubeconfigOf(paths, user, clusterAddress(config), servesGrpc(config));
   write(`${paths.kubeconfigs}/admin-inside`, kubeconfigOf(paths, "admin", { server: serverOf(clusterAddress(config)) }));
   write(
     `${paths.state}/kubeconfig`,
-    kubeconfigOf(paths, "admin", { server: `https://127.0.0.1:${config.ports.apiserver}`, grpcServer: `127.0.0.1:${config.ports.grpc}` }),
+    kubeconfigOf(paths, "admin", {
+      server: `https://127.0.0.1:${config.ports.apiserver}`,
+      ...(servesGrpc(config) && { grpcServer: `127.0.0.1:${config.ports.grpc}` }),
+    }),
   );
 }
 
