@@ -12,7 +12,6 @@ import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
 import { run } from "../../../host/drivers/run.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 import { addressPlan } from "../../../topology/addresses.js";
-import { resolveNodePort } from "../../drivers/node-port.js";
 import { SupervisedProcess } from "../../namespaces/drivers/supervised-process.js";
 import { Gateway } from "../../namespaces/network/drivers/gateway.js";
 import { IngressOnDemand, ingressArgs, ingressProcess } from "../../namespaces/network/drivers/ingress.js";
@@ -45,11 +44,9 @@ export async function serveGateway({ config, paths }: Lab, nodePorts: readonly n
   ingress.watch();
   relay(createServer().listen(gatewayPorts.http, address), () => ingress.locate(80));
   relay(createServer().listen(gatewayPorts.https, address), () => ingress.locate(443));
-  for (const port of nodePorts) relay(createServer().listen(port, address), () => resolveNodePort(client, port));
+  for (const port of nodePorts) relay(createServer().listen(port, address), () => publishedAddress(client, { nodePort: port }));
   for (const [position, { target }] of (config.published ?? []).entries())
-    relay(createServer().listen(gatewayPorts.firstPublished + position, address), () =>
-      "nodePort" in target ? resolveNodePort(client, target.nodePort) : publishedAddress(client, target),
-    );
+    relay(createServer().listen(gatewayPorts.firstPublished + position, address), () => publishedAddress(client, target));
 
   const tunnels = new Set<Socket>();
   createHTTPServer((_, response) => response.writeHead(405).end())
