@@ -10,5 +10,16 @@ trap 'rm -rf "$work"' EXIT
 cd "$root"
 node scripts/dist/package.js "$work" lenj > /dev/null
 tar --extract --file="$(echo "$work"/lenj-*.tgz)" --directory="$target" --strip-components=1
-npm ls --omit=dev --all --parseable --no-workspaces 2> /dev/null | sed -n "s|^$root/||p" | grep '^node_modules/' | grep -v '^node_modules/@lenj/' | sort -u \
-  | tar --create --files-from=- | tar --extract --directory="$target"
+# The package's dependencies, and theirs.
+node - "$target" << 'EOF'
+const { cpSync, existsSync, readFileSync } = require("node:fs");
+const target = process.argv[2];
+const directories = new Set([target]);
+for (const directory of directories) {
+  if (directory !== target) cpSync(directory, `${target}/${directory}`, { recursive: true });
+  for (const name of Object.keys(JSON.parse(readFileSync(`${directory}/package.json`, "utf8")).dependencies ?? {})) {
+    const nested = `${directory}/node_modules/${name}`;
+    directories.add(directory !== target && existsSync(nested) ? nested : `node_modules/${name}`);
+  }
+}
+EOF

@@ -14,7 +14,7 @@ say() {
   printf '[%5d s] %s\n' "$(($(date +%s) - started))" "$1"
 }
 lenj() { node "$cli" "$@"; }
-docker() { if [ "$1" = compose ]; then shift; docker-compose "$@"; else command docker "$@"; fi; }
+docker() { if [ "$1" = compose ]; then shift; timeout 420 docker-compose "$@"; else command docker "$@"; fi; }
 failed() {
   exec >&2
   set +e
