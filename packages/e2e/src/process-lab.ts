@@ -48,7 +48,11 @@ export class ProcessLab {
   /** Over gRPC, which the kubeconfig announces. */
   async api<T>(use: (client: ApiClient) => Promise<T>): Promise<T> {
     const client = await createApiClient(await loadKubeconfig(`${this.state}/kubeconfig`));
-    return await use(client).finally(() => client.close());
+    try {
+      return await use(client);
+    } finally {
+      await client.close();
+    }
   }
 
   /** Over REST. */
