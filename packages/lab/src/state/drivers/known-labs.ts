@@ -13,7 +13,7 @@ const directory = (): string => `${process.env["XDG_STATE_HOME"] || `${homedir()
 /** Where the state of a named lab is. Throws Error for what is no name. */
 export function stateOfName(name: string): string {
   if (!/^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(name))
-    throw new Error(`Cannot name a lab ${JSON.stringify(name)}: must be up to 40 small letters, digits and dashes`);
+    throw new Error(`Cannot name a lab ${JSON.stringify(name)}: must be up to 40 lowercase letters, digits and dashes`);
   return `${directory()}/named/${name}`;
 }
 

@@ -77,7 +77,7 @@ export function readOwnLab(state: string): Lab {
   const lab = readLab(state);
   if (lab.config.member === undefined) return lab;
   const { name, lab: home } = lab.config.member;
-  throw new Error(`${lab.paths.state} has only the node ${name}: do this on the machine of its lab, ${home.address}`);
+  throw new Error(`${lab.paths.state} has only the node ${name}: do this on the host of its lab, ${home.address}`);
 }
 
 export function writeLab(lab: Lab): void {
@@ -121,5 +121,5 @@ export const labMark = (id: string): string => `lenj-world-${id}`;
 
 /** Throws Error for a lab whose processes `lenj` does not start. */
 export function refuseContainers({ config, paths }: Lab, instead: string): void {
-  if (config.containers !== undefined) throw new Error(`The lab in ${paths.state} is made of containers: use \`${instead}\``);
+  if (config.containers !== undefined) throw new Error(`The lab in ${paths.state} is a Compose lab: use \`${instead}\``);
 }

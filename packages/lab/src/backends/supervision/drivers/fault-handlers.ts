@@ -70,7 +70,7 @@ export function commonFaultHandlers(supervisor: LabSupervisor, freezer: NodeFree
       targets: hosts,
       check: (host) => {
         if (supervisor.hosts.some(({ name, kind }) => name === host && kind === "machine"))
-          throw new Error(`${host} is on another machine: inject the fault there`);
+          throw new Error(`${host} is on a remote host: inject the fault there`);
       },
       get: (host) => supervisor.linkOf(host),
       set: (host, quality) => unlessGone(() => supervisor.setLink(host, quality)),

@@ -327,7 +327,7 @@ export abstract class LabSupervisor {
   /** Throws LabError unless this is a node on this host. */
   node(name: string): Host {
     const host = this.host(name);
-    if (host.kind === "machine") throw new LabError("NOT_FOUND", `${name} is on another machine: \`lenj down\` and \`lenj join\` there`);
+    if (host.kind === "machine") throw new LabError("NOT_FOUND", `${name} is on a remote host: \`lenj down\` and \`lenj join\` there`);
     if (host.kind !== "node") throw new LabError("NOT_FOUND", `${name} is not a node`);
     return host;
   }
