@@ -13,7 +13,7 @@ import { prepareNodeLib } from "./node-lib.js";
 import { type NodeFiles, planMounts, planRoot } from "./node-mounts.js";
 
 const initScript = fileURLToPath(new URL("../../../../../src/backends/namespaces/nodes/drivers/node-init.sh", import.meta.url));
-const readyTimeoutMs = 60_000;
+const readyTimeoutMs = 300_000;
 
 /** Options of nsenter. Entering the mount namespace also changes to the node's root directory. */
 export const nodeNamespaces: readonly string[] = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"];
@@ -101,14 +101,14 @@ export class NodeSandbox {
   async #waitReady(readyFile: string): Promise<void> {
     const deadlineMs = performance.now() + readyTimeoutMs;
     while (!existsSync(readyFile)) {
-      if (this.#init.exitCode !== null || performance.now() > deadlineMs) {
+      if (this.#init.exitCode !== null || this.#init.signalCode !== null || performance.now() > deadlineMs) {
         this.#init.kill("SIGKILL");
         throw new Error(
           `Cannot power on ${this.options.host.name}: its init ${this.#init.exitCode === null ? "did not get ready" : `ended with code ${this.#init.exitCode}`}. ` +
             `See supervisor.log. If the node's system files were changed, reset them by moving ${this.options.directory}/system away.`,
         );
       }
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await new Promise((resolve) => setTimeout(resolve, 15));
     }
   }
 }
