@@ -50,3 +50,24 @@ it("makes groups that can be joined below one with processes, as in a container,
     removeCgroups("crowded");
   }
 }, 120_000);
+
+it("mounts co-mounted v1 controllers together, with a link for each", async () => {
+  const [name, directory] = ["lenj-v1-test", `${mkdtempSync(`${tmpdir()}/lenj-sandbox-`)}/node`];
+  // As systemd arranges them. These two do not exist in v2, which the other tests use.
+  const arrange = `ip netns add ${name}; mount -t tmpfs tmpfs /sys/fs/cgroup; cd /sys/fs/cgroup; both=net_cls,net_prio
+    mkdir $both; mount -t cgroup -o $both cgroup $both; ln -s $both net_cls; ln -s $both net_prio`;
+  execFileSync("sh", ["-ec", arrange]);
+  try {
+    const cgroups = detectCgroups();
+    expect(cgroups).toEqual({ version: 1, hierarchies: ["/sys/fs/cgroup/net_cls,net_prio"] });
+    const files = { containerRuntime: "embedded" } as const;
+    const sandbox = await NodeSandbox.start({ labID: "v1", host: { name } as Host, directory, cgroups, limits: {}, files });
+    const { program, args } = sandbox.command("cat", ["/sys/fs/cgroup/net_cls/net_cls.classid"]);
+    const classID = execFileSync(program, args, { encoding: "utf8" });
+    await sandbox.kill();
+    expect(classID).toBe("0\n");
+    expect(removeCgroups("v1")).toBe(true);
+  } finally {
+    execFileSync("sh", ["-c", `umount -l /sys/fs/cgroup; ip netns del ${name}`]);
+  }
+}, 120_000);
