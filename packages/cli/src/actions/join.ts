@@ -4,7 +4,7 @@ import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
 import { isUp } from "@lenj/lab/api/drivers/connect";
 import { LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-channel";
-import { enterWorld, isRoot, leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
+import { isRoot, removeNamespaces, startNamespaces } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { parseToken } from "@lenj/lab/remote-hosts/discovery";
 import { createLink } from "@lenj/lab/remote-hosts/drivers/controller";
 import { discoverLab } from "@lenj/lab/remote-hosts/drivers/discover";
@@ -105,9 +105,9 @@ const memberConfig = (id: string, member: Member): LabConfig => ({
 
 async function start(lab: Lab, say: Progress): Promise<void> {
   const { link, lab: other, name } = lab.config.member as Member;
-  await leaveWorld(lab);
+  await removeNamespaces(lab);
   rememberLab(lab.config.id, lab.paths.state);
-  await enterWorld(lab, []);
+  await startNamespaces(lab, []);
   await createLink(lab, link, { local: await addressTowards(other), remote: other.address });
   await new LabChannel(lab.paths).call(supervisorMethods.addRemoteHost, {
     name: "lab",

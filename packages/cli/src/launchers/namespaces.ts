@@ -5,7 +5,7 @@ import { ImageStore } from "@lenj/images/store";
 import { isUp } from "@lenj/lab/api/drivers/connect";
 import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
-import { enterWorld, leaveWorld } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
+import { removeNamespaces, startNamespaces } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { closeOutside, openOutside, writeResolvConf } from "@lenj/lab/backends/namespaces/network/drivers/outside";
 import { checkMounts } from "@lenj/lab/backends/namespaces/nodes/drivers/node-mounts";
 import { unfitFileSystemAt } from "@lenj/lab/backends/namespaces/nodes/drivers/runtime-storage";
@@ -27,7 +27,7 @@ async function start(request: StartRequest): Promise<Lab> {
   const { existing, say } = request;
   if (existing !== undefined) {
     refuseContainers(existing, "docker compose up -d");
-    await leaveWorld(existing);
+    await removeNamespaces(existing);
     await closeOutside(existing);
     finishRewind(existing.paths);
   }
@@ -40,7 +40,7 @@ async function start(request: StartRequest): Promise<Lab> {
     const processes = groupByProcess(planTopology(lab.config, lab.paths).processes);
     say(`starting ${processes.length} processes (a few seconds, longer on a busy host)`);
     if (lab.config.hasOutside === true) writeResolvConf(lab.paths);
-    await enterWorld(lab, listeners);
+    await startNamespaces(lab, listeners);
     if (lab.config.hasOutside === true) await openOutside(lab);
     startMachineHelper(lab);
     if (lab.config.joinAddress !== undefined)
@@ -66,6 +66,6 @@ async function stop(lab: Lab): Promise<void> {
     const deadlineMs = performance.now() + orderlyStopMs;
     while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await setTimeout(50);
   }
-  await leaveWorld(lab);
+  await removeNamespaces(lab);
   await closeOutside(lab);
 }

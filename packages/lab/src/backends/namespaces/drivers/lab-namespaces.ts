@@ -2,7 +2,7 @@
 //
 // W1. Everything of a lab is in one pid namespace: ending its first process ends the lab, whatever state it was in.
 // W2. Outside of it a lab leaves only its state directory, its socket directory, cgroups, the guard routes and loop devices that pods
-//     attached; `leaveWorld` removes all but the first, after a crash too.
+//     attached; `removeNamespaces` removes all but the first, after a crash too.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
@@ -58,7 +58,7 @@ export async function listenLocally(port: number): Promise<Server> {
 }
 
 /** Starts the supervisor in namespaces of its own and hands it the listeners. Resolves when it has taken over. */
-export async function enterWorld(lab: Lab, listeners: readonly { readonly name: string; readonly server: Server }[]): Promise<void> {
+export async function startNamespaces(lab: Lab, listeners: readonly { readonly name: string; readonly server: Server }[]): Promise<void> {
   mkdirSync(lab.paths.logs, { recursive: true });
   if (isRoot()) await addGuardRoutes(podRangesOf(lab.config));
   const log = openSync(`${lab.paths.logs}/supervisor.log`, "a");
@@ -91,7 +91,7 @@ export async function enterWorld(lab: Lab, listeners: readonly { readonly name: 
 }
 
 /** Ends what is left of the lab outside its state directory. Safe to call at any time, again and again. */
-export async function leaveWorld(lab: Lab): Promise<void> {
+export async function removeNamespaces(lab: Lab): Promise<void> {
   const pid = readLabPid(lab);
   if (pid !== undefined) {
     process.kill(pid, "SIGKILL");
