@@ -118,6 +118,9 @@ expect "407" fails curl --silent --show-error --proxytunnel --proxy "$tunnel" "h
 resolves() { kubectl exec "$pod" -- node -e 'dns.promises.resolve4("outside.test").then(console.log)' | grep 192.0.2.7; }
 eventually "a pod to resolve an outside name" resolves
 kill $!
+# The deprecated predecessor of the gateway still starts.
+expect "^10.200.2.[0-9]*:" docker run --rm --network=lenj_fabric --cap-add=NET_ADMIN --env=LENJ_ENTRANCE_SECRET=secret \
+  --volume=lenj_credentials:/credentials:ro lenj:local packages/lab/dist/deploy.js entrance --state=/credentials
 say "node port, Ingress and outside DNS"
 
 read_store() (
