@@ -24,8 +24,8 @@ export async function startOnBestBackend<T>(start: (backend: Backend) => Promise
   const problem = await problemOf("namespaces");
   if (problem === undefined) return start("namespaces");
   const hasDocker = (await problemOf("compose")) === undefined;
-  // On other systems, Docker is the fix.
-  if (!hasDocker || process.platform === "linux") for (const line of problem.split("\n")) say(line);
+  // The fix that the host check suggests may be the one that follows here.
+  for (const line of problem.split("\n")) if (!(hasDocker && line.includes("install Docker"))) say(line);
   if (!hasDocker) return start("process");
   try {
     say("using the compose backend");
