@@ -22,7 +22,11 @@ describeNeeding(["root", "userNamespaces", "script", ...labNeeds], "the host che
   it("finds that this host can run containers", async () => {
     const reader = new Reader();
     await reader.type("export DOCKER_HOST=unix://$PWD/none");
-    expect(await reader.type("lenj doctor").finally(() => reader.close())).toContain("Usable backends: namespaces, process");
+    try {
+      expect(await reader.type("lenj doctor")).toContain("Usable backends: namespaces, process");
+    } finally {
+      await reader.close();
+    }
   }, 120_000);
 
   it("names Ubuntu's AppArmor setting when a user namespace cannot mount", async () => {

@@ -10,7 +10,7 @@ const pages = [
   "docs/quick-start.md",
   "docs/concepts/differences.md",
   "docs/concepts/labs.md",
-  ...["labs", "configure", "nodes", "faults", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map(
+  ...["install", "labs", "configure", "nodes", "faults", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map(
     (name) => `docs/how-to/${name}.md`,
   ),
 ];
