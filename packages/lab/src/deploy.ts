@@ -94,7 +94,7 @@ program
 
 program
   .command("delay")
-  .description("hold up what leaves an interface, without the kernel's netem, until SIGTERM; prints a line once it does")
+  .description("delay an interface's outgoing packets without netem, until SIGTERM; prints a line when it has started")
   .argument("<device>", "the interface")
   .argument("<microseconds>", "for how long", parseCount)
   .action(async (device: string, microseconds: number) => {

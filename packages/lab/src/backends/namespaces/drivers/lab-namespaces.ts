@@ -8,7 +8,6 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { programFile } from "@lenj/base/programs";
-import type { SupervisorStart } from "../../../api/control.js";
 import { nodeArgs } from "../../../host/drivers/own-programs.js";
 import { descendantsOf } from "../../../host/drivers/process-tree.js";
 import { systemPath } from "../../../host/drivers/run.js";
@@ -17,6 +16,7 @@ import { asLabRoot, isRoot, readSystemFile } from "../../../host/drivers/user-na
 import { type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
 import { podRangesOf } from "../../../topology/addresses.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
+import { handOver } from "../../supervision/drivers/hand-over.js";
 import { addGuardRoutes, removeGuardRoutes } from "../network/drivers/guard-routes.js";
 import { recordedHierarchies, removeCgroups } from "../nodes/drivers/cgroups.js";
 import { detachLoopDevices } from "../nodes/drivers/loop-devices.js";
@@ -76,18 +76,7 @@ export async function startNamespaces(lab: Lab, listeners: readonly { readonly n
   closeSync(log);
   if (child.pid === undefined) throw new Error("Cannot start the supervisor: unshare could not be run");
   writeLabPid(lab, child.pid);
-  const start: SupervisorStart = { type: "start", state: lab.paths.state, listeners: listeners.map(({ name }) => name) };
-  const received = new Promise<void>((resolve, reject) => {
-    child.once("message", () => resolve());
-    child.once("exit", (code) => reject(new Error(`The supervisor ended at once with code ${code}: see ${lab.paths.logs}/supervisor.log`)));
-  });
-  child.send(start);
-  for (const { server } of listeners) child.send({ type: "listener" }, server);
-  await received;
-  for (const { server } of listeners) server.close();
-  // The shell around the supervisor holds the channel open, and with it this process.
-  if (child.connected) child.disconnect();
-  child.unref();
+  await handOver(child, lab.paths, listeners);
 }
 
 /** Ends what is left of the lab outside its state directory. Safe to call at any time, again and again. */

@@ -23,7 +23,7 @@ export async function startDelayLine(device: string, delayMs: number, namespace?
   };
   const hasTap = new Promise<true>((resolve) => child.stdout?.on("data", () => resolve(true)));
   if ((await Promise.race([hasTap, ended])) !== true)
-    throw new Error("A delay takes a kernel with sch_netem, or else the right to use /dev/net/tun: there is neither");
+    throw new Error("Cannot inject delay: the kernel has no sch_netem, and this user cannot open /dev/net/tun");
   try {
     // Without an address it has nothing to say of its own.
     await tryRun("nsenter", [...enter, "ip", "link", "set", tapOf(device), "addrgenmode", "none"]);
