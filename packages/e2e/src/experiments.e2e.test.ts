@@ -1,14 +1,13 @@
 // `lenj experiment run` on a real lab: faults are made and taken back, and the verdict says whether what was promised held.
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { describeLab, eventually, Lab, lenjProgram, repository, stop } from "./lab.js";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { describeLab, directoryForLab, eventually, Lab, lenjProgram, repository, stop } from "./lab.js";
 import { readPage } from "./page.js";
 import { Reader } from "./reader.js";
 
 describeLab("experiments", () => {
   let lab: Lab;
-  const folder = mkdtempSync(`${tmpdir()}/lenj-experiment-`);
+  const folder = directoryForLab("experiment");
   const argsOf = (name: string, text: string): string[] => {
     writeFileSync(`${folder}/${name}.yaml`, text);
     return ["experiment", "run", `${folder}/${name}.yaml`, "--seed", "7", "--report", `${folder}/${name}.xml`];

@@ -1,9 +1,8 @@
 // Images from archives: `lenj image load` takes what `docker save` and OCI tools write, and pods run from them on every node.
 import { createHash } from "node:crypto";
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import { describeLab, Lab, run } from "./lab.js";
+import { describeLab, directoryForLab, Lab, run } from "./lab.js";
 import { Reader } from "./reader.js";
 
 const sha256 = (bytes: Buffer | string): string => createHash("sha256").update(bytes).digest("hex");
@@ -66,7 +65,7 @@ describeLab("an image archive", () => {
   const namespace = "images";
 
   beforeAll(async () => {
-    folder = mkdtempSync(`${tmpdir()}/lenj-images-`);
+    folder = directoryForLab("images");
     lab = await Lab.shared();
     await lab.namespace(namespace);
   }, 120_000);

@@ -1,6 +1,6 @@
 // Drives a lab as a user does: by the `lenj` command and kubectl, and waits for conditions instead of time.
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -188,6 +188,13 @@ export class Lab {
     await this.must(["-n", name, "wait", "--for=create", "serviceaccount/default", "--timeout=60s"]);
     return name;
   }
+}
+
+/** A temporary directory that the lab's user can write to, also with LENJ_E2E_ROOTLESS=1. The caller removes it. */
+export function directoryForLab(name: string): string {
+  const directory = mkdtempSync(`${tmpdir()}/lenj-${name}-`);
+  if (process.env["LENJ_E2E_ROOTLESS"] === "1") chmodSync(directory, 0o777);
+  return directory;
 }
 
 /** Ends a child and waits for it. */

@@ -1,8 +1,7 @@
 // What a lab comes back from with one command: a process that was paused when it died, a store replica without its disk.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { rmSync } from "node:fs";
 import { eventually } from "@lenj/base/testing";
-import { describeLab, Lab } from "./lab.js";
+import { describeLab, directoryForLab, Lab } from "./lab.js";
 import { Reader } from "./reader.js";
 
 describeLab("a lab recovers", () => {
@@ -44,7 +43,7 @@ describeLab("a lab recovers", () => {
     await reader.close();
     await eventually("it to follow", async () => (await lab.process(name)).role === "follower");
     expect(await lab.mustLenj("store", "member", "list")).toContain("3 voters, all up");
-    const folder = mkdtempSync(`${tmpdir()}/lenj-snapshot-`);
+    const folder = directoryForLab("snapshot");
     try {
       expect(await lab.mustLenj("store", "snapshot", "save", `${folder}/lab.db`)).toContain("Snapshot saved at");
     } finally {
