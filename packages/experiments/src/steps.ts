@@ -1,6 +1,7 @@
 // Reads one entry of `faults` or `random.choose`. Its keys come from the descriptors of @lenj/faults. Pure.
 import {
   deprecatedSpellings,
+  expectationOf,
   faultsOf,
   InvalidFaultError,
   isLasting,
@@ -11,19 +12,28 @@ import {
   type Unit,
   withDuration,
 } from "@lenj/faults";
+import { readParameter } from "@lenj/lab/api/fault-text";
 import type { Step } from "./experiment.js";
 import type { FieldReader } from "./field-reader.js";
 
-const countMax = 64;
+const cpusMax = 64;
 const allSpellings = [...spellings, ...deprecatedSpellings];
 
-const readers: Readonly<Record<Unit, (reader: FieldReader, parameter: Parameter) => ParameterValue | undefined>> = {
+function readAsText(reader: FieldReader, parameter: Parameter): ParameterValue | undefined {
+  return reader.read(parameter.name, expectationOf(parameter), (value) => {
+    const parts = [value].flat();
+    return parts.some((part) => typeof part === "object") ? undefined : readParameter(parameter, parts.join(","));
+  });
+}
+
+/** The units for which files are stricter than the command line. */
+const readers: Readonly<Partial<Record<Unit, typeof readAsText>>> = {
   duration: (reader, { name }) => reader.duration(name),
   offset: (reader, { name }) => reader.signedDuration(name),
   percent: (reader, { name }) => reader.percent(name),
   bitrate: (reader, { name }) => reader.rate(name),
   bytes: (reader, { name }) => reader.bytes(name),
-  count: (reader, { name }) => reader.count(name, 1, countMax),
+  count: (reader, { name }) => reader.count(name, 1, name === "cpu" ? cpusMax : Number.MAX_SAFE_INTEGER),
   flag: (reader, { name }) => reader.flag(name),
   host: (reader, { name }) => reader.text(name),
   choice: (reader, { name, choices = [] }) => reader.oneOf(name, choices),
@@ -70,5 +80,5 @@ function readParameters(reader: FieldReader, spelling: Spelling): Record<string,
   if (spelling.needsParameter && !parameters.some(({ name }) => reader.has(name)))
     reader.report([], `needs at least one of ${parameters.map(({ name }) => name).join(", ")}`);
   for (const { name, isRequired } of parameters) if (isRequired) reader.required(name, undefined);
-  return Object.fromEntries(parameters.map((parameter) => [parameter.field, readers[parameter.unit](reader, parameter)]));
+  return Object.fromEntries(parameters.map((parameter) => [parameter.field, (readers[parameter.unit] ?? readAsText)(reader, parameter)]));
 }
