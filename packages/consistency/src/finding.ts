@@ -1,0 +1,50 @@
+// What the check of one key finds.
+import type { Operation } from "./history.js";
+
+export type AnomalyKind = "lost write" | "stale read" | "unexpected value" | "not linearizable";
+
+export interface Anomaly {
+  readonly kind: AnomalyKind;
+  readonly text: string;
+  /** The write that was lost, or the operation that returned an impossible result. */
+  readonly operation: Operation;
+  /** The operations that contradict it. */
+  readonly witnesses: readonly Operation[];
+}
+
+export interface Findings {
+  readonly anomalies: readonly Anomaly[];
+  /** Why the absence of anomalies proves nothing. */
+  readonly inconclusive?: string;
+}
+
+/** The number of leading items for which `isBefore` holds. */
+export function countBefore<T>(sorted: readonly T[], isBefore: (item: T) => boolean): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(sorted[middle] as T)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
+  const groups = new Map<K, T[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
+  }
+  return groups;
+}
+
+export const isCompletedRead = ({ f, outcome }: Operation): boolean => f === "read" && outcome === "ok";
+
+/** Only a read that begins after a write was acknowledged can show that the write is lost. */
+export function checkFinalRead(operations: readonly Operation[]): Pick<Findings, "inconclusive"> {
+  const readAt = operations.findLast(isCompletedRead)?.invoked ?? 0;
+  const unread = operations.filter(({ f, outcome, completed }) => f === "add" && outcome === "ok" && completed > readAt).length;
+  return unread === 0 ? {} : { inconclusive: `no read follows ${unread} of the acknowledged writes; end the history with a read` };
+}

@@ -1,0 +1,121 @@
+// Reads a history: JSON lines in which a client reports each operation before it sends it, and again when it has the result.
+// The order of the lines is the order in real time. The keys are Jepsen's.
+
+export const models = ["register", "set", "counter"] as const;
+export type Model = (typeof models)[number];
+
+export interface Operation {
+  readonly process: string;
+  /** Each key is a register, set or counter of its own. */
+  readonly key: string;
+  readonly f: "read" | "write" | "cas" | "add";
+  /** The argument; of a read, its result. */
+  readonly value: unknown;
+  /** `fail`: it certainly had no effect. `unknown`: it may take effect at any later time, or never. */
+  readonly outcome: "ok" | "fail" | "unknown";
+  readonly error?: string;
+  /** Line numbers, from 1. An operation that never completed has `completed` after the last line. */
+  readonly invoked: number;
+  readonly completed: number;
+}
+
+export interface History {
+  /** In the order of their invocation. */
+  readonly operations: readonly Operation[];
+  /** The first line that could not be read. The history ends before it, because later lines may depend on it. */
+  readonly problem?: string;
+}
+
+const functionsOf: Readonly<Record<Model, readonly Operation["f"][]>> = {
+  register: ["read", "write", "cas"],
+  set: ["read", "add"],
+  counter: ["read", "add"],
+};
+const outcomes = new Map<unknown, Operation["outcome"]>([
+  ["ok", "ok"],
+  ["fail", "fail"],
+  ["unknown", "unknown"],
+  ["info", "unknown"],
+]);
+
+type Line = Partial<Record<"type" | "process" | "key" | "f" | "value" | "error", unknown>>;
+
+/** Lines without a JSON object are a client's log, and are skipped. */
+export function parseHistory(lines: readonly string[], model: Model): History {
+  const operations: Operation[] = [];
+  const open = new Map<string, Operation>();
+  const onLine = (line: Line, number: number): void => {
+    const process = nameOf(line.process ?? 0);
+    const started = open.get(process);
+    if (line.type === "invoke") {
+      if (started !== undefined)
+        throw new Error(`process ${process} has not completed line ${started.invoked}. Give each concurrent operation its own "process".`);
+      const operation: Operation = { process, ...readCall(line, model), outcome: "unknown", invoked: number, completed: lines.length + 1 };
+      operations.push(operation);
+      open.set(process, operation);
+      return;
+    }
+    const outcome = outcomes.get(line.type);
+    if (outcome === undefined) throw new Error('"type" must be invoke, ok, fail or unknown');
+    if (started === undefined) throw new Error(`process ${process} has not invoked an operation`);
+    if ((line.f ?? started.f) !== started.f || nameOf(line.key ?? started.key) !== started.key)
+      throw new Error(`"f" or "key" differs from the invocation in line ${started.invoked}`);
+    const value = started.f === "read" && outcome === "ok" ? readResult(line.value, model) : started.value;
+    Object.assign(started, { outcome, value, completed: number }, Boolean(line.error) && { error: nameOf(line.error) });
+    open.delete(process);
+  };
+  for (const [index, text] of lines.entries()) {
+    if (!/^\s*\{|"type"\s*:/.test(text)) continue;
+    try {
+      onLine(JSON.parse(quoteLongIntegers(text.trim())) as Line, index + 1);
+    } catch (error) {
+      return { operations, problem: `line ${index + 1}: ${(error as Error).message}` };
+    }
+  }
+  return { operations };
+}
+
+/** JSON.parse would round different 64-bit values to the same number. */
+const quoteLongIntegers = (text: string): string =>
+  /\d{16}/.test(text)
+    ? text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token))
+    : text;
+
+const nameOf = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
+
+function readCall({ f: given, key = "", value }: Line, model: Model): Pick<Operation, "f" | "key" | "value"> {
+  const f = functionsOf[model].find((known) => known === given);
+  if (f === undefined) throw new Error(`"f" must be one of ${functionsOf[model].join(", ")} for a ${model}`);
+  if (f !== "read" && value === undefined) throw new Error(`${f} needs a "value"`);
+  if (f === "cas" && !(Array.isArray(value) && value.length === 2)) throw new Error('the "value" of cas must be [expected, new]');
+  if (f === "add" && model === "counter" && !(Number.isSafeInteger(value) && Number(value) >= 0))
+    throw new Error('the "value" of add must be an integer of at least 0');
+  return { f, key: nameOf(key ?? ""), value: f === "read" ? null : value };
+}
+
+function readResult(value: unknown, model: Model): unknown {
+  if (value === undefined) throw new Error('a completed read needs a "value"; null means empty');
+  if (model === "register") return value;
+  if (model === "set" && (value === null || Array.isArray(value))) return value ?? [];
+  if (model === "counter" && (value === null || Number.isSafeInteger(value))) return value ?? 0;
+  throw new Error(`the "value" of a read must be ${model === "set" ? "a list" : "an integer"}`);
+}
+
+/** Equal for equal JSON values, whatever the order of their keys. */
+export function identityOf(value: unknown): string {
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(identityOf).join(",")}]`;
+  const fields = Object.entries(value).map(([key, field]) => `${JSON.stringify(key)}:${identityOf(field)}`);
+  return `{${fields.sort().join(",")}}`;
+}
+
+const shownLengthMax = 60;
+
+export function formatValue(value: unknown): string {
+  const text = identityOf(value);
+  return text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}...` : text;
+}
+
+/** "write 3", "read 3" */
+export const formatOperation = ({ f, value, outcome }: Operation): string =>
+  f === "read" && outcome !== "ok" ? f : `${f} ${formatValue(value)}`;

@@ -1,0 +1,43 @@
+// Checks a client's history against the model of its data store. Keys are independent, so each is checked on its own.
+import { checkCounter } from "./counter.js";
+import { type Anomaly, groupBy, isCompletedRead } from "./finding.js";
+import { formatValue, type History, type Model, type Operation } from "./history.js";
+import { checkRegister } from "./register/register.js";
+import type { SearchLimits } from "./register/search.js";
+import { checkSet } from "./set.js";
+
+export { type Anomaly, type AnomalyKind, groupBy } from "./finding.js";
+export { formatOperation, formatValue, type History, type Model, models, type Operation, parseHistory } from "./history.js";
+export type { SearchLimits };
+
+export interface CheckResult {
+  /** In the order of their operations. Each is certain, even if the result is also inconclusive. */
+  readonly anomalies: readonly Anomaly[];
+  /** The history is linearizable if this and `anomalies` are empty. */
+  readonly inconclusive: readonly string[];
+}
+
+const statesMaxDefault = 3_000_000;
+const checkers = { register: checkRegister, set: checkSet, counter: checkCounter };
+
+export function checkConsistency({ operations, problem }: History, model: Model, limits: Partial<SearchLimits> = {}): CheckResult {
+  const { statesMax = statesMaxDefault, isTimeUp = () => false } = limits;
+  const keys = [...groupBy(operations, ({ key }) => key)];
+  const findings = keys.map(([key, some]) => ({ key, ...checkers[model](some, { statesMax, isTimeUp }) }));
+  const about = (key: string, text: string): string => (key === "" ? text : `key ${formatValue(key)}: ${text}`);
+  return {
+    anomalies: findings
+      .flatMap(({ key, anomalies }) => anomalies.map((anomaly) => ({ ...anomaly, text: about(key, anomaly.text) })))
+      .sort((a, b) => a.operation.completed - b.operation.completed),
+    inconclusive: [
+      ...(problem === undefined ? [] : [`the history is unreadable from ${problem}`]),
+      ...(keys.some(([, some]) => hasEvidence(some)) ? [] : ["no read followed an acknowledged write, so nothing was checked"]),
+      ...findings.flatMap(({ key, inconclusive }) => (inconclusive === undefined ? [] : [about(key, inconclusive)])),
+    ],
+  };
+}
+
+function hasEvidence(operations: readonly Operation[]): boolean {
+  const readAt = operations.findLast((one) => isCompletedRead(one) || (one.f === "cas" && one.outcome === "ok"))?.invoked ?? 0;
+  return operations.some(({ f, outcome, completed }) => f !== "read" && outcome === "ok" && completed < readAt);
+}
