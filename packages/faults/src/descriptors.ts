@@ -1,14 +1,16 @@
 // One descriptor for each fault. The CLI's commands, the keys of experiment files, the dashboard's actions and validation derive from it.
-import { diskErrors, type Fault, type FaultParameters, type FaultType, signals } from "./fault.js";
+import { directions, diskErrors, type Fault, type FaultParameters, type FaultType, signals } from "./fault.js";
 import { expectationOf, type FieldParameter, isValidValue, type Parameter } from "./parameter.js";
+import { parsePodTarget, parseServiceAccountTarget, scopeOf, type TargetScope } from "./targets.js";
 
 /** A host has a network address of its own: a node, or a control plane component. */
-export type TargetKind = "process" | "process or node" | "node" | "host";
+export type TargetKind = "process" | "process or node" | "node" | "host" | "pod" | "service account";
 
 export interface FaultDescriptor<T extends FaultType = FaultType> {
   /** One line of help, in the imperative. */
   readonly summary: string;
   readonly target: TargetKind;
+  readonly alsoTargets?: "pod" | "service account";
   readonly parameters: { readonly [Field in keyof FaultParameters<T>]-?: Parameter };
   /** Every parameter is optional, but at least one must be given. */
   readonly needsParameter?: true;
@@ -24,24 +26,62 @@ const argument = { isRequired: true, isPositional: true } as const;
 const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
 const listed = (...parts: readonly (string | false)[]): string => parts.filter((part) => part !== false).join(" and ");
 
+const podOption = { scope: "pod", isModifier: true } as const;
+const container: Parameter = { name: "container", unit: "text", ...podOption, help: "container names, comma-separated (default: all)" };
+const direction: Parameter = {
+  name: "direction",
+  unit: "choice",
+  choices: directions,
+  ...podOption,
+  help: "packets to affect: both (default), out or in",
+};
+const peers: Parameter = {
+  name: "from",
+  unit: "text",
+  ...podOption,
+  help: "affect only traffic with these pods, IP addresses or CIDRs, comma-separated",
+};
+const correlationPercent: Parameter = {
+  name: "correlation",
+  unit: "percent",
+  ...podOption,
+  help: "chance that a packet is treated like the previous one",
+};
+
+const noted = (...notes: readonly (string | 0 | false | undefined)[]): string =>
+  notes.some(Boolean) ? ` (${notes.filter(Boolean).join(", ")})` : "";
+const directionNotes = { both: "", out: "outgoing packets only", in: "incoming packets only" } as const;
+const trafficNotes = ({ from, direction = "both" }: FaultParameters<"partition">): string[] => [
+  from ? `with ${from}` : "",
+  directionNotes[direction],
+];
+const containerNote = ({ container }: FaultParameters<"pause">): string => noted(container && `container ${container}`);
+
 export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> } = {
   kill: {
-    summary: "kill a process; the lab restarts it",
+    summary: "kill a process, or the containers of a pod; they are restarted",
     target: "process",
+    alsoTargets: "pod",
     terminates: true,
     parameters: {
       signal: { name: "signal", unit: "choice", choices: signals, example: "SIGTERM", help: "signal to send (default SIGKILL)" },
       hold: { name: "hold", unit: "flag", help: "keep the process down until the fault is cleared" },
+      deletePod: { name: "delete", unit: "flag", ...podOption, help: "delete the pod with no grace period" },
+      container,
     },
-    describe: ({ target, signal = "SIGKILL", hold }) =>
-      `killed with ${signal}; ${hold ? `it stays down until \`lenj start ${target}\`` : "it is started again"}`,
+    describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) =>
+      `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down until \`lenj start ${target}\`` : `it is ${deletePod ? "deleted" : "started again"}`}`,
     describeCleared: () => "started by the user",
   },
   pause: {
-    summary: "pause a process (SIGSTOP), or all processes of a node",
+    summary: "pause a process (SIGSTOP), or all processes of a node or pod",
     target: "process or node",
-    parameters: { hold: { name: "hold", unit: "flag", help: "do not restart the process if it exits while it is paused" } },
-    describe: ({ target }) => `paused until \`lenj resume ${target}\``,
+    alsoTargets: "pod",
+    parameters: {
+      hold: { name: "hold", unit: "flag", scope: "lab", help: "do not restart the process if it exits while it is paused" },
+      container,
+    },
+    describe: (fault) => `paused until \`lenj resume ${fault.target}\`${containerNote(fault)}`,
     describeCleared: () => "resumed",
   },
   restart: {
@@ -63,44 +103,96 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describeCleared: () => "powered on",
   },
   partition: {
-    summary: "drop all packets between two hosts, or between one host and all others",
+    summary: "drop all packets between a host or pod and its peers",
     target: "host",
+    alsoTargets: "pod",
     parameters: {
-      from: { name: "from", unit: "host", isPositional: true, help: "the other host (default: all others)" },
-      oneWay: { name: "oneWay", unit: "flag", help: "drop only the packets that the first host sends" },
+      from: {
+        name: "from",
+        unit: "host",
+        isPositional: true,
+        help: "the other host, or for a pod, comma-separated pods, IP addresses or CIDRs (default: all others)",
+      },
+      oneWay: { name: "oneWay", unit: "flag", help: "drop only the packets that the target sends" },
+      direction,
     },
-    describe: ({ from = "all others", oneWay }) => `partitioned from ${from}${oneWay ? " (outgoing packets only)" : ""}`,
+    describe: ({ from = "all others", oneWay, direction = oneWay ? "out" : "both" }) =>
+      `partitioned from ${from}${noted(directionNotes[direction])}`,
     describeCleared: ({ from = "all others" }) => `connected to ${from} again`,
   },
   delay: {
-    summary: "add latency to a host's network, in both directions",
+    summary: "add latency to a host's or pod's network, in both directions",
     target: "host",
-    parameters: { delayMs: { name: "latency", unit: "duration", ...argument, example: "100ms", help: "time added to each packet" } },
-    describe: ({ delayMs }) => `has ${delayMs} ms of network delay`,
+    alsoTargets: "pod",
+    parameters: {
+      delayMs: { name: "latency", unit: "duration", ...argument, example: "100ms", help: "time added to each packet" },
+      jitterMs: { name: "jitter", unit: "duration", ...podOption, help: "vary the latency by up to this much either way" },
+      reorderPercent: {
+        name: "reorder",
+        unit: "percent",
+        ...podOption,
+        help: "share of packets that are not delayed and so overtake others",
+      },
+      correlationPercent,
+      from: peers,
+      direction,
+    },
+    describe: ({ delayMs, jitterMs, ...rest }) =>
+      `has ${delayMs} ms of network delay${noted(jitterMs && `${jitterMs} ms of jitter`, ...trafficNotes(rest))}`,
     describeCleared: () => "has no network delay any more",
   },
   loss: {
-    summary: "drop a share of a host's packets, in both directions",
+    summary: "drop a share of a host's or pod's packets, in both directions",
     target: "host",
-    parameters: { lossPercent: { name: "percent", unit: "percent", ...argument, example: "20%", help: "share of packets to drop" } },
-    describe: ({ lossPercent }) => `has ${lossPercent}% packet loss`,
+    alsoTargets: "pod",
+    parameters: {
+      lossPercent: { name: "percent", unit: "percent", ...argument, example: "20%", help: "share of packets to drop" },
+      duplicatePercent: { name: "duplicate", unit: "percent", ...podOption, help: "share of packets to deliver twice" },
+      corruptPercent: { name: "corrupt", unit: "percent", ...podOption, help: "share of packets in which one bit is flipped" },
+      correlationPercent,
+      from: peers,
+      direction,
+    },
+    describe: ({ lossPercent, duplicatePercent: twice, corruptPercent: corrupt, ...rest }) =>
+      `has ${lossPercent}% packet loss${noted(twice && `${twice}% duplicated`, corrupt && `${corrupt}% corrupted`, ...trafficNotes(rest))}`,
     describeCleared: () => "has no packet loss any more",
   },
   bandwidth: {
-    summary: "limit a host's bandwidth, in both directions",
+    summary: "limit a host's or pod's bandwidth, in both directions",
     target: "host",
-    parameters: { rateBits: { name: "rate", unit: "bitrate", ...argument, example: "1mbit", help: "bits per second" } },
-    describe: ({ rateBits }) => `has a bandwidth limit of ${rateBits / 1e6} Mbit/s`,
+    alsoTargets: "pod",
+    parameters: {
+      rateBits: { name: "rate", unit: "bitrate", ...argument, example: "1mbit", help: "bits per second" },
+      queueBytes: {
+        name: "queue",
+        unit: "bytes",
+        ...podOption,
+        help: "bytes that may wait before packets are dropped (default: 400ms of traffic)",
+      },
+      burstBytes: { name: "burst", unit: "bytes", ...podOption, help: "bytes that may pass at once after an idle time (default 32Ki)" },
+      from: peers,
+      direction,
+    },
+    describe: ({ rateBits, ...rest }) => `has a bandwidth limit of ${rateBits / 1e6} Mbit/s${noted(...trafficNotes(rest))}`,
     describeCleared: () => "has no bandwidth limit any more",
   },
   stress: {
-    summary: "use up a node's CPU, memory or disk space",
+    summary: "use up the CPU or memory of a node or pod, or a node's disk space",
     target: "node",
+    alsoTargets: "pod",
     needsParameter: true,
     parameters: {
       cpus: { name: "cpu", unit: "count", example: "1", help: "number of CPUs to keep busy" },
       memoryBytes: { name: "memory", unit: "bytes", example: "512Mi", help: "memory to allocate" },
-      diskBytes: { name: "storage", unit: "bytes", example: "1Gi", help: "disk space to fill; needs a lab started with --node-disk" },
+      diskBytes: {
+        name: "storage",
+        unit: "bytes",
+        scope: "lab",
+        example: "1Gi",
+        help: "disk space to fill; needs a lab started with --node-disk",
+      },
+      loadPercent: { name: "load", unit: "percent", ...podOption, help: "share of the time that each CPU is busy (default 100%)" },
+      container: { ...container, help: "container names, comma-separated (default: the first)" },
     },
     describe: ({ cpus, memoryBytes, diskBytes }) =>
       `is under stress: ${listed(
@@ -111,27 +203,49 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describeCleared: () => "is no longer under stress",
   },
   "io-fault": {
-    summary: "inject latency or errors into a process's disk writes (fsync)",
+    summary: "inject latency or errors into a process's disk writes (fsync) or a pod's volumes",
     target: "process",
+    alsoTargets: "pod",
     needsParameter: true,
     parameters: {
-      delayMs: { name: "latency", unit: "duration", example: "200ms", help: "time added to each fsync" },
+      delayMs: {
+        name: "latency",
+        unit: "duration",
+        example: "200ms",
+        help: "time added to each fsync, or to each file operation of a pod",
+      },
       error: {
         name: "error",
         unit: "choice",
         choices: diskErrors,
         example: "full",
-        help: "fail each fsync: full is ENOSPC, broken is EIO",
+        help: "fail each fsync, or the file operations of a pod: full is ENOSPC, broken is EIO",
       },
+      errorNumber: { name: "errno", unit: "count", scope: "pod", help: "fail with this error number instead" },
+      volume: {
+        name: "volume",
+        unit: "text",
+        ...podOption,
+        help: "a volume's name, or a directory in the container (default: all writable volumes)",
+      },
+      path: { name: "path", unit: "text", ...podOption, help: "affect only files that match this pattern, such as /data/**/*.log" },
+      methods: { name: "methods", unit: "text", ...podOption, help: "affect only these operations, such as read,write,fsync" },
+      percent: { name: "percent", unit: "percent", ...podOption, help: "share of operations to affect (default 100%)" },
+      container,
     },
-    describe: ({ delayMs, error }) =>
-      `has a disk that ${listed(error !== undefined && `is ${error}`, delayMs !== undefined && `takes ${delayMs} ms longer`)}`,
+    describe: ({ delayMs, error, errorNumber: errno, volume, path = volume, methods, percent }) =>
+      `has a disk that ${listed(error !== undefined && `is ${error}`, errno !== undefined && `fails with errno ${errno}`, delayMs !== undefined && `takes ${delayMs} ms longer`)}${noted(path, methods, percent && `${percent}% of operations`)}`,
     describeCleared: () => "has no I/O fault any more",
   },
   "clock-skew": {
-    summary: "restart a process with a clock that is ahead or behind",
+    summary: "restart a process with a clock that is ahead or behind, or shift the clock of a running pod",
     target: "process",
-    parameters: { skewMs: { name: "offset", unit: "offset", ...argument, example: "5m", help: "5m is ahead, -5m is behind" } },
+    alsoTargets: "pod",
+    parameters: {
+      skewMs: { name: "offset", unit: "offset", ...argument, example: "5m", help: "5m is ahead, -5m is behind" },
+      clocks: { name: "clocks", unit: "text", ...podOption, help: "clock IDs, comma-separated (default CLOCK_REALTIME)" },
+      container,
+    },
     describe: ({ skewMs }) => `has a clock that is ${Math.abs(skewMs) / 1_000} s ${skewMs > 0 ? "ahead" : "behind"}`,
     describeCleared: () => "has no clock skew any more",
   },
@@ -153,6 +267,23 @@ export function parametersOf(type: FaultType): FieldParameter[] {
   return Object.entries<Parameter>(faultDescriptors[type].parameters).map(([field, parameter]) => ({ ...parameter, field }));
 }
 
+/** The parameters that apply to one kind of target. */
+export const parametersIn = (scope: TargetScope, type: FaultType): FieldParameter[] =>
+  parametersOf(type).filter((parameter) => (parameter.scope ?? scope) === scope);
+
+/** The kinds of target that a fault has. */
+export function scopesOf(type: FaultType): TargetScope[] {
+  const { target, alsoTargets } = faultDescriptors[type];
+  return [target === "pod" || target === "service account" ? target : "lab", ...(alsoTargets === undefined ? [] : [alsoTargets])];
+}
+
+const exclusiveFields: readonly (readonly string[])[] = [
+  ["hold", "deletePod"],
+  ["deletePod", "container"],
+  ["oneWay", "direction"],
+  ["error", "errorNumber"],
+];
+
 export class InvalidFaultError extends Error {
   override readonly name = "InvalidFaultError";
 }
@@ -164,16 +295,30 @@ export function toFault({ type: givenType, target, ...values }: Readonly<Record<
     throw new InvalidFaultError(`Unknown fault ${JSON.stringify(givenType)}: must be one of ${faultTypes.join(", ")}`);
   const invalid = (reason: string): Error => new InvalidFaultError(`Invalid ${type} fault: ${reason}`);
   if (typeof target !== "string" || target === "") throw invalid(`target must be the name of a ${faultDescriptors[type].target}`);
-  const parameters = parametersOf(type);
+  const scope = scopeOf(target);
+  if (scope !== "lab" && (parsePodTarget(target) ?? parseServiceAccountTarget(target)) === undefined)
+    throw invalid(`target ${JSON.stringify(target)} must have the form ${target.split("/")[0]}/[NAMESPACE/]NAME`);
+  const parameters = parametersIn(scope, type);
   const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== false);
-  for (const [field] of given) if (!parameters.some((known) => known.field === field)) throw invalid(`unknown parameter ${field}`);
+  const isGiven = ({ field }: FieldParameter): boolean => given.some(([name]) => name === field);
+  for (const [field] of given) {
+    const known = parametersOf(type).find((one) => one.field === field);
+    if (known === undefined) throw invalid(`unknown parameter ${field}`);
+    if ((known.scope ?? scope) !== scope)
+      throw invalid(`${known.name} ${known.scope === "lab" ? `does not apply to a ${scope}` : `applies only to a ${known.scope}`}`);
+  }
+  for (const fields of exclusiveFields) {
+    const both = parameters.filter((one) => fields.includes(one.field) && isGiven(one));
+    if (both.length > 1) throw invalid(`${both.map(({ name }) => name).join(" and ")} cannot be combined`);
+  }
   for (const parameter of parameters) {
     const value = values[parameter.field];
     if ((value !== undefined || parameter.isRequired) && !isValidValue(parameter, value))
       throw invalid(`${parameter.name} must be ${expectationOf(parameter)}`);
     if (parameter.unit === "host" && value === target) throw invalid(`${parameter.name} must not be ${target} itself`);
   }
-  if (faultDescriptors[type].needsParameter && given.length === 0)
-    throw invalid(`needs at least one of ${parameters.map(({ name }) => name).join(", ")}`);
+  const effects = parameters.filter(({ isModifier }) => !isModifier);
+  if (faultDescriptors[type].needsParameter && !effects.some(isGiven))
+    throw invalid(`needs at least one of ${effects.map(({ name }) => name).join(", ")}`);
   return { type, target, ...Object.fromEntries(given) } as Fault;
 }

@@ -1,43 +1,78 @@
 // The faults that Lenj can inject. To add one: extend `Fault`, describe it in descriptors.ts, add its message to
 // proto/lenj/lab/v1/faults.proto, and implement it in the backends that can.
+import { scopeOf } from "./targets.js";
 
 export const signals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGABRT"] as const;
 /** "full" is ENOSPC, "broken" is EIO. */
 export const diskErrors = ["full", "broken"] as const;
 
+/** As seen from the target. */
+export const directions = ["both", "out", "in"] as const;
+
+/** The packets that a network fault affects. On a pod, `from` is a comma-separated list of pod targets, IP addresses and CIDRs. */
+type Traffic = { from?: string; direction?: (typeof directions)[number] };
+/** A comma-separated list of container names. */
+type Containers = { container?: string };
+
 /** The parameters of each fault. descriptors.ts documents them. */
 interface ParametersByType {
-  kill: { signal?: (typeof signals)[number]; hold?: boolean };
-  pause: { hold?: boolean };
+  kill: { signal?: (typeof signals)[number]; hold?: boolean; deletePod?: boolean } & Containers;
+  pause: { hold?: boolean } & Containers;
   restart: Record<never, never>;
   "power-off": { graceful?: boolean };
-  partition: { from?: string; oneWay?: boolean };
-  delay: { delayMs: number };
-  loss: { lossPercent: number };
-  bandwidth: { rateBits: number };
-  stress: { cpus?: number; memoryBytes?: number; diskBytes?: number };
-  "io-fault": { delayMs?: number; error?: (typeof diskErrors)[number] };
-  "clock-skew": { skewMs: number };
+  partition: { oneWay?: boolean } & Traffic;
+  delay: { delayMs: number; jitterMs?: number; reorderPercent?: number; correlationPercent?: number } & Traffic;
+  loss: { lossPercent: number; duplicatePercent?: number; corruptPercent?: number; correlationPercent?: number } & Traffic;
+  bandwidth: { rateBits: number; queueBytes?: number; burstBytes?: number } & Traffic;
+  stress: { cpus?: number; loadPercent?: number; memoryBytes?: number; diskBytes?: number } & Containers;
+  "io-fault": {
+    delayMs?: number;
+    error?: (typeof diskErrors)[number];
+    errorNumber?: number;
+    volume?: string;
+    path?: string;
+    methods?: string;
+    percent?: number;
+  } & Containers;
+  "clock-skew": { skewMs: number; clocks?: string } & Containers;
   throttle: Record<never, never>;
 }
 
 export type FaultType = keyof ParametersByType;
 export type FaultParameters<T extends FaultType> = Readonly<ParametersByType[T]>;
 
-/** A union that `type` discriminates; `Fault<"delay">` is one member. `target` names a process, node or host: "store-1", "node-2/kubelet". */
+/** A union that `type` discriminates; `Fault<"delay">` is one member. `target` is a name such as "store-1", "node-2/kubelet", "pod/shop/web-0". */
 export type Fault<T extends FaultType = FaultType> = { [K in T]: { readonly type: K; readonly target: string } & FaultParameters<K> }[T];
 
 /** The combined effect of the delay, loss and bandwidth faults on one host. */
-export type LinkQuality = Partial<FaultParameters<"delay"> & FaultParameters<"loss"> & FaultParameters<"bandwidth">>;
+export type LinkQuality = { readonly delayMs?: number; readonly lossPercent?: number; readonly rateBits?: number };
 
 /** Whether a fault stays until it is cleared. A restart, and a kill without `hold`, end by themselves. */
 export const isLasting = (fault: Fault): boolean => (fault.type === "kill" ? fault.hold === true : fault.type !== "restart");
 
 /** What a fault means when it is given a duration: a killed process stays down for that time. */
-export const withDuration = (fault: Fault): Fault => (fault.type === "kill" ? { ...fault, hold: true } : fault);
+export const withDuration = (fault: Fault): Fault => (fault.type === "kill" && !fault.deletePod ? { ...fault, hold: true } : fault);
+
+/** Faults on a pod add up if they differ in one of these. */
+const podSettingFields: readonly string[] = [
+  "type",
+  "target",
+  "container",
+  "from",
+  "direction",
+  "oneWay",
+  "volume",
+  "path",
+  "methods",
+  "port",
+];
 
 /** Equal for faults that change the same setting, so that only one of them can be in effect at a time. */
 export function settingOf(fault: Fault): string {
+  if (scopeOf(fault.target) === "pod") {
+    const values: Readonly<Record<string, unknown>> = fault;
+    return JSON.stringify(podSettingFields.map((field) => values[field]));
+  }
   const targets = fault.type === "partition" && fault.from !== undefined ? [fault.target, fault.from].sort() : [fault.target];
   return [fault.type, ...targets].join(" ");
 }

@@ -3,3 +3,4 @@ export * from "./descriptors.js";
 export * from "./fault.js";
 export * from "./parameter.js";
 export * from "./spelling.js";
+export * from "./targets.js";

@@ -1,4 +1,5 @@
 // The parameters of faults: their units, and which values are valid.
+import type { TargetScope } from "./targets.js";
 
 /** The comments give the value in a `Fault`. `expectationOf` describes the text that a user writes. */
 export type Unit =
@@ -10,6 +11,7 @@ export type Unit =
   | "count"
   | "flag"
   | "host" // the name of a host
+  | "text" // any text that is not empty
   | "choice"; // one of `choices`
 
 export type ParameterValue = string | number | boolean;
@@ -19,12 +21,16 @@ export interface Parameter {
   readonly name: string;
   readonly unit: Unit;
   readonly help: string;
-  /** A valid value as a user writes it. Absent for flags and hosts. */
+  /** A valid value as a user writes it. Absent for flags, hosts, and parameters that only pods have. */
   readonly example?: string;
   readonly choices?: readonly string[];
   readonly isRequired?: true;
   /** The CLI takes it as an argument after the target, not as a flag. */
   readonly isPositional?: true;
+  /** It applies only to this kind of target. */
+  readonly scope?: TargetScope;
+  /** It only narrows or tunes the fault, so it does not satisfy `needsParameter`. */
+  readonly isModifier?: true;
 }
 
 /** A parameter with the name of the property that holds its value in a `Fault`. */
@@ -48,6 +54,7 @@ const units: Readonly<Record<Exclude<Unit, "choice">, { readonly expected: strin
   bytes: { expected: "a quantity of bytes", accepts: isWhole },
   count: { expected: "a whole number of at least 1", accepts: isWhole },
   flag: { expected: "true or false", accepts: (value) => typeof value === "boolean" },
+  text: { expected: "text that is not empty", accepts: (value) => typeof value === "string" && value !== "" },
   host: { expected: "the name of a host", accepts: (value) => typeof value === "string" && value !== "" },
 };
 

@@ -11,6 +11,7 @@ const readers: Readonly<Record<Unit, (text: string) => unknown>> = {
   count: (text) => Number(/^\d+$/.exec(text)?.[0]),
   flag: (text) => (text === "true" || text === "false" ? text === "true" : undefined),
   host: (text) => text,
+  text: (text) => text,
   choice: (text) => text,
 };
 

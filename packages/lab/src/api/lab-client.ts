@@ -2,7 +2,7 @@
 //
 // `connectLab` (drivers/connect.ts) returns a client of a running lab. `LabService` implements the interface directly on a backend.
 // Methods reject with LabError when the lab refuses, and with LabDownError when it does not respond.
-import type { Fault, FaultType } from "@lenj/faults";
+import type { Fault, FaultType, PodSelection } from "@lenj/faults";
 import type { HostFlow } from "../backends/namespaces/network/host-flows.js";
 import type { ActiveFault, BackendName, LabStatus } from "./control.js";
 
@@ -101,6 +101,8 @@ export interface LabOperations {
   deleteSnapshot(name: string): Promise<void>;
   /** Traffic counters between hosts. */
   flows(): Promise<HostFlow[]>;
+  /** The targets of the running pods that match, sorted. Rejects with NOT_FOUND if there is none. */
+  selectPods(selection: PodSelection): Promise<string[]>;
   openServiceProxy(): Promise<ServiceProxy>;
 }
 
@@ -108,6 +110,9 @@ export interface Capabilities {
   readonly backend: BackendName;
   /** The supported faults, each with the targets that it accepts now. */
   readonly faults: Readonly<Partial<Record<FaultType, readonly string[]>>>;
+  /** The faults that accept a pod, and those that accept a service account. */
+  readonly podFaults?: readonly FaultType[];
+  readonly serviceAccountFaults?: readonly FaultType[];
   /** The other operations reject with UNIMPLEMENTED. */
   readonly operations: readonly (keyof LabOperations)[];
 }

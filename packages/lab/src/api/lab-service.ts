@@ -10,11 +10,15 @@ import {
   faultTypes,
   isLasting,
   parametersOf,
+  qualifyTarget,
+  scopeOf,
+  scopesOf,
   settingOf,
+  type TargetScope,
   toFault,
   withDuration,
 } from "@lenj/faults";
-import type { FaultHandler, LabBackend } from "../backends/backend.js";
+import type { LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../backends/backend.js";
 import type { EventFeed } from "../events/event-feed.js";
 import type { ActiveFault, LabStatus } from "./control.js";
 import { LabError, messageOf, unknownName } from "./errors.js";
@@ -57,8 +61,14 @@ export class LabService implements LabClient {
 
   async capabilities(): Promise<Capabilities> {
     const { name, operations } = this.backend;
-    const faults = await Promise.all(this.#supported().map(async (type) => [type, await this.#handlerOf(type).targets()] as const));
-    return { backend: name, faults: Object.fromEntries(faults), operations: Object.keys(operations) as (keyof LabOperations)[] };
+    const faults = await Promise.all(this.#supported("lab").map(async (type) => [type, await this.#targetsOf(type)] as const));
+    return {
+      backend: name,
+      faults: Object.fromEntries(faults),
+      podFaults: this.#supported("pod"),
+      serviceAccountFaults: this.#supported("service account"),
+      operations: Object.keys(operations) as (keyof LabOperations)[],
+    };
   }
 
   events(options?: EventOptions): AsyncIterable<LabEvent> {
@@ -68,9 +78,9 @@ export class LabService implements LabClient {
   async inject(given: Fault, { dryRun, ...lifetime }: InjectOptions & { readonly session?: string } = {}): Promise<Injected> {
     const { durationMs } = lifetime;
     const fault = validate(given, durationMs);
-    const handler = this.#handlerOf(fault.type);
+    const handler = this.#handlerOf(fault.type, fault.target);
     await handler.check?.(fault);
-    checkTargets(fault, await handler.targets());
+    if (scopeOf(fault.target) === "lab") checkTargets(fault, await this.#targetsOf(fault.type));
     const change = {
       subject: fault.target,
       text: describeFault(fault) + (durationMs === undefined ? "" : ` (for ${durationMs / 1_000} s)`),
@@ -97,7 +107,8 @@ export class LabService implements LabClient {
     if (unknown !== undefined)
       throw new LabError("NOT_FOUND", `No active fault has the ID ${JSON.stringify(unknown)}. \`lenj faults\` lists them.`);
     const selected = active.filter(
-      ({ id, fault }) => (ids?.includes(id) ?? true) && (types?.includes(fault.type) ?? true) && (target ?? fault.target) === fault.target,
+      ({ id, fault }) =>
+        (ids?.includes(id) ?? true) && (types?.includes(fault.type) ?? true) && qualifyTarget(target ?? fault.target) === fault.target,
     );
     return await this.#keeper.clear(selected.map(({ id }) => id));
   }
@@ -128,11 +139,18 @@ export class LabService implements LabClient {
     this.#record(created);
   }
 
-  readonly resume: LabOperations["resume"] = (target) => this.#change(() => this.#operation("resume")(target));
-  readonly start: LabOperations["start"] = (target) => this.#change(() => this.#operation("start")(target));
+  readonly resume: LabOperations["resume"] = (target) =>
+    scopeOf(target) === "pod" ? this.#endOnPod("pause", target) : this.#change(() => this.#operation("resume")(target));
+  readonly start: LabOperations["start"] = (target) =>
+    scopeOf(target) === "pod" ? this.#endOnPod("kill", target) : this.#change(() => this.#operation("start")(target));
   readonly replace: LabOperations["replace"] = (target) => this.#change(() => this.#operation("replace")(target));
   readonly powerOn: LabOperations["powerOn"] = (node) => this.#change(() => this.#operation("powerOn")(node));
-  readonly heal: LabOperations["heal"] = (host, other) => this.#change(() => this.#operation("heal")(host, other));
+  readonly heal: LabOperations["heal"] = async (host, other) => {
+    if (host !== undefined && scopeOf(host) === "pod") return await this.#endOnPod("partition", host, other);
+    if (host === undefined) await this.#clearWhere(({ type, target }) => type === "partition" && scopeOf(target) === "pod");
+    return await this.#change(() => this.#operation("heal")(host, other));
+  };
+  readonly selectPods: LabOperations["selectPods"] = async (selection) => this.#operation("selectPods")(selection);
   readonly scale: LabOperations["scale"] = (nodes) => this.#change(() => this.#operation("scale")(nodes));
   readonly saveSnapshot: LabOperations["saveSnapshot"] = async (name) => this.#operation("saveSnapshot")(name);
   readonly listSnapshots: LabOperations["listSnapshots"] = async () => this.#operation("listSnapshots")();
@@ -144,12 +162,52 @@ export class LabService implements LabClient {
     this.#keeper.close();
   }
 
-  #supported(): FaultType[] {
-    return faultTypes.filter((type) => this.backend.faults[type] !== undefined);
+  #handlersIn(scope: TargetScope): ObjectFaultHandlers {
+    const { faults, podFaults = {}, serviceAccountFaults = {} } = this.backend;
+    return { lab: faults, pod: podFaults, "service account": serviceAccountFaults }[scope];
   }
 
-  #handlerOf<T extends FaultType>(type: T): FaultHandler<T> {
-    return this.backend.faults[type] ?? this.#refuse(`the ${type} fault`, this.#supported());
+  #supported(scope: TargetScope): FaultType[] {
+    return faultTypes.filter((type) => this.#handlersIn(scope)[type] !== undefined);
+  }
+
+  async #targetsOf(type: FaultType): Promise<readonly string[]> {
+    return (await this.backend.faults[type]?.targets()) ?? [];
+  }
+
+  #handlerOf<T extends FaultType>(type: T, target: string): ObjectFaultHandler<T> {
+    const scope = scopeOf(target);
+    if (!scopesOf(type).includes(scope)) {
+      const forms = {
+        lab: `a ${faultDescriptors[type].target}`,
+        pod: "pod/[NAMESPACE/]NAME",
+        "service account": "serviceaccount/[NAMESPACE/]NAME",
+      };
+      const expected = scopesOf(type).map((one) => forms[one]);
+      throw new LabError("INVALID_ARGUMENT", `Invalid ${type} fault: target ${JSON.stringify(target)} must be ${expected.join(" or ")}`);
+    }
+    if (scope === "pod" && this.backend.podFaults === undefined)
+      throw new LabError(
+        "UNIMPLEMENTED",
+        `The ${this.backend.name} backend does not support faults on pods. Use the namespaces backend, on Linux.`,
+      );
+    return (
+      this.#handlersIn(scope)[type] ?? this.#refuse(`the ${type} fault${scope === "lab" ? "" : ` on a ${scope}`}`, this.#supported(scope))
+    );
+  }
+
+  async #clearWhere(matches: (fault: Fault) => boolean): Promise<Change[]> {
+    return await this.#keeper.clear((await this.faults()).flatMap(({ id, fault }) => (matches(fault) ? [id] : [])));
+  }
+
+  /** With `peer`, only the faults that list it. */
+  async #endOnPod(type: FaultType, given: string, peer?: string): Promise<Change> {
+    const target = qualifyTarget(given);
+    const hasPeer = (fault: Fault): boolean =>
+      peer === undefined || ("from" in fault && fault.from.split(",").some((one) => qualifyTarget(one) === qualifyTarget(peer)));
+    const change = (await this.#clearWhere((fault) => fault.type === type && fault.target === target && hasPeer(fault))).at(-1);
+    if (change === undefined) throw new LabError("NOT_FOUND", `${target} has no such ${type} fault. \`lenj faults\` lists the faults.`);
+    return change;
   }
 
   #operation<Name extends keyof LabOperations>(name: Name): LabOperations[Name] {
@@ -179,10 +237,12 @@ export class LabService implements LabClient {
 
 function validate(given: Fault, durationMs: number | undefined): Fault {
   try {
-    const fault = toFault(given);
+    const checked = toFault(given);
+    const fault = { ...checked, target: qualifyTarget(checked.target) };
     if (durationMs === undefined) return fault;
     if (!(durationMs > 0 && durationMs <= durationMsMax)) throw new Error("The duration of a fault must be above 0 and at most 576h");
-    if (!isLasting(withDuration(fault))) throw new Error(`A ${fault.type} ends by itself, so it cannot have a duration`);
+    if (!isLasting(withDuration(fault)))
+      throw new Error(`A ${fault.type === "kill" ? "deletion" : fault.type} ends by itself, so it cannot have a duration`);
     return withDuration(fault);
   } catch (error) {
     throw new LabError("INVALID_ARGUMENT", messageOf(error));
@@ -196,7 +256,7 @@ function checkTargets(fault: Fault, targets: readonly string[]): void {
       throw unknownName(faultDescriptors[fault.type].target, String(name), targets);
 }
 
-function effectOf(fault: Fault, handler: FaultHandler<FaultType>): Effect {
+function effectOf(fault: Fault, handler: ObjectFaultHandler<FaultType>): Effect {
   const { terminates, parameters } = faultDescriptors[fault.type];
   return {
     fault,

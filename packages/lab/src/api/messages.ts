@@ -1,5 +1,5 @@
 // Converts between the lab's types and the messages of lenj.lab.v1. Faults convert by name, so a new fault needs nothing here. Pure.
-import { describeFault, type Fault, type FaultType, faultTypes, parametersOf } from "@lenj/faults";
+import { describeFault, type Fault, type FaultType, faultTypes, parametersOf, scopeOf } from "@lenj/faults";
 import type * as wire from "@lenj/proto/lab";
 import type { ActiveFault, LabStatus } from "./control.js";
 import { LabError } from "./errors.js";
@@ -74,5 +74,5 @@ const visibleElsewhere: readonly FaultType[] = ["kill", "pause", "power-off", "p
 
 function hardshipOf(fault: Fault, nodes: readonly wire.Node[]): [string, string][] {
   if (fault.type === "pause" && nodes.some(({ name }) => name === fault.target)) return [[fault.target, "is frozen"]];
-  return visibleElsewhere.includes(fault.type) ? [] : [[fault.target, describeFault(fault)]];
+  return scopeOf(fault.target) === "lab" && visibleElsewhere.includes(fault.type) ? [] : [[fault.target, describeFault(fault)]];
 }

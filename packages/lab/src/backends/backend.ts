@@ -9,6 +9,9 @@ export interface LabBackend {
   readonly name: BackendName;
   /** A backend supports exactly the faults that have a handler here. */
   readonly faults: FaultHandlers;
+  /** The same for targets of the form "pod/NAMESPACE/NAME" and "serviceaccount/NAMESPACE/NAME". */
+  readonly podFaults?: ObjectFaultHandlers | undefined;
+  readonly serviceAccountFaults?: ObjectFaultHandlers | undefined;
   /** A backend supports exactly the operations that are present here. */
   readonly operations: Partial<LabOperations>;
   status(): Promise<BackendStatus>;
@@ -36,6 +39,10 @@ export interface FaultHandler<T extends FaultType> {
   /** False once something else has ended the fault, such as `resume` or a restart of its target. Default: true until it is cleared. */
   isActive?(fault: Fault<T>): boolean | Promise<boolean>;
 }
+
+/** A dry run calls only `check`, which must accept an object that does not exist yet. `inject` then rejects with NOT_FOUND. */
+export type ObjectFaultHandler<T extends FaultType> = Omit<FaultHandler<T>, "targets">;
+export type ObjectFaultHandlers = { readonly [T in FaultType]?: ObjectFaultHandler<T> };
 
 /** An injection failed halfway. The lab clears the fault to remove what it left behind. */
 export class PartialChangeError extends Error {

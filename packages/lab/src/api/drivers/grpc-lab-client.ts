@@ -59,6 +59,8 @@ export function createLabClient(channel: LabChannel): LabClient {
     deleteSnapshot: async (name) => void (await channel.call(methods.deleteSnapshot, { name })),
     flows: async () =>
       (await channel.call(methods.listFlows, {})).flows.map(({ source, destination, bytes }) => ({ from: source, to: destination, bytes })),
+    selectPods: async ({ where = [], namedBy = [], ...rest }) =>
+      (await channel.call(methods.selectPods, { ...rest, where: [...where], namedBy: [...namedBy] })).targets,
     openServiceProxy: async () => {
       const { first, release } = await hold(channel.stream(supervisorMethods.openServiceProxy, {}, closed.signal));
       const { id: name, ...server } = first;

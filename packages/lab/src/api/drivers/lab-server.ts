@@ -77,14 +77,21 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
   return {
     getStatus: async () => encodeStatus(await lab.status()),
     getCapabilities: async () => {
-      const { backend, faults, operations } = await lab.capabilities();
+      const { backend, faults, operations, podFaults = [], serviceAccountFaults = [] } = await lab.capabilities();
       const supported = Object.entries(faults).map(([type, targets]) => ({ type, targets: [...targets] }));
-      return { backend, faults: supported, operations: [...operations] };
+      return {
+        backend,
+        faults: supported,
+        operations: [...operations],
+        podFaults: [...podFaults],
+        serviceAccountFaults: [...serviceAccountFaults],
+      };
     },
     watchEvents: async (request, send, signal) => {
       for await (const event of lab.events({ ...defined(request), signal })) send(event);
     },
     listFlows: async () => ({ flows: (await lab.flows()).map(({ from, to, bytes }) => ({ source: from, destination: to, bytes })) }),
+    selectPods: async (request) => ({ targets: await lab.selectPods(defined(request)) }),
     injectFault: ({ fault, ...options }) => lab.inject(decodeFault(fault), defined(options)),
     listFaults: async () => ({ faults: (await lab.faults()).map(encodeActiveFault) }),
     clearFaults: async ({ ids, types, target, all }) => {

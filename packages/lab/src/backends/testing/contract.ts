@@ -1,7 +1,7 @@
 // What every LabBackend must do, checked through a LabClient. The cases need no test framework: `it.each(contract)`, or a loop.
 import assert from "node:assert/strict";
 import { eventually } from "@lenj/base/testing";
-import { describeCleared, type Fault, type FaultType, faultTypes, isLasting, parametersOf, toFault } from "@lenj/faults";
+import { describeCleared, type Fault, type FaultType, faultTypes, isLasting, parametersIn, scopeOf, scopesOf, toFault } from "@lenj/faults";
 import type { ProcessStatus } from "../../api/control.js";
 import { readParameter } from "../../api/fault-text.js";
 import type { LabClient, LabOperations } from "../../api/lab-client.js";
@@ -37,14 +37,17 @@ const operations: Readonly<Record<keyof LabOperations, true>> = {
   listSnapshots: true,
   deleteSnapshot: true,
   flows: true,
+  selectPods: true,
   openServiceProxy: true,
 };
 
 export const contract: readonly ContractCase[] = [
-  ...faultTypes.map((type) => ({
-    name: `${type} takes effect and is cleared, or is refused if it is not declared`,
-    run: (subject: ContractSubject) => checkFault(type, subject),
-  })),
+  ...faultTypes
+    .filter((type) => scopesOf(type).includes("lab"))
+    .map((type) => ({
+      name: `${type} takes effect and is cleared, or is refused if it is not declared`,
+      run: (subject: ContractSubject) => checkFault(type, subject),
+    })),
   { name: "a fault ends after its duration, with its session, or by the opposite operation", run: checkEnds },
   { name: "delay, loss and bandwidth on one host end independently", run: checkComposition },
   { name: "operations that are not declared are refused", run: checkOperations },
@@ -52,7 +55,10 @@ export const contract: readonly ContractCase[] = [
 
 /** A valid fault of any type, made of its descriptor's examples. */
 export function exampleFault(type: FaultType, target: string): Fault {
-  const values = parametersOf(type).map((parameter) => [parameter.field, parameter.example && readParameter(parameter, parameter.example)]);
+  const values = parametersIn(scopeOf(target), type).map((parameter) => [
+    parameter.field,
+    parameter.example && readParameter(parameter, parameter.example),
+  ]);
   return toFault({ type, target, ...Object.fromEntries(values) });
 }
 
@@ -131,7 +137,10 @@ async function checkOperations({ lab }: ContractSubject): Promise<void> {
   for (const name of Object.keys(operations) as (keyof LabOperations)[]) {
     if (declared.includes(name)) continue;
     const message = `The ${backend} backend does not support the ${name} operation. It supports ${declared.join(", ")}.`;
-    await assert.rejects(name === "scale" ? lab.scale(1) : lab[name]("name"), { code: "UNIMPLEMENTED", message });
+    await assert.rejects(name === "scale" ? lab.scale(1) : name === "selectPods" ? lab.selectPods({}) : lab[name]("name"), {
+      code: "UNIMPLEMENTED",
+      message,
+    });
   }
 }
 

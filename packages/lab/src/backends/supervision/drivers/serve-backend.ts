@@ -21,6 +21,7 @@ export interface BackendParts {
   readonly freezer: NodeFreezer;
   /** In addition to the common ones. */
   readonly faults?: LabBackend["faults"];
+  readonly podFaults?: LabBackend["podFaults"];
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly progress: Progress;
@@ -47,13 +48,14 @@ export async function serveBackend(parts: BackendParts): Promise<() => void> {
   };
 }
 
-function backendOf({ name, freezer, faults, supervisor, client, status, throttles, operations }: BackendParts): LabBackend {
+function backendOf({ name, freezer, faults, podFaults, supervisor, client, status, throttles, operations }: BackendParts): LabBackend {
   const { paths } = supervisor;
   const { labApi } = supervisor.config.ports;
   const change = (subject: string, text: string): Change => ({ subject, text });
   return {
     name,
     faults: { ...commonFaultHandlers(supervisor, freezer, throttles), ...faults },
+    podFaults,
     status: async () => ({
       ...(await status()),
       hosts: supervisor.hosts.map(({ name }) => name),
