@@ -1,9 +1,9 @@
+import { findDueRun } from "@lenj/api/cron-runs";
 import { parseCronSchedule } from "@lenj/api/cron-schedule";
 import { resources } from "@lenj/client";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createCronJobController } from "./controller.js";
-import { findDueRun } from "./missed-runs.js";
 import { formatScheduledTime } from "./scheduled-time.js";
 
 const key = { namespace: "default", name: "tick" };

@@ -2,13 +2,14 @@
 //
 // CJ1. A job's name says for which minute it is: nothing runs twice, whoever asks again.
 // Source: pkg/controller/cronjob/cronjob_controllerv2.go.
+
+import { findDueRun } from "@lenj/api/cron-runs";
 import { type CronSchedule, isTimeZone, parseCronSchedule } from "@lenj/api/cron-schedule";
 import { type KubeObject, referenceTo, resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { controllerOf, controllerReference } from "../../core/owner.js";
 import { formatTime, parseTime } from "../../core/time.js";
-import { findDueRun } from "./missed-runs.js";
 import { formatScheduledTime } from "./scheduled-time.js";
 
 const CRON_JOB_KIND = { apiVersion: "batch/v1", kind: "CronJob" } as const;

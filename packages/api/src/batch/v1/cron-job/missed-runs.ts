@@ -1,5 +1,5 @@
 // Which run of a schedule is due now. Pure. Source: pkg/controller/cronjob/utils.go mostRecentScheduleTime.
-import type { CronSchedule } from "@lenj/api/cron-schedule";
+import type { CronSchedule } from "./schedule.js";
 
 /** More than these in a row are not made up for, but told of. */
 const MISSED_MAX = 100;
