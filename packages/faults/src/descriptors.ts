@@ -2,6 +2,7 @@
 import { directions, diskErrors, type Fault, type FaultParameters, type FaultType, signals } from "./fault.js";
 import { expectationOf, type FieldParameter, isValidValue, type Parameter } from "./parameter.js";
 import { parsePodTarget, parseServiceAccountTarget, scopeOf, type TargetScope } from "./targets.js";
+import { describeDNSFault, describeHTTPFault, dnsFaultParameters, httpFaultParameters } from "./traffic.js";
 
 /** A host has a network address of its own: a node, or a control plane component. */
 export type TargetKind = "process" | "process or node" | "node" | "host" | "pod" | "service account";
@@ -236,6 +237,20 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describe: ({ delayMs, error, errorNumber: errno, volume, path = volume, methods, percent }) =>
       `has a disk that ${listed(error !== undefined && `is ${error}`, errno !== undefined && `fails with errno ${errno}`, delayMs !== undefined && `takes ${delayMs} ms longer`)}${noted(path, methods, percent && `${percent}% of operations`)}`,
     describeCleared: () => "has no I/O fault any more",
+  },
+  "dns-fault": {
+    summary: "make a pod's DNS lookups fail or return wrong addresses",
+    target: "pod",
+    parameters: dnsFaultParameters,
+    describe: describeDNSFault,
+    describeCleared: () => "has no DNS fault any more",
+  },
+  "http-fault": {
+    summary: "abort, delay or change the HTTP/1 requests that a pod receives or sends on new connections",
+    target: "pod",
+    parameters: httpFaultParameters,
+    describe: describeHTTPFault,
+    describeCleared: () => "has no HTTP fault any more",
   },
   "clock-skew": {
     summary: "restart a process with a clock that is ahead or behind, or shift the clock of a running pod",

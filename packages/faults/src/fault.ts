@@ -1,6 +1,7 @@
 // The faults that Lenj can inject. To add one: extend `Fault`, describe it in descriptors.ts, add its message to
 // proto/lenj/lab/v1/faults.proto, and implement it in the backends that can.
 import { scopeOf } from "./targets.js";
+import type { DNSFaultParameters, HTTPFaultParameters } from "./traffic.js";
 
 export const signals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGABRT"] as const;
 /** "full" is ENOSPC, "broken" is EIO. */
@@ -34,6 +35,8 @@ interface ParametersByType {
     methods?: string;
     percent?: number;
   } & Containers;
+  "dns-fault": DNSFaultParameters;
+  "http-fault": HTTPFaultParameters;
   "clock-skew": { skewMs: number; clocks?: string } & Containers;
   throttle: Record<never, never>;
 }
@@ -64,14 +67,16 @@ const podSettingFields: readonly string[] = [
   "volume",
   "path",
   "methods",
-  "port",
+  ...["names", "port", "method", "requestHeaders", "response", "code", "responseHeaders"],
 ];
+/** They also add up if only one of them has one of these. */
+const podEffectFields: readonly string[] = ["duplicatePercent", "corruptPercent", "memoryBytes", "errorNumber"];
 
 /** Equal for faults that change the same setting, so that only one of them can be in effect at a time. */
 export function settingOf(fault: Fault): string {
   if (scopeOf(fault.target) === "pod") {
     const values: Readonly<Record<string, unknown>> = fault;
-    return JSON.stringify(podSettingFields.map((field) => values[field]));
+    return JSON.stringify([podSettingFields.map((field) => values[field]), podEffectFields.filter((field) => field in values)]);
   }
   const targets = fault.type === "partition" && fault.from !== undefined ? [fault.target, fault.from].sort() : [fault.target];
   return [fault.type, ...targets].join(" ");

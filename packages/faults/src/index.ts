@@ -4,3 +4,4 @@ export * from "./fault.js";
 export * from "./parameter.js";
 export * from "./spelling.js";
 export * from "./targets.js";
+export * from "./traffic.js";
