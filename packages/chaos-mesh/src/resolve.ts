@@ -1,0 +1,64 @@
+// Finds the pods and containers that a resource selects in a cluster, and their faults.
+import { Quantity } from "@lenj/apimachinery";
+import type { Random } from "@lenj/base";
+import { type ApiClient, objectName, resources } from "@lenj/client";
+import type { Fault } from "@lenj/faults";
+import type { corev1 } from "@lenj/proto/k8s";
+import { faultsOf, type Target } from "./core/experiment.js";
+import type { Chaos } from "./core/read.js";
+import { isSelected, type Pod, pickByMode, queriesOf, type Selection } from "./core/selection.js";
+
+export interface ResolveOptions {
+  readonly client: ApiClient;
+  readonly random: Random;
+  readonly signal?: AbortSignal;
+}
+
+/** The same seed and the same pods give the same faults. Rejects if nothing matches. */
+export async function resolveChaos(chaos: Chaos, options: ResolveOptions): Promise<Fault[]> {
+  const targets = await selectTargets(chaos, options);
+  return (await Promise.all(targets.map((target) => resolveTarget(chaos, target, targets, options)))).flat();
+}
+
+export async function selectTargets(chaos: Chaos, { client, random, signal }: ResolveOptions): Promise<Target[]> {
+  const call = { ...(signal && { signal }) };
+  const select = async (selection: Selection, what: string, isEligible: (pod: Pod) => boolean): Promise<Pod[]> => {
+    const { selector } = selection;
+    const queries = queriesOf(selector, chaos.namespace);
+    const lists = await Promise.all(queries.map((query) => client.list<Pod>(resources.pods, { ...query, ...call })));
+    const nodes = selector.nodeSelectors === undefined ? [] : (await client.list<corev1.Node>(resources.nodes, call)).items;
+    const pods = lists.flatMap(({ items }) => items).filter((pod) => isSelected(pod, selector, nodes) && isEligible(pod));
+    if (pods.length === 0) throw new Error(`${what} in the namespace ${queries.map(({ namespace }) => namespace).join(" or ")}`);
+    return pickByMode(pods, selection, random);
+  };
+  const { containerNames } = chaos;
+  const idsOf = (pod: Pod): string[] =>
+    containerNames === undefined
+      ? [objectName(pod)]
+      : (pod.spec?.containers ?? [])
+          .filter(({ name = "" }, position) => (containerNames.length === 0 ? position === 0 : containerNames.includes(name)))
+          .map(({ name }) => `${objectName(pod)}/${name}`);
+  const wanted = containerNames?.length ? `pod with the container ${containerNames.join(" or ")}` : "pod";
+  const ids = (await select(chaos.selection, `spec.selector matches no ${wanted}`, (pod) => idsOf(pod).length > 0)).flatMap(idsOf);
+  const isOther = (pod: Pod): boolean => ids.some((id) => id !== objectName(pod));
+  const peers = chaos.peers === undefined ? [] : await select(chaos.peers, "spec.target.selector matches no other pod", isOther);
+  return [
+    ...ids.map((id): Target => ({ id, selectorKey: "." })),
+    ...peers.map((pod): Target => ({ id: objectName(pod), selectorKey: ".Target" })),
+  ];
+}
+
+export async function resolveTarget(
+  chaos: Chaos,
+  target: Target,
+  all: readonly Target[],
+  { client, signal }: ResolveOptions,
+): Promise<Fault[]> {
+  if (chaos.memoryPercent === undefined) return faultsOf(chaos, target, all);
+  const call = { ...(signal && { signal }) };
+  const [namespace = "", name = ""] = target.id.split("/");
+  const nodeName = (await client.get<Pod>(resources.pods, { namespace, name }, call)).spec?.nodeName;
+  if (!nodeName) throw new Error(`The pod ${namespace}/${name} is not scheduled yet`);
+  const node = await client.get<corev1.Node>(resources.nodes, { name: nodeName }, call);
+  return faultsOf(chaos, target, all, Quantity.parse(String(node.status?.capacity?.["memory"])).value());
+}
