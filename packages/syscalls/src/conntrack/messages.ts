@@ -117,7 +117,7 @@ function formatIP(bytes: Uint8Array): string {
 
 const nestedFlag = 0x8000;
 
-function attributesOf(bytes: Uint8Array | undefined): Map<number, Uint8Array> {
+export function attributesOf(bytes: Uint8Array | undefined): Map<number, Uint8Array> {
   const found = new Map<number, Uint8Array>();
   if (bytes === undefined) return found;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

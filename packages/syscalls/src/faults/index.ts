@@ -1,0 +1,2 @@
+export * from "./packet-queue.js";
+export * from "./stressor.js";
