@@ -107,6 +107,8 @@ export interface PodFiles {
   linkLog(pod: PodIdentity, container: { readonly name: string; readonly id: string; readonly attempt: number }): Promise<void>;
   /** Of a container that is about to be removed, with its link and what was rotated away. */
   removeLog(pod: PodIdentity, container: { readonly name: string; readonly id: string; readonly logPath: string }): Promise<void>;
+  /** The names of the containers that an injected fault keeps down. */
+  heldContainers?(uid: string): readonly string[];
   /** Of a pod that is gone. */
   removeLogs(pod: PodIdentity): Promise<void>;
 }

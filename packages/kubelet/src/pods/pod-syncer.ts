@@ -59,6 +59,7 @@ export interface SyncOutcome {
 
 /** Retry of a failed start that has no time of its own. Upstream: backOffPeriod. */
 const retryMs = 10_000;
+const heldRetryMs = 250;
 
 /** Restarting all containers ignores the pod's grace period, as upstream. */
 const resetGraceSeconds = 0;
@@ -101,6 +102,11 @@ export class PodSyncer {
     for (const error of stale) failedMount(error);
     const nowMs = ports.clock.wallMs();
     const { runtime, findings, backoff, applied } = input;
+    // A held container returns when its fault ends, however often it was killed before.
+    for (const name of this.ports.files.heldContainers?.(podUID(pod)) ?? []) {
+      const found = findPodContainer(pod, name);
+      if (found !== undefined) backoff.reset(backoffKey(pod, found.container));
+    }
     const plan = planPod({ pod, runtime, findings, backoff, nowMs, applied });
     this.#log(pod, plan);
     const outcome = await this.#execute(plan, input, volumes);
@@ -241,6 +247,11 @@ export class PodSyncer {
     for (const step of plan.start) {
       const found = findPodContainer(pod, step.name);
       if (found === undefined) continue;
+      if (ports.files.heldContainers?.(podUID(pod)).includes(step.name)) {
+        waiting.set(step.name, { reason: "FaultInjected", message: "a kill fault keeps the container down; see `lenj faults`" });
+        retryAtMs = earliest(retryAtMs, ports.clock.wallMs() + heldRetryMs);
+        continue;
+      }
       if (step.exitedAtMs !== undefined) input.backoff.next(backoffKey(pod, found.container), step.exitedAtMs, ports.clock.wallMs());
       const before = [...(input.previous.containerStatuses ?? []), ...(input.previous.initContainerStatuses ?? [])].find(
         (status) => status.name === step.name,

@@ -8,6 +8,7 @@ import { removeFile, removeTree } from "@lenj/component-base";
 import { containerLogPath } from "../../cri/core/container-config.js";
 import { podLogDirectory } from "../core/identity.js";
 import type { PodFiles, PodIdentity } from "../pod-ports.js";
+import { heldContainers } from "./holds.js";
 
 export interface PodFilesOptions {
   readonly rootDirectory: string;
@@ -72,6 +73,7 @@ export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logg
       for (const file of readdirSync(dirname(logPath)))
         if (`${file}.`.startsWith(`${basename(logPath)}.`)) removeFile(join(dirname(logPath), file));
     },
+    heldContainers,
     removeLogs: async (pod) => removeTree(logsOf(pod)),
   };
 }
