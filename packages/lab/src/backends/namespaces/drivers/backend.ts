@@ -5,6 +5,10 @@ import type { Socket } from "node:net";
 import { listenPrivately } from "../../../api/drivers/lab-server.js";
 import { openTunnel } from "../../../api/drivers/tunnels.js";
 import { tunnelSocketOf } from "../../../topology/config.js";
+import { containerdSocket, runtimeSocket } from "../../../topology/nodes.js";
+import { podFaultHandlers } from "../../pods/drivers/injectors.js";
+import type { PodHost } from "../../pods/drivers/running-pod.js";
+import { selectPods } from "../../pods/drivers/select-pods.js";
 import { type BackendParts, serveBackend } from "../../supervision/drivers/serve-backend.js";
 import { faultHandlersOf } from "../faults/drivers/handlers.js";
 import type { Supervisor } from "./supervisor.js";
@@ -21,12 +25,19 @@ export async function serveSupervisor(parts: SupervisorParts): Promise<() => voi
   const tunnels = new Set<Socket>();
   const proxy = createServer().on("connect", (request, socket) => openTunnel(request.url ?? "", socket, tunnels));
   await listenPrivately(proxy, tunnelSocketOf(paths));
+  const pods: PodHost = {
+    client: parts.client,
+    initPidOf: (node) => supervisor.initPidOf(node),
+    runtimeSocket: new URL(supervisor.config.containerRuntime === "containerd" ? containerdSocket : runtimeSocket).pathname,
+  };
   const close = await serveBackend({
     ...parts,
     name: "namespaces",
     freezer: supervisor.hardships,
     faults: faultHandlersOf(supervisor),
+    podFaults: podFaultHandlers(pods),
     operations: {
+      selectPods: (selection) => selectPods(pods, selection),
       openServiceProxy: async () => {
         await gateway.acquire();
         return { server: { socketPath: tunnelSocketOf(paths) }, close: () => gateway.release() };

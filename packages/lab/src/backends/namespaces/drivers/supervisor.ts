@@ -75,6 +75,11 @@ export class Supervisor extends LabSupervisor {
     return this.#sandboxes.has(node);
   }
 
+  /** Undefined unless the node is on this host and powered on. */
+  initPidOf(node: string): number | undefined {
+    return this.#sandboxes.get(node)?.initPid();
+  }
+
   /** Makes the network, starts the control plane and powers the nodes on. */
   async buildWorld(): Promise<void> {
     // A private /run: the namespaces named in /run/netns are this lab's alone and go with it.

@@ -73,7 +73,7 @@ export class NodeSandbox {
   /** Command line that runs a program inside the node. */
   command(program: string, args: readonly string[]): { program: string; args: string[] } {
     const joinFiles = this.options.cgroups?.version === 2 ? this.joinFiles.map(initFileOf) : this.joinFiles;
-    return enterCommand(this.#initPid(), joinFiles, [program, ...args]);
+    return enterCommand(this.initPid(), joinFiles, [program, ...args]);
   }
 
   /** Power off: everything of the node ends now. Resolves when it is gone, its cgroups too. */
@@ -92,7 +92,7 @@ export class NodeSandbox {
   }
 
   /** The first process inside the pid namespace: the only child of unshare. */
-  #initPid(): number {
+  initPid(): number {
     const [init] = this.#init.pid === undefined ? [] : childrenOf(this.#init.pid);
     if (init === undefined) throw new Error(`Cannot enter ${this.options.host.name}: it is powered off`);
     return init;

@@ -1,0 +1,25 @@
+// The faults that a namespaces lab injects into pods.
+import type { FaultType } from "@lenj/faults";
+import type { ObjectFaultHandlers } from "../../backend.js";
+import { bandwidth, delay, loss, partition } from "./network.js";
+import { PodFaults, type PodInjector } from "./pod-faults.js";
+import type { PodHost } from "./running-pod.js";
+import { kill, pause } from "./signals.js";
+import { stress } from "./stress.js";
+
+const injectors: { readonly [T in FaultType]?: PodInjector<T> } = {
+  kill,
+  pause,
+  partition,
+  delay,
+  loss,
+  bandwidth,
+  stress,
+};
+
+export function podFaultHandlers(host: PodHost): ObjectFaultHandlers {
+  const faults = new PodFaults(host);
+  return Object.fromEntries(
+    Object.entries(injectors).map(([type, injector]) => [type, faults.handlerOf(injector as PodInjector<FaultType>)]),
+  );
+}

@@ -1,0 +1,121 @@
+// Holds packets in the kernel's NFQUEUE until a shaper releases them. Unlike netem, this works after Service addresses are translated.
+import {
+  assembleNetfilterRelay,
+  decodeQueueMessage,
+  encodeQueueBind,
+  encodeQueueRule,
+  encodeVerdict,
+  type QueueDetail,
+  type QueuedPacket,
+} from "@lenj/syscalls/faults";
+import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
+import type { Shaper } from "../shapers.js";
+import { trafficChains } from "../traffic-rules.js";
+import { runNft } from "./nft.js";
+import { confirm } from "./processes.js";
+import type { RunningPod } from "./running-pod.js";
+import type { Undo } from "./undo.js";
+
+/** Other software tends to use low numbers. */
+const firstQueue = 20_000;
+const usedQueues = new Set<number>();
+const lengthBytes = 8;
+
+/** Passes the packets that reach the end of the table's traffic chains through one shaper for each direction. */
+export async function shapePackets(
+  pod: RunningPod,
+  table: string,
+  detail: QueueDetail,
+  createShaper: () => Shaper,
+  undo: Undo,
+): Promise<void> {
+  const enter = pod.enterNetwork("node");
+  const lines = new Map<number, Line>();
+  undo.add(() => {
+    for (const queue of lines.keys()) usedQueues.delete(queue);
+  });
+  const { send, request } = openSocket(enter, (packet) => lines.get(packet.queue)?.onPacket(packet), undo);
+  for (const chain of trafficChains) {
+    let queue = firstQueue;
+    while (usedQueues.has(queue)) queue++;
+    usedQueues.add(queue);
+    const line = new Line(createShaper(), send);
+    lines.set(queue, line);
+    undo.add(() => line.release(Number.POSITIVE_INFINITY));
+    if (!(await request(encodeQueueBind(queue, detail)))) throw new Error("the kernel lacks the module nfnetlink_queue");
+    // Kernels have xt_NFQUEUE, nft_queue or both.
+    if (!(await request(encodeQueueRule(table, chain, queue))))
+      await runNft(enter, `add rule inet ${table} ${chain} queue num ${queue} bypass\n`);
+  }
+}
+
+interface NetfilterSocket {
+  readonly send: (message: Buffer) => void;
+  /** Whether the kernel accepted the message. One at a time. */
+  readonly request: (message: Buffer) => Promise<boolean>;
+}
+
+function openSocket(through: readonly string[], onPacket: (packet: QueuedPacket) => void, undo: Undo): NetfilterSocket {
+  const relay = spawnProgram(assembleNetfilterRelay(architecture()), { through, hasInput: true });
+  undo.watch(relay, () => relay.stdin?.end());
+  const results: number[] = [];
+  let unread: Buffer = Buffer.alloc(0);
+  relay.stdout?.on("data", (chunk: Buffer) => {
+    unread = Buffer.concat([unread, chunk]);
+    while (unread.length >= lengthBytes && unread.length >= lengthBytes + unread.readUInt32LE(0)) {
+      const end = lengthBytes + unread.readUInt32LE(0);
+      const message = decodeQueueMessage(unread.subarray(lengthBytes, end));
+      unread = unread.subarray(end);
+      if (typeof message === "number") results.push(message);
+      else if (message !== undefined && relay.stdin?.writable) onPacket(message);
+    }
+  });
+  const send = (message: Buffer): void => {
+    if (relay.stdin?.writableCorked === 0) {
+      relay.stdin.cork();
+      process.nextTick(() => relay.stdin?.uncork());
+    }
+    relay.stdin?.write(Buffer.concat([Buffer.from(Uint32Array.of(message.length, 0).buffer), message]));
+  };
+  const request = async (message: Buffer): Promise<boolean> => {
+    send(message);
+    await confirm("the kernel's response", () => results.length > 0 || relay.exitCode !== null);
+    return results.shift() === 0;
+  };
+  return { send, request };
+}
+
+/** The packets of one direction. Those that are due at the same time keep their order. */
+class Line {
+  readonly #waiting: { readonly dueMs: number; readonly verdict: Buffer }[] = [];
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(
+    readonly shaper: Shaper,
+    readonly send: NetfilterSocket["send"],
+  ) {}
+
+  onPacket(packet: QueuedPacket): void {
+    const nowMs = performance.now();
+    const fate = this.shaper(packet.bytes, nowMs);
+    if (fate === "drop") {
+      this.send(encodeVerdict(packet, "drop"));
+      return;
+    }
+    const { waitMs, flipsBit } = fate;
+    const changed =
+      flipsBit === undefined ? undefined : packet.content.map((byte, at) => (at === flipsBit >> 3 ? byte ^ (1 << (flipsBit & 7)) : byte));
+    const dueMs = nowMs + waitMs;
+    const index = this.#waiting.findLastIndex((other) => other.dueMs <= dueMs) + 1;
+    this.#waiting.splice(index, 0, { dueMs, verdict: encodeVerdict(packet, "accept", changed) });
+    if (index === 0) this.release(nowMs);
+  }
+
+  release(nowMs: number): void {
+    clearTimeout(this.#timer);
+    const firstLater = this.#waiting.findIndex(({ dueMs }) => dueMs > nowMs);
+    for (const { verdict } of this.#waiting.splice(0, firstLater < 0 ? this.#waiting.length : firstLater)) this.send(verdict);
+    const [next] = this.#waiting;
+    if (next !== undefined) this.#timer = setTimeout(() => this.release(performance.now()), next.dueMs - nowMs);
+  }
+}

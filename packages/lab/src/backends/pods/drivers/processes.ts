@@ -1,0 +1,88 @@
+// The processes of containers, as the supervisor sees them in /proc. Any of them may exit at any time.
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { threadStatesOf } from "../../../host/drivers/process-tree.js";
+import type { Undo } from "./undo.js";
+
+const confirmMsMax = 30_000;
+const pollMs = 5;
+
+/** Undefined if `read` fails. */
+export function attempt<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Waits for a fault to take effect. */
+export async function confirm(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
+  for (const deadlineMs = performance.now() + confirmMsMax; !(await isDone()); await setTimeout(pollMs))
+    if (performance.now() > deadlineMs) throw new Error(`timed out waiting for ${what}`);
+}
+
+export const threadsOf = (pid: number): number[] => (attempt(() => readdirSync(`/proc/${pid}/task`)) ?? []).map(Number);
+export const statusField = (pid: number, field: string): string | undefined =>
+  attempt(() => new RegExp(`^${field}:\\s+(.*)$`, "m").exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]);
+
+/** With its PID, this identifies a process. Undefined once it has exited. */
+function startTimeOf(directory: string): number | undefined {
+  const stat = attempt(() => readFileSync(`${directory}/stat`, "utf8"));
+  const fields = stat?.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return fields === undefined || fields[0] === "Z" ? undefined : Number(fields[19]);
+}
+
+/** The first process of a container or sandbox. */
+export class MainProcess {
+  readonly #startTime: number | undefined;
+  /** In the node's /proc. */
+  readonly directory: string;
+
+  constructor(
+    nodeRoot: string,
+    readonly nodePid: number,
+  ) {
+    this.directory = `${nodeRoot}/proc/${nodePid}`;
+    this.#startTime = startTimeOf(this.directory);
+  }
+
+  get isAlive(): boolean {
+    return this.#startTime !== undefined && startTimeOf(this.directory) === this.#startTime;
+  }
+
+  /** The processes that share its mount and PID namespaces, oldest first. This needs no cgroups, which a rootless lab may lack. */
+  pids(): number[] {
+    const namespaceOf = (directory: string, kind: string): string | undefined => attempt(() => readlinkSync(`${directory}/ns/${kind}`));
+    const own = ["mnt", "pid"].map((kind) => [kind, namespaceOf(this.directory, kind) ?? "none"] as const);
+    const found = readdirSync("/proc")
+      .filter((entry) => /^\d+$/.test(entry) && own.every(([kind, id]) => namespaceOf(`/proc/${entry}`, kind) === id))
+      .map((entry) => ({ pid: Number(entry), startTime: startTimeOf(`/proc/${entry}`) ?? Number.POSITIVE_INFINITY }));
+    // The kernel reuses the ID of a namespace that has ended.
+    return this.isAlive ? found.sort((a, b) => a.startTime - b.startTime || a.pid - b.pid).map(({ pid }) => pid) : [];
+  }
+}
+
+export const sendSignal = (pid: number, signal: NodeJS.Signals): void => void attempt(() => process.kill(pid, signal));
+
+/** How many faults keep each process stopped. */
+const stops = new Map<number, number>();
+
+/** Parents stop before their children and resume after them, so a shell never sees its job stopped. */
+export async function stopProcesses(list: () => readonly number[], undo: Undo): Promise<void> {
+  const seen = new Set<number>();
+  for (let fresh = list(); fresh.length > 0; fresh = list().filter((pid) => !seen.has(pid))) {
+    for (const pid of fresh) {
+      const startTime = startTimeOf(`/proc/${pid}`);
+      seen.add(pid);
+      stops.set(pid, (stops.get(pid) ?? 0) + 1);
+      undo.add(() => {
+        stops.set(pid, (stops.get(pid) ?? 1) - 1);
+        if (stops.get(pid) === 0 && stops.delete(pid) && startTimeOf(`/proc/${pid}`) === startTime) sendSignal(pid, "SIGCONT");
+      });
+      sendSignal(pid, "SIGSTOP");
+    }
+    // A thread in state D, as in vfork(), stops before it runs any more of its program.
+    await confirm("its processes to stop", () => fresh.flatMap(threadStatesOf).every((state) => "TtZXD".includes(state)));
+  }
+}

@@ -1,0 +1,58 @@
+// Kills and pauses the containers of a pod.
+import { randomUUID } from "node:crypto";
+import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { isConflict, isNotFound, resources } from "@lenj/client";
+import { holdDirectoryOf } from "@lenj/kubelet/holds";
+import type { PodInjector } from "./pod-faults.js";
+import { attempt, confirm, sendSignal, stopProcesses } from "./processes.js";
+import { callMsMax, type RunningContainer, type RunningPod } from "./running-pod.js";
+import type { Undo } from "./undo.js";
+
+const haveExited = (containers: readonly RunningContainer[]): boolean => containers.every(({ main }) => !main.isAlive);
+
+export const kill: PodInjector<"kill"> = {
+  async start({ signal = "SIGKILL", hold = false, deletePod = false, container }, pod, undo) {
+    const send = (containers: readonly RunningContainer[]): void => {
+      // A signal that can be handled goes only to the main process, as with `docker kill`.
+      for (const { main } of containers)
+        for (const pid of main.pids().slice(0, signal === "SIGKILL" ? undefined : 1)) sendSignal(pid, signal);
+    };
+    if (hold || deletePod) preventRestarts(pod, container, undo);
+    const containers = await (hold || deletePod ? pod.containers(container) : pod.requireContainers(container));
+    send(containers);
+    if (signal === "SIGKILL" || hold) await confirm(`its containers to exit after ${signal}`, () => haveExited(containers));
+    if (deletePod) await forceDelete(pod);
+    if (hold && containers.length < pod.specsOf(container).length) {
+      // The kubelet may have been starting one of the others.
+      const untilMs = performance.now() + callMsMax;
+      undo.repeat(async () => send(performance.now() < untilMs ? await pod.containers(container) : []));
+    }
+  },
+};
+
+export const pause: PodInjector<"pause"> = {
+  async start({ container }, pod, undo) {
+    const containers = await pod.requireContainers(container);
+    undo.endsWhen(() => haveExited(containers));
+    await stopProcesses(() => containers.flatMap(({ main }) => main.pids()), undo);
+  },
+};
+
+function preventRestarts(pod: RunningPod, container: string | undefined, undo: Undo): void {
+  const directory = `${pod.node}/root${holdDirectoryOf(pod.uid)}`;
+  const files = pod.specsOf(container).map(({ name }) => `${directory}/${name}.${randomUUID()}`);
+  undo.add(() => {
+    for (const file of files) rmSync(file, { force: true });
+    attempt(() => rmdirSync(directory)); // Another fault may still use it.
+  });
+  mkdirSync(directory, { recursive: true });
+  for (const file of files) writeFileSync(file, "");
+}
+
+async function forceDelete({ host, object }: RunningPod): Promise<void> {
+  const { namespace = "", name = "", uid = "" } = object.metadata ?? {};
+  const options = { gracePeriodSeconds: 0, preconditions: { uid }, signal: AbortSignal.timeout(callMsMax) };
+  await host.client.delete(resources.pods, { namespace, name }, options).catch((error: unknown) => {
+    if (!isNotFound(error) && !isConflict(error)) throw error;
+  });
+}

@@ -1,0 +1,57 @@
+// What one fault on a pod has changed, and how to reverse it.
+//
+// U1. Steps run in reverse order. A step that fails stays, with those before it, for the next `run`.
+// U2. Nothing is recorded on disk: all that a fault changes is in the lab's namespaces, which end with the supervisor.
+import type { ChildProcess } from "node:child_process";
+import { setTimeout } from "node:timers/promises";
+
+const pollMs = 200;
+
+export class Undo {
+  readonly #steps: (() => unknown)[] = [];
+  readonly #ends: (() => boolean)[] = [];
+
+  /** Whether the fault has ended by itself. */
+  get isOver(): boolean {
+    return this.#ends.some((hasEnded) => hasEnded());
+  }
+
+  add(step: () => unknown): void {
+    this.#steps.push(step);
+  }
+
+  endsWhen(hasEnded: () => boolean): void {
+    this.#ends.push(hasEnded);
+  }
+
+  /** The fault ends if the child exits, and the child is stopped when the fault ends. */
+  watch(child: ChildProcess, stop: () => unknown = () => child.kill("SIGKILL")): void {
+    const exited = new Promise((resolve) => child.once("exit", resolve).once("error", resolve));
+    child.stdin?.on("error", () => {}); // It has exited.
+    this.endsWhen(() => child.exitCode !== null || child.signalCode !== null);
+    this.add(() => {
+      stop();
+      return exited;
+    });
+  }
+
+  /** Calls `work` regularly, one call at a time and whether or not it fails, until the fault is undone. */
+  repeat(work: () => Promise<void>): void {
+    const stop = new AbortController();
+    const loop = async (): Promise<void> => {
+      while (await setTimeout(pollMs, true, { signal: stop.signal }).catch(() => false)) await work().catch(() => {});
+    };
+    const stopped = loop();
+    this.add(() => {
+      stop.abort();
+      return stopped;
+    });
+  }
+
+  async run(): Promise<void> {
+    for (let step = this.#steps.at(-1); step !== undefined; step = this.#steps.at(-1)) {
+      await step();
+      this.#steps.pop();
+    }
+  }
+}

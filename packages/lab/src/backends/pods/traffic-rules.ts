@@ -1,0 +1,74 @@
+// The nftables rules that select a pod's packets on its node. Pure.
+//
+// T1. The forward hook runs after a Service's address has been replaced by an endpoint's, so a peer matches through Services too.
+// T2. The rules see every packet, so they also apply to established connections.
+// T3. Connections that the node opens, such as probes, are exempt unless the node is among the peers.
+import { parseIP, parseIPRange } from "@lenj/base";
+import type { FaultParameters } from "@lenj/faults";
+
+export interface Peer {
+  /** An IP address or a CIDR. */
+  readonly range: string;
+  readonly port?: number;
+}
+
+export interface Traffic {
+  readonly addresses: readonly string[];
+  /** Undefined: all. */
+  readonly peers: readonly Peer[] | undefined;
+  readonly direction: NonNullable<FaultParameters<"partition">["direction"]>;
+}
+
+/** The chains that the selected packets enter. */
+export const trafficChains = ["sent", "received"] as const;
+
+/** An address or CIDR, for IPv4 with an optional ":PORT". Undefined for other text. */
+export function parsePeer(text: string): Peer | undefined {
+  const [, range = text, port] = /^([^:]+):(\d+)$/.exec(text) ?? [];
+  if (Number(port) > 65_535) return undefined;
+  try {
+    return { range: parseIP(range) === undefined ? parseIPRange(range).text : range, ...(port !== undefined && { port: Number(port) }) };
+  } catch {
+    return undefined;
+  }
+}
+
+const familyOf = (address: string): string => (address.includes(":") ? "ip6" : "ip");
+
+const sides = {
+  out: { chain: "sent", pod: "s", peer: "d", asClient: "original" },
+  in: { chain: "received", pod: "d", peer: "s", asClient: "reply" },
+} as const;
+
+/** The body of an inet table that applies `actions` to the traffic. */
+export function formatTrafficRules({ addresses, peers, direction }: Traffic, actions: readonly string[]): string {
+  const rules = (direction === "both" ? [sides.out, sides.in] : [sides[direction]]).flatMap(({ chain, pod, peer, asClient }) =>
+    addresses.flatMap((address) => {
+      const ip = familyOf(address);
+      const matchesOf = ({ range, port }: Peer): string[] => {
+        const onPort = (field: string): string => (port === undefined ? "" : `meta l4proto { tcp, udp } ${field} ${port}`);
+        const asService = `ct direction ${asClient} ct original ${ip} daddr ${range} ${onPort("ct original proto-dst")}`;
+        return familyOf(range) === ip ? [`${ip} ${peer}addr ${range} ${onPort(`th ${peer}port`)}`, asService] : [];
+      };
+      return (peers?.flatMap(matchesOf) ?? [""]).map((match) => `${ip} ${pod}addr ${address} ${match} goto ${chain}`);
+    }),
+  );
+  const chain = (name: string, lines: readonly string[]): string => `chain ${name} {\n${lines.join("\n")}\n}\n`;
+  const hook = (name: string, match: string): string => chain(name, [`type filter hook ${name} priority 50;`, `${match} goto classify`]);
+  return [
+    ...trafficChains.map((name) => chain(name, actions)),
+    chain("classify", ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept", ...rules]),
+    hook("forward", ""),
+    hook("input", peers === undefined ? "ct direction original" : ""),
+    hook("output", peers === undefined ? "ct direction reply" : ""),
+  ].join("");
+}
+
+const duplicateMark = 0x1000_0000;
+export const markForDuplication = `meta mark set meta mark or ${duplicateMark}`;
+
+/** The body of an ip or ip6 table. A copy bypasses connection tracking, so it is made after all address translation. */
+export const formatDuplication = (family: "ip" | "ip6"): string => `chain copies {
+  type filter hook postrouting priority 200;
+  meta mark and ${duplicateMark} != 0 meta mark set meta mark xor ${duplicateMark} dup to ${family} daddr
+}`;
