@@ -7,13 +7,14 @@ import {
   faultTypes,
   isLasting,
   parametersOf,
-  toFault,
+  scopesOf,
 } from "@lenj/faults";
 import { readParameter } from "@lenj/lab/api/fault-text";
 import { type Command, InvalidArgumentError } from "commander";
 import { parseMilliseconds } from "../arguments.js";
 import type { ProgramContext } from "./context.js";
 import { addDeprecatedFaults } from "./deprecated-faults.js";
+import { addPodOptions, podOptionsHeading } from "./pod-options.js";
 
 const actions = () => import("../actions/faults.js");
 
@@ -38,8 +39,8 @@ export function addFaults(program: Command, context: ProgramContext): void {
     });
 
   for (const [verb, description] of [
-    ["resume", "resume a paused process or node"],
-    ["start", "start a process that is held or stopped"],
+    ["resume", "resume a paused process, node or pod"],
+    ["start", "start a process or pod that is held or stopped"],
     ["replace", "replace a store member whose disk is lost or damaged by a new member with an empty disk"],
   ] as const) {
     program
@@ -66,27 +67,37 @@ function addFault(program: Command, context: ProgramContext, type: FaultType): v
   const { summary, target } = faultDescriptors[type];
   const parameters = parametersOf(type);
   const positional = parameters.filter(({ isPositional }) => isPositional);
+  const scopes = scopesOf(type);
+  const forms = { lab: `a ${target}`, pod: 'pod/NAME, or "pods" with a selector', "service account": "serviceaccount/NAME" };
   // Shell completion goes by the names of the arguments.
   const command = program
     .command(type)
     .description(summary)
-    .argument(`<${target.split(" ")[0]}>`, `the ${target} to affect`);
+    .argument(`<${target.split(" or ")[0]?.replace(" ", "")}>`, `the target: ${scopes.map((scope) => forms[scope]).join(", ")}`);
   for (const parameter of parameters) {
     const { name, unit, isRequired, example } = parameter;
     const help = example === undefined ? parameter.help : `${parameter.help}, e.g. ${example}`;
     const flag = `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+    command.optionsGroup(parameter.scope === "pod" ? podOptionsHeading : "Options:");
     if (parameter.isPositional) command.argument(isRequired ? `<${name}>` : `[${name}]`, help, parserOf(parameter));
     else if (unit === "flag") command.option(flag, help);
     else command.option(`${flag} <${unit === "choice" ? "name" : unit}>`, help, parserOf(parameter));
     // A negative offset looks like an option.
     if (unit === "offset") command.allowUnknownOption();
   }
+  command.optionsGroup("Options:");
   if (isLasting({ type, target: "", hold: true } as never))
     command.option("--for <duration>", "clear the fault after this time", parseMilliseconds);
+  if (scopes.some((scope) => scope !== "lab")) command.option("-n, --namespace <name>", 'namespace of the target (default "default")');
+  if (scopes.includes("pod"))
+    addPodOptions(
+      command,
+      parameters.some(({ field }) => field === "from"),
+    );
   command.action(async (name: string, ...rest: unknown[]) => {
     const options = command.opts<Record<string, unknown> & { for?: number }>();
     const values = parameters.map((one) => [one.field, one.isPositional ? rest[positional.indexOf(one)] : options[one.name]]);
-    await (await actions()).injectFault(context, toFault({ type, target: name, ...Object.fromEntries(values) }), options.for);
+    await (await import("../actions/pod-faults.js")).injectInto(context, name, { type, ...Object.fromEntries(values) }, options);
   });
 }
 
