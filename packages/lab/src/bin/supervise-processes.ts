@@ -75,10 +75,8 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
 
   try {
     supervisor.startAll();
-    await bringUp({ supervisor, config, client, clock, progress, signal: stop.signal });
+    await Promise.all([bringUp({ supervisor, config, client, clock, progress, signal: stop.signal }), throttles.clear(stop.signal)]);
     supervisor.addCloser(recordAnswers({ status, client, clock, events }));
-    // A crash may have left some.
-    await throttles.clear();
     progress.ready();
     events.add("lab", "is ready");
   } catch (error) {

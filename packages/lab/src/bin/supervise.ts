@@ -107,7 +107,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     });
     progress.step(`created the network and ${plural(nodesOf(config).length, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
     supervisor.startAll();
-    await bringUp({ supervisor, config, client, clock, progress, signal: stop.signal });
+    await Promise.all([bringUp({ supervisor, config, client, clock, progress, signal: stop.signal }), throttles.clear(stop.signal)]);
     if (published.length > 0) {
       await supervisor.gateway.acquire();
       progress.step(`published on 127.0.0.1: ${published.map(formatPublishedPort).join(", ")}`);
@@ -116,8 +116,6 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     void keepDNSEndpoints(config.dnsReplicas ?? 1, { client, clock, logger, signal: stop.signal });
     progress.ready();
     groupNodes.start().catch((error: unknown) => logger.warn("Nodes of groups that were ended stay in the cluster", { error }));
-    // A crash may have left some.
-    await throttles.clear();
     ingress.watch();
     ports.watch();
     events.add("lab", "is ready");

@@ -1,6 +1,7 @@
-// Processes whom the api-server answers "too many requests" on purpose, by a flow of their own that has no seat.
+// Throttles a component with a FlowSchema whose priority level has no seats, which also works with upstream's api-server.
 //
-// Owns:  these flows. They are objects of the cluster, which outlive the lab's processes: `clear` removes those of another start.
+// Owns:  these objects. The store keeps them through a crash and in snapshots, so each start of a lab calls `clear`.
+import { setTimeout as sleep } from "node:timers/promises";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject } from "@lenj/client";
 import { PartialChangeError } from "../../../backend.js";
 
@@ -8,6 +9,7 @@ const group = "flowcontrol.apiserver.k8s.io";
 const schemas: GroupVersionResource = { group, version: "v1", resource: "flowschemas" };
 const levels: GroupVersionResource = { group, version: "v1", resource: "prioritylevelconfigurations" };
 const deleteTimeoutMs = 10_000;
+const retryMs = 250;
 const label = "lenj.dev/fault";
 
 /** Whom a process is to the api-server. Undefined: it asks nothing of it. */
@@ -39,9 +41,20 @@ export class Throttles {
     return this.#remove(nameOf(process));
   }
 
-  async clear(): Promise<void> {
+  /** Retries until the api-server responds. It cannot wait for the lab to be ready: with a throttled kubelet, that never happens. */
+  async clear(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#removeAll(signal);
+      } catch {
+        await sleep(retryMs, undefined, { signal });
+      }
+    }
+  }
+
+  async #removeAll(signal: AbortSignal): Promise<void> {
     for (const resource of [schemas, levels]) {
-      const { items } = await this.client.list<KubeObject>(resource, { labelSelector: label });
+      const { items } = await this.client.list<KubeObject>(resource, { labelSelector: label, signal });
       for (const { metadata } of items) await this.#remove(metadata?.name ?? "");
     }
   }
