@@ -96,6 +96,8 @@ export interface WriteOptions extends CallOptions {
   readonly dryRun?: boolean;
   /** The owner of the written fields in `metadata.managedFields`. Default: the first part of the config's `userAgent`. */
   readonly fieldManager?: string;
+  /** What the server does with unknown or duplicate fields. Default: "Warn". */
+  readonly fieldValidation?: "Strict" | "Warn" | "Ignore";
 }
 
 export interface CreateOptions extends WriteOptions {

@@ -21,7 +21,13 @@ export type {
 export type { ClientConfig } from "./config/client-config.js";
 export { formatKubeconfig, type KubeconfigParts } from "./config/format-kubeconfig.js";
 export type { Discovery, DiscoveryClient, ServedResource } from "./discovery/discovery.js";
-export { createActingClients, createApiClient, createDiscoveryClient, createTokenClients } from "./drivers/create-api-client.js";
+export {
+  createActingClients,
+  createApiClient,
+  createDiscoveryClient,
+  createTokenClients,
+  withoutCredentials,
+} from "./drivers/create-api-client.js";
 export { GRPC_EXTENSION, loadKubeconfig, parseKubeconfig } from "./drivers/kubeconfig.js";
 export {
   ApiError,

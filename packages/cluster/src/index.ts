@@ -1,10 +1,10 @@
 export { type KubeObject, resources, type TypedApiClient } from "@lenj/client";
+export type { Manifests } from "@lenj/client/manifests";
 export type { Fault, FaultType } from "@lenj/faults";
 export type { appsv1, autoscalingv2, batchv1, corev1, metav1, networkingv1, policyv1, rbacv1 } from "@lenj/proto/k8s";
 export { Cluster, type Duration, type InjectOptions } from "./cluster.js";
 export type { Decision } from "./decisions.js";
 export type { Endpoint } from "./drivers/endpoint.js";
-export type { Manifests } from "./drivers/manifest-files.js";
 export type { PodBehaviour } from "./fake-node.js";
 export type { ComponentStatus } from "./faults/component.js";
 export type { HistoryEntry } from "./history.js";

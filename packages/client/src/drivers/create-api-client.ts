@@ -89,7 +89,7 @@ export async function createTokenClients(
 }
 
 /** The config without its credentials. */
-function withoutCredentials(config: ClientConfig): ClientConfig {
+export function withoutCredentials(config: ClientConfig): ClientConfig {
   const { server, grpcServer, caData, insecureSkipTLSVerify, tlsServerName, namespace, userAgent } = config;
   return {
     server,

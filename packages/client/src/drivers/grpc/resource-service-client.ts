@@ -168,7 +168,11 @@ export class ResourceServiceClient implements ApiClient {
   }
 
   #writeOptions(options: WriteOptions): { dryRun: boolean; fieldManager: string; fieldValidation: string } {
-    return { dryRun: options.dryRun ?? false, fieldManager: options.fieldManager ?? this.#fieldManager, fieldValidation: "" };
+    return {
+      dryRun: options.dryRun ?? false,
+      fieldManager: options.fieldManager ?? this.#fieldManager,
+      fieldValidation: options.fieldValidation ?? "",
+    };
   }
 }
 

@@ -237,7 +237,11 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
 }
 
 function queryOf(options: WriteOptions): Record<string, string | undefined> {
-  return { dryRun: options.dryRun === true ? "All" : undefined, fieldManager: options.fieldManager };
+  return {
+    dryRun: options.dryRun === true ? "All" : undefined,
+    fieldManager: options.fieldManager,
+    fieldValidation: options.fieldValidation,
+  };
 }
 
 async function readBody(response: HttpResponse): Promise<string> {

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
-import type { KubeObject } from "@lenj/client";
+import type { KubeObject } from "../api-client.js";
 
 /** YAML or JSON text, the path of a file or directory (a string of one line without a colon, or a `file:` URL), or objects. */
 export type Manifests = string | URL | KubeObject | readonly (string | URL | KubeObject)[];
