@@ -24,6 +24,8 @@ import { systemObjectHooks } from "./bootstrap/system-objects.js";
 import type { CacheFreshness } from "./core/feed.js";
 import { CustomResources, definitionExtension } from "./custom/definitions.js";
 import { kubeletSummaries } from "./drivers/outbound/kubelet-summary.js";
+import { ApiFaults } from "./faults/api-faults.js";
+import { withFaultRoute } from "./faults/fault-route.js";
 import { actionHandlers } from "./handlers/actions.js";
 import { componentStatuses } from "./handlers/component-status.js";
 import { DirectWriter } from "./handlers/direct-writer.js";
@@ -36,6 +38,7 @@ import { createProxies } from "./proxy/subresource-proxies.js";
 import { reportDangling } from "./request/fairness/dangling.js";
 import { fairFlowControl } from "./request/fairness/fair-flow-control.js";
 import { type FlowControl, maxInFlight } from "./request/flow-control.js";
+import { Interceptors } from "./request/interception.js";
 import { Pipeline } from "./request/pipeline.js";
 import { createRequestMetrics } from "./request/request-metrics.js";
 import { timeWebhooks } from "./request/webhook-time.js";
@@ -56,6 +59,7 @@ import type { APIServerSettings, ServerContext } from "./settings.js";
 
 export { parseIPRange } from "./core/ip-range.js";
 export { parsePortRange } from "./core/port-bitmap.js";
+export type { InterceptedRequest, InterceptedWatch, Interceptor } from "./request/interception.js";
 export type { APIServerSettings, ServerContext } from "./settings.js";
 
 /** An api-server that answers whoever calls its pipeline; nothing listens. */
@@ -66,6 +70,7 @@ export interface APIServer {
   /** The way of every request. */
   readonly pipeline: Pipeline;
   readonly rest: RESTFront;
+  readonly faults: ApiFaults;
   readonly reader: CacheReader;
   readonly writer: DirectWriter;
   readonly live: LiveResources;
@@ -127,6 +132,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     resources,
     codec,
     storage,
+    interceptors: new Interceptors(),
     admission: new AdmissionChain(settings.admission.plugins ?? admission.plugins),
     managedFields: new ManagedFieldsTracker({ resources, clock }),
     reviews: auth.reviews,
@@ -157,6 +163,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   );
   const pipeline = new Pipeline({
     clock,
+    interceptors: handlerContext.interceptors,
     authenticator: auth.authenticator,
     authorizer: auth.authorizer,
     flowControl: createFlowControl(settings, { reader, clock, metrics }),
@@ -176,25 +183,27 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     client: settings.proxyClient ?? { cert: undefined, key: undefined },
     connectTimeoutMs: extensionConnectTimeoutMs,
   });
+  const faults = new ApiFaults(handlerContext);
+  const documents = createDocumentHandler({
+    resources,
+    remote: () => aggregator.versions,
+    openapi: createOpenAPISource({
+      registry: schemas,
+      resources,
+      loadDescriptions: settings.loadDescriptions,
+      fingerprint: fingerprintOf(JSON.stringify(settings.schemaTable)),
+    }),
+    build: settings.build,
+    health,
+    metrics,
+    serverAddress: () => `${settings.advertiseAddress}:${port}`,
+    wellKnown: auth.documents,
+  });
   const rest = new RESTFront({
     context: handlerContext,
     pipeline,
     aggregator,
-    nonResource: createDocumentHandler({
-      resources,
-      remote: () => aggregator.versions,
-      openapi: createOpenAPISource({
-        registry: schemas,
-        resources,
-        loadDescriptions: settings.loadDescriptions,
-        fingerprint: fingerprintOf(JSON.stringify(settings.schemaTable)),
-      }),
-      build: settings.build,
-      health,
-      metrics,
-      serverAddress: () => `${settings.advertiseAddress}:${port}`,
-      wellKnown: auth.documents,
-    }),
+    nonResource: settings.apiFaults === undefined ? documents : withFaultRoute(documents, faults, settings.apiFaults),
   });
   let isStopping = false;
   let endReports = (): void => {};
@@ -228,6 +237,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     machine: handlerContext,
     pipeline,
     rest,
+    faults,
     reader,
     writer,
     live,
@@ -236,7 +246,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     start: (servingPort) => {
       if (settings.isFair === true) endReports = reportDangling({ reader, clock, changer: createObjectChanger(resources) });
       port = servingPort;
-      background = startBackground(tasks, { settings, context, reader, writer, feed, allocators, port });
+      background = startBackground(tasks, { settings, context, reader, writer, feed, allocators, port, faults });
       const ownHooks = [
         ...systemObjectHooks(new DefaultServiceCIDR(settings.serviceRanges, { reader, writer, clock, logger })),
         ...(settings.isFair === true ? [flowControlHook] : []),
@@ -256,6 +266,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
       (closed ??= (async () => {
         await retire();
         live.endWatchers();
+        handlerContext.interceptors.endHeldWatches();
         fronts?.stopAccepting();
         await drained(pipeline, clock);
         await fronts?.close();

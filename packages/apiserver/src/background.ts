@@ -2,6 +2,7 @@
 import type { TaskGroup } from "@lenj/base";
 import { KubernetesService } from "./bootstrap/kubernetes-service.js";
 import { formatIP, type IPRange, usableAddresses } from "./core/ip-range.js";
+import type { ApiFaults } from "./faults/api-faults.js";
 import type { DirectWriter } from "./handlers/direct-writer.js";
 import type { CacheReader } from "./resources/cache-reader.js";
 import type { StoreFeed } from "./resources/store-feed.js";
@@ -17,6 +18,7 @@ export interface BackgroundParts {
   readonly writer: DirectWriter;
   readonly feed: StoreFeed;
   readonly allocators: ServiceAllocators;
+  readonly faults: ApiFaults;
   readonly port: number;
 }
 
@@ -38,7 +40,7 @@ export function startBackground(tasks: TaskGroup, parts: BackgroundParts): { lea
   });
   const repair = new AllocationRepair({ reader, allocators, clock, logger });
   const { compact } = settings;
-  if (compact !== undefined) tasks.run("compactor", compact);
+  if (compact !== undefined) tasks.run("compactor", (signal) => compact(signal, () => parts.faults.needsHistory));
   tasks.run("kubernetes service", async (signal) => {
     await warm(feed, signal);
     await service.run(signal);

@@ -5,6 +5,7 @@ import { builtinResources } from "@lenj/api";
 import type { ComponentContext } from "@lenj/component-base";
 import { createClientMetrics, type RunningComponent, readTLSFiles, runComponent, watchTLSFiles } from "@lenj/component-base";
 import { createEtcdClient } from "@lenj/etcd-client";
+import { parseApiFaultSet } from "@lenj/faults";
 import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { createAuth } from "./auth/index.js";
 import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
@@ -58,6 +59,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
         },
       },
       ...(audit !== undefined && { auditor: audit.auditor }),
+      ...(options.apiFaults !== "" && { apiFaults: parseApiFaultSet(options.apiFaults) }),
       allowAnonymous: options.anonymousAuth,
       alwaysAllowPaths: options.authorizationAlwaysAllowPaths,
       maxRequestsInFlight: options.maxRequestsInflight,
@@ -77,7 +79,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       compact:
         options.etcdCompactionInterval === 0
           ? undefined
-          : (signal) => runCompactor({ client, clock, logger, intervalMs: options.etcdCompactionInterval }, signal),
+          : (signal, isPaused) => runCompactor({ isPaused, client, clock, logger, intervalMs: options.etcdCompactionInterval }, signal),
       shutdownDelayMs: options.shutdownDelayDuration,
       eventTTLSeconds: Math.ceil(options.eventTtl / 1_000),
       build: {

@@ -28,6 +28,7 @@ export const apiserverFlags = {
   ),
   "anonymous-auth": boolFlag("Enable anonymous requests to the secure port", true),
   "api-audiences": listFlag("Identifiers of the API; service account tokens must name one of them (default: the issuer)"),
+  "api-faults": stringFlag("Set by a lab's supervisor: the API faults to start with, as JSON. It also lets system:masters change them"),
   "audit-log-maxage": intFlag("Days to keep rotated audit logs; 0 means no limit", 0),
   "audit-log-maxbackup": intFlag("Number of rotated audit logs to keep; 0 keeps all", 0),
   "audit-log-maxsize": intFlag("Size in megabytes at which the audit log is rotated; 0 disables rotation", 0),

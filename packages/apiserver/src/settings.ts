@@ -3,6 +3,7 @@ import type { ResourceDeclaration } from "@lenj/apimachinery";
 import type { DescriptionTable, SchemaTable } from "@lenj/apimachinery/schema";
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { HealthChecks } from "@lenj/component-base";
+import type { ApiFaultSet } from "@lenj/faults";
 import type { Registry } from "prom-client";
 import type { AdmissionDependencies, AdmissionPlugin, PluginRules } from "./admission/ports.js";
 import type { Auditor } from "./audit/auditor.js";
@@ -44,6 +45,8 @@ export interface APIServerSettings {
     };
   /** Default: nothing is written down. */
   readonly auditor?: Auditor;
+  /** The API faults to start with. If it is set, administrators can replace them over REST. */
+  readonly apiFaults?: ApiFaultSet;
   readonly allowAnonymous: boolean;
   readonly alwaysAllowPaths: readonly string[];
   readonly maxRequestsInFlight: number;
@@ -69,7 +72,7 @@ export interface APIServerSettings {
   readonly nodePortRange: PortRange;
   readonly kubernetesServiceNodePort: number;
   /** Compacts the store until aborted; undefined: nobody here does. */
-  readonly compact: ((signal: AbortSignal) => Promise<void>) | undefined;
+  readonly compact: ((signal: AbortSignal, isPaused: () => boolean) => Promise<void>) | undefined;
   readonly shutdownDelayMs: number;
   /** How long resources that expire are kept. */
   readonly eventTTLSeconds: number;

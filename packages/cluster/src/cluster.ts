@@ -6,12 +6,12 @@
 import { parseAPIVersion } from "@lenj/apimachinery";
 import { delay, parseDurationNs } from "@lenj/base";
 import { type GroupVersionResource, isNotFound, isUnavailable, type KubeObject, resources, type TypedApiClient } from "@lenj/client";
-import type { Fault, FaultType } from "@lenj/faults";
+import { type Manifests, readManifests } from "@lenj/client/manifests";
+import { type ApiFault, type Fault, type FaultType, isApiFault, parseServiceAccountTarget, serviceAccountUser } from "@lenj/faults";
 import type { apiextensionsv1, corev1 } from "@lenj/proto/k8s";
 import type { ControlProcess, FaultyControlPlane } from "./control-plane.js";
 import type { Decision, DecisionLog } from "./decisions.js";
 import { type Endpoint, listen } from "./drivers/endpoint.js";
-import { type Manifests, readManifests } from "./drivers/manifest-files.js";
 import { explain } from "./explain.js";
 import type { ComponentStatus } from "./faults/component.js";
 import { FaultInjector } from "./faults/injector.js";
@@ -47,7 +47,7 @@ export class Cluster implements AsyncDisposable {
   readonly #startMs: number;
   /** A client with administrator permissions: `client.get(resources.deployments, { namespace: "default", name: "web" })`. */
   readonly client: TypedApiClient;
-  #endpoint: Promise<Endpoint> | undefined;
+  #endpoint: ReturnType<typeof listen> | undefined;
   #failure: Error | undefined;
 
   constructor(parts: Parts) {
@@ -59,6 +59,7 @@ export class Cluster implements AsyncDisposable {
       components: parts.plane.components,
       nodes: parts.nodes.hosts,
       partition: (partitions) => parts.plane.network.partition(partitions),
+      setApiFaults: (rules) => parts.plane.setApiFaults(rules),
     });
     for (const part of [parts.plane, parts.classProvider])
       void part?.failed.then((error) => {
@@ -137,13 +138,23 @@ export class Cluster implements AsyncDisposable {
 
   /** Serves the API on 127.0.0.1, for clients in other processes. Later calls return the same endpoint. */
   listen({ port = 0 }: { readonly port?: number } = {}): Promise<Endpoint> {
+    return this.#listen(port);
+  }
+
+  #listen(port: number): ReturnType<typeof listen> {
     const { network, outside } = this.#parts.plane;
     return (this.#endpoint ??= listen(() => network.call(outside, (server) => Promise.resolve(server.rest)), port));
   }
 
-  /** A kubeconfig for kubectl and client libraries, as YAML text. Calls `listen`. */
-  async kubeconfig(): Promise<string> {
-    return (await this.listen()).kubeconfig;
+  /** A kubeconfig for kubectl and client libraries, as YAML text. Calls `listen`. `as` is as for `clientAs`. */
+  async kubeconfig({ as }: { readonly as?: string } = {}): Promise<string> {
+    const endpoint = await this.#listen(0);
+    return as === undefined ? endpoint.kubeconfig : endpoint.kubeconfigOf(serviceAccountUser(as));
+  }
+
+  /** A client that the API faults of "serviceaccount/[NAMESPACE/]NAME" affect. Like every user, it has administrator permissions. */
+  clientAs(serviceAccount: string): TypedApiClient {
+    return this.#parts.plane.clientOf(serviceAccountUser(serviceAccount));
   }
 
   /**
@@ -152,8 +163,10 @@ export class Cluster implements AsyncDisposable {
    */
   async inject(fault: Fault, options: InjectOptions = {}): Promise<void> {
     const durationMs = options.for === undefined ? undefined : millis(options.for);
-    if (options.dryRun === true) this.#faults.check(fault, durationMs);
-    else await this.#parts.pace.finish(Promise.resolve(this.#faults.inject(fault, durationMs)));
+    this.#faults.check(fault, durationMs);
+    if (options.dryRun === true) return;
+    const revision = isApiFault(fault) ? await this.#parts.pace.finish(this.#checkApiFault(fault)) : undefined;
+    await this.#parts.pace.finish(Promise.resolve(this.#faults.inject(fault, durationMs, revision)));
   }
 
   /** Lists the active faults, oldest first. */
@@ -167,7 +180,7 @@ export class Cluster implements AsyncDisposable {
     await this.#parts.pace.finish(Promise.all(faults.map(async (one) => this.#faults.clear(one))));
   }
 
-  /** The supported faults, each with the targets that it accepts now. */
+  /** The supported faults, each with the targets that it accepts now. API faults on service accounts are supported too. */
   faultTargets(): Partial<Record<FaultType, string[]>> {
     return this.#faults.targets();
   }
@@ -197,6 +210,15 @@ export class Cluster implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Throws unless the service account and the resources exist. Returns the store's revision. */
+  async #checkApiFault(fault: ApiFault): Promise<number> {
+    await this.client.get(resources.serviceAccounts, { name: "", ...parseServiceAccountTarget(fault.target) });
+    const { faults, handlerContext } = this.#parts.plane.server;
+    const problem = faults.problemOf(fault);
+    if (problem !== undefined) throw new Error(problem);
+    return handlerContext.storage.currentRevision();
   }
 
   #powerFault(target: string): Fault {

@@ -18,6 +18,7 @@ import {
   type Notary,
 } from "@lenj/controller-manager/assembly";
 import { type LeaderElectorOptions, LeadersClient, noQueueMetrics, runAsLeader } from "@lenj/controller-runtime";
+import type { ApiFaultRule } from "@lenj/faults";
 import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { createScheduler } from "@lenj/scheduler/assembly";
 import { Registry } from "prom-client";
@@ -65,6 +66,8 @@ export interface FaultyControlPlane extends ControlPlane {
   /** The host of the test's own clients. Only faults of the api-server affect it. */
   readonly outside: Host;
   clientOf(user: string, host?: Host): ApiClient;
+  /** They also apply after the api-server restarts. */
+  setApiFaults(rules: readonly ApiFaultRule[]): void;
 }
 
 const port = 6443;
@@ -74,9 +77,12 @@ const administrators = ["system:masters", "system:authenticated"];
 
 /** Starts one component of each kind. The clients of `clientOf` reconnect when the api-server restarts. */
 export async function startControlPlane(ports: ServerPorts): Promise<FaultyControlPlane> {
-  const apiServer: Component<APIServer> = new Component("apiserver", ports.clock, ({ clock }, killed) => {
+  let apiFaults: readonly ApiFaultRule[] = [];
+  const apiServer: Component<APIServer> = new Component("apiserver", ports.clock, async ({ clock }, killed) => {
     killed.addEventListener("abort", () => network.resetConnections());
-    return startAPIServer({ ...ports, clock, storage: readOnlyOnceKilled(ports.storage, killed) });
+    const server = await startAPIServer({ ...ports, clock, storage: readOnlyOnceKilled(ports.storage, killed) });
+    server.faults.set(apiFaults);
+    return server;
   });
   const network = new Network(apiServer);
   const outside = new Host("outside", ports.clock);
@@ -114,6 +120,10 @@ export async function startControlPlane(ports: ServerPorts): Promise<FaultyContr
     network,
     outside,
     clientOf,
+    setApiFaults: (rules) => {
+      apiFaults = rules;
+      apiServer.running?.faults.set(rules);
+    },
     close: async () => {
       for (const component of components.toReversed()) await component.close();
     },

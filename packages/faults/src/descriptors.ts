@@ -1,4 +1,5 @@
 // One descriptor for each fault. The CLI's commands, the keys of experiment files, the dashboard's actions and validation derive from it.
+import { apiFaultDescriptors } from "./api.js";
 import { directions, diskErrors, type Fault, type FaultParameters, type FaultType, signals } from "./fault.js";
 import { expectationOf, type FieldParameter, isValidValue, type Parameter } from "./parameter.js";
 import { parsePodTarget, parseServiceAccountTarget, scopeOf, type TargetScope } from "./targets.js";
@@ -264,13 +265,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describe: ({ skewMs }) => `has a clock that is ${Math.abs(skewMs) / 1_000} s ${skewMs > 0 ? "ahead" : "behind"}`,
     describeCleared: () => "has no clock skew any more",
   },
-  throttle: {
-    summary: "make the api-server reject the requests of a scheduler, controller-manager or kubelet with 429 Too Many Requests",
-    target: "process",
-    parameters: {},
-    describe: () => "is throttled by the api-server",
-    describeCleared: () => "is no longer throttled",
-  },
+  ...apiFaultDescriptors,
 };
 
 export const faultTypes = Object.keys(faultDescriptors) as readonly FaultType[];

@@ -1,5 +1,6 @@
 // The faults that Lenj can inject. To add one: extend `Fault`, describe it in descriptors.ts, add its message to
 // proto/lenj/lab/v1/faults.proto, and implement it in the backends that can.
+import type { ApiFaultParameters } from "./api.js";
 import { scopeOf } from "./targets.js";
 import type { DNSFaultParameters, HTTPFaultParameters } from "./traffic.js";
 
@@ -16,7 +17,7 @@ type Traffic = { from?: string; direction?: (typeof directions)[number] };
 type Containers = { container?: string };
 
 /** The parameters of each fault. descriptors.ts documents them. */
-interface ParametersByType {
+interface ParametersByType extends ApiFaultParameters {
   kill: { signal?: (typeof signals)[number]; hold?: boolean; deletePod?: boolean } & Containers;
   pause: { hold?: boolean } & Containers;
   restart: Record<never, never>;
@@ -38,7 +39,6 @@ interface ParametersByType {
   "dns-fault": DNSFaultParameters;
   "http-fault": HTTPFaultParameters;
   "clock-skew": { skewMs: number; clocks?: string } & Containers;
-  throttle: Record<never, never>;
 }
 
 export type FaultType = keyof ParametersByType;

@@ -1,3 +1,5 @@
+export * from "./api.js";
+export * from "./api-rules.js";
 export * from "./deprecated.js";
 export * from "./descriptors.js";
 export * from "./fault.js";

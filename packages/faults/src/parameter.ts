@@ -24,6 +24,8 @@ export interface Parameter {
   /** A valid value as a user writes it. Absent for flags, hosts, and parameters that only pods have. */
   readonly example?: string;
   readonly choices?: readonly string[];
+  /** The text is a comma-separated list of these. */
+  readonly items?: readonly string[];
   readonly isRequired?: true;
   /** The CLI takes it as an argument after the target, not as a flag. */
   readonly isPositional?: true;
@@ -58,12 +60,16 @@ const units: Readonly<Record<Exclude<Unit, "choice">, { readonly expected: strin
   host: { expected: "the name of a host", accepts: (value) => typeof value === "string" && value !== "" },
 };
 
-export function isValidValue({ unit, choices = [] }: Parameter, value: unknown): value is ParameterValue {
+export const itemsOf = (list: string | undefined): string[] | undefined => list?.split(",").map((item) => item.trim());
+
+export function isValidValue({ unit, choices = [], items }: Parameter, value: unknown): value is ParameterValue {
+  if (items !== undefined && itemsOf(String(value))?.some((item) => !items.includes(item))) return false;
   return unit === "choice" ? choices.some((choice) => choice === value) : units[unit].accepts(value);
 }
 
 /** Completes "must be ...". */
-export function expectationOf({ unit, choices = [], example }: Parameter): string {
+export function expectationOf({ unit, choices = [], example, items }: Parameter): string {
+  if (items !== undefined) return `a comma-separated list of ${items.join(", ")}`;
   if (unit === "choice") return `one of ${choices.join(", ")}`;
   return example === undefined ? units[unit].expected : `${units[unit].expected}, such as ${example}`;
 }

@@ -3,7 +3,7 @@ import { newBadRequest, newMethodNotSupported, StatusError, type Verb } from "@l
 import type { RpcCall, RpcFields, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ResourceRef } from "@lenj/proto/lenj";
-import { nameInFieldSelector, type RequestInfo } from "../core/request-info.js";
+import { nameInFieldSelector, parseRequestInfo, type RequestInfo } from "../core/request-info.js";
 import { callCredentials, peerAddressOf, userAgentOf } from "../drivers/grpc/credentials.js";
 import { type Call, callOf } from "../handlers/call.js";
 import type { HandlerContext } from "../handlers/handler-context.js";
@@ -12,7 +12,7 @@ import type { Arrival, RequestRecord } from "../request/record.js";
 import { type Endpoint, endpointOf, findSubresource, type ServedResources } from "../resources/served-resources.js";
 import { unknownPath } from "../rest/front.js";
 import { isExpected, statusOf } from "../rest/respond.js";
-import { type CallFailure, failureOf } from "./service-errors.js";
+import { type CallFailure, connectionReset, failureOf } from "./service-errors.js";
 
 /** What requests have in common. */
 export interface Addressing {
@@ -36,16 +36,26 @@ export class CallServer {
 
   unary<Req extends Addressing, Res>(verb: Verb, run: (call: Call, request: Req) => Promise<Res>): UnaryHandler<Req, Res> {
     return (request, rpcCall) =>
-      new Promise((resolve, reject) => {
-        void this.pipeline.serve(arrivalOf(rpcCall, request, verb), {
-          dispatch: async (record, signal) => {
-            const response = await run(this.#open(record, request, signal), request);
-            begin(rpcCall, record, verb === "create" ? 201 : 200);
-            resolve(response);
-          },
-          refuse: async (record, error) => reject(this.#failure(record, error)),
-        });
+      this.#serveUnary(rpcCall, arrivalOf(rpcCall, request, verb), (record, signal) => run(this.#open(record, request, signal), request));
+  }
+
+  /** A call that is authorized and audited as a GET of `path`. */
+  nonResource<Req, Res>(path: string, run: (request: Req) => Res): UnaryHandler<Req, Res> {
+    const info = parseRequestInfo("GET", path, new URLSearchParams());
+    return (request, rpcCall) => this.#serveUnary(rpcCall, { ...arrivalOf(rpcCall, {}, "get"), info, uri: path }, async () => run(request));
+  }
+
+  #serveUnary<Res>(rpcCall: RpcCall, arrival: Arrival, run: (record: RequestRecord, signal: AbortSignal) => Promise<Res>): Promise<Res> {
+    return new Promise((resolve, reject) => {
+      void this.pipeline.serve(arrival, {
+        dispatch: async (record, signal) => {
+          const response = await run(record, signal);
+          begin(rpcCall, record, arrival.info.verb === "create" ? 201 : 200);
+          resolve(response);
+        },
+        refuse: async (record, error) => reject(this.#failure(record, error)),
       });
+    });
   }
 
   streaming<Req extends Addressing, Res>(
@@ -110,11 +120,12 @@ export class CallServer {
 
   #failure(record: RequestRecord, error: unknown): CallFailure {
     const { arrival, auditID } = record;
+    if (record.isResponseDropped) return connectionReset();
     if (!arrival.signal.aborted && !isExpected(error))
       this.context.logger.error("Request failed", { auditID, method: arrival.method, path: arrival.info.path, error });
     const status = statusOf(error);
     record.answerBegins(arrival.signal.aborted ? 499 : status.code);
-    return failureOf(status, fieldsOf(record));
+    return record.isResponseDropped ? connectionReset() : failureOf(status, fieldsOf(record));
   }
 }
 
@@ -143,6 +154,7 @@ function servedOverREST(service: string): StatusError {
 function begin(rpcCall: RpcCall, record: RequestRecord, code: number): void {
   if (record.code !== undefined) return;
   record.answerBegins(code);
+  if (record.isResponseDropped) throw connectionReset();
   rpcCall.sendHeaders?.(fieldsOf(record));
 }
 

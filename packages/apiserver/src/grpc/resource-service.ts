@@ -63,7 +63,8 @@ export function createResourceService(context: HandlerContext, pipeline: Pipelin
   ): UnaryHandler<Req, WireObject> =>
     server.unary<Req, WireObject>(verb, async (call, request) => encodeOutcome(context, call, await run(call, request), accept(request)));
   const json = (): ContentType => ContentType.CONTENT_TYPE_JSON;
-  const asSent = ({ object }: { object?: WireObject | undefined }): ContentType => object?.contentType ?? ContentType.CONTENT_TYPE_JSON;
+  const asSent = ({ object, accept }: CreateRequest | UpdateRequest): ContentType =>
+    accept ?? object?.contentType ?? ContentType.CONTENT_TYPE_JSON;
   return {
     get: unary(
       "get",

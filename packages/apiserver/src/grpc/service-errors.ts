@@ -38,6 +38,9 @@ export class CallFailure extends Error implements RpcStatus {
   }
 }
 
+/** As from a broken connection: it has no Status. */
+export const connectionReset = (): CallFailure => new CallFailure(grpcStatus.UNAVAILABLE, "connection reset");
+
 /** `fields` go with it. */
 export function failureOf(status: Status, fields: RpcFields = []): CallFailure {
   const code = status.reason === "AlreadyExists" ? grpcStatus.ALREADY_EXISTS : (byCode[status.code] ?? grpcStatus.INTERNAL);

@@ -1,11 +1,12 @@
 // Everything that is served over gRPC.
 import type { ResourceDeclaration } from "@lenj/apimachinery";
 import type { RpcHandlers, RpcService } from "@lenj/grpc";
-import { PodServiceService, ResourceServiceService } from "@lenj/proto/lenj";
+import { PodServiceService, ResourceServiceService, SchemaServiceService } from "@lenj/proto/lenj";
 import type { HandlerContext } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import { createPodService } from "./pod-service.js";
 import { createResourceService } from "./resource-service.js";
+import { createSchemaService } from "./schema-service.js";
 import type { GrpcService } from "./service.js";
 import { createTypedServices } from "./typed-services.js";
 
@@ -20,6 +21,7 @@ export function createServices(context: HandlerContext, pipeline: Pipeline, decl
   return [
     serviceOf("lenj.api.v1.ResourceService", ResourceServiceService, resources),
     serviceOf("lenj.api.v1.PodService", PodServiceService, createPodService(context, pipeline)),
+    serviceOf("lenj.api.v1.SchemaService", SchemaServiceService, createSchemaService(context, pipeline)),
     ...createTypedServices(declarations, context.codec, resources),
   ];
 }

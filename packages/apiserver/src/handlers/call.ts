@@ -5,6 +5,7 @@ import type { Clock, Logger, Random } from "@lenj/base";
 import type { AuditNotes } from "../audit/notes.js";
 import type { UserInfo } from "../auth/ports.js";
 import type { Warnings } from "../core/warnings.js";
+import type { InterceptedRequest } from "../request/interception.js";
 import type { RequestRecord } from "../request/record.js";
 import type { Endpoint } from "../resources/served-resources.js";
 
@@ -22,6 +23,7 @@ export interface Call {
   readonly signal: AbortSignal;
   readonly warnings: Warnings;
   readonly audit: AuditNotes;
+  readonly intercepted?: InterceptedRequest | undefined;
   /** Whether the user may do something else to the same object, too. Throws StatusError Forbidden. Absent for the server's own writes. */
   authorize?(verb: Verb): Promise<void>;
 }
@@ -44,8 +46,15 @@ export function callOf(record: RequestRecord, about: Pick<Call, "endpoint" | "na
     auditID,
     warnings,
     audit,
+    intercepted: record.intercepted,
     authorize: (verb) => record.authorize(verb),
   };
+}
+
+/** The past revision at which an interceptor wants this read to be served, unless the client demands a newer one. */
+export function staleRevisionOf({ intercepted }: Call, resourceVersion: string): number | undefined {
+  const revision = intercepted?.readRevision;
+  return revision !== undefined && Number(resourceVersion) <= revision ? revision : undefined;
 }
 
 /** Options that all writes share. */

@@ -3,7 +3,7 @@ import type { CachedObject } from "../core/cached-object.js";
 import { requireRevision } from "../core/list-options.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
-import { type Call, groupResourceOf } from "./call.js";
+import { type Call, groupResourceOf, staleRevisionOf } from "./call.js";
 import { getComputed } from "./computed.js";
 import type { HandlerContext } from "./handler-context.js";
 import { freshnessTimeoutMs, tooLargeResourceVersion } from "./list.js";
@@ -16,7 +16,11 @@ export async function getObject(context: HandlerContext, call: Call, resourceVer
   if (call.endpoint.declaration.storage === undefined) return getComputed(context, call);
   const store = storeOf(call.endpoint.resource);
   const key = store.keyOf(call.namespace, call.name);
-  const found = store.cache.isReady ? await getFromCache(store, key, call, resourceVersion) : await store.get(key, call.signal);
+  const revision = staleRevisionOf(call, resourceVersion);
+  let found: CachedObject | undefined;
+  if (revision !== undefined)
+    found = (await store.listAt({ keyPrefix: key, limit: 1, revision }, call.signal)).states.find((state) => state.key === key);
+  else found = store.cache.isReady ? await getFromCache(store, key, call, resourceVersion) : await store.get(key, call.signal);
   if (found === undefined) throw newNotFound(groupResourceOf(call), call.name);
   return found;
 }

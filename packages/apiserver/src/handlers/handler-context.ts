@@ -5,6 +5,7 @@ import type { ReviewHandler } from "../auth/ports.js";
 import type { ObjectCodec } from "../core/codec.js";
 import type { RequestInfo } from "../core/request-info.js";
 import type { ObjectStorage } from "../core/storage.js";
+import type { Interceptors } from "../request/interception.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { type ServedResources, storeOf } from "../resources/served-resources.js";
 import type { Exchange } from "../rest/exchange.js";
@@ -21,6 +22,7 @@ export interface HandlerContext extends HandlerTools {
   /** For kinds that belong to no resource, such as Status and DeleteOptions. */
   readonly codec: ObjectCodec;
   readonly storage: ObjectStorage;
+  readonly interceptors: Interceptors;
   readonly admission: AdmissionChain;
   readonly managedFields: ManagedFieldsTracker;
   /** Answers to create-only resources, by `<group>/<resource>[/<subresource>]`. */

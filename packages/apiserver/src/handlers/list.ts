@@ -8,7 +8,7 @@ import { type ListOptions, type ListPlan, type ListResult, planList, validateLis
 import { isStorageError } from "../core/storage.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
-import type { Call } from "./call.js";
+import { type Call, staleRevisionOf } from "./call.js";
 import { listComputed } from "./computed.js";
 import type { HandlerContext } from "./handler-context.js";
 import { selectionOf } from "./selection.js";
@@ -31,6 +31,8 @@ export async function listObjects(context: HandlerContext, call: Call, options: 
   const limit = options.resourceVersion === "0" && plan.from === "cache" ? 0 : options.limit;
   const isSelective = options.labelSelector !== "" || options.fieldSelector !== "";
   const page = { selection, limit, isSelective };
+  const revision = plan.from === "cache" ? staleRevisionOf(call, options.resourceVersion) : undefined;
+  if (revision !== undefined) return listFromStore(store, page, { ...storeStart(plan), revision }, call.signal);
   if (plan.from === "store" || !store.cache.isReady) return listFromStore(store, page, storeStart(plan), call.signal);
   if (!(await isFreshEnough(store, plan, call.signal))) {
     if (plan.freshness === "atLeast") throw tooLargeResourceVersion(store, plan.revision);

@@ -1,13 +1,14 @@
 // Watches: one stream of events from the cache, with bookmarks and an end.
 // Source: k8s.io/apiserver pkg/storage/cacher, pkg/endpoints/handlers/get.go, KEP-3157.
 import type { Timer } from "@lenj/base";
-import { type ListOptions, requireRevision, validateListOptions } from "../core/list-options.js";
+import { emptyListOptions, type ListOptions, requireRevision, validateListOptions } from "../core/list-options.js";
 import { type Watcher, WatcherEnded, type WatchItem } from "../core/watch-cache.js";
+import { WatchGate } from "../request/interception.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
-import type { Call } from "./call.js";
+import { type Call, staleRevisionOf } from "./call.js";
 import type { HandlerContext } from "./handler-context.js";
-import { freshnessTimeoutMs, tooLargeResourceVersion } from "./list.js";
+import { freshnessTimeoutMs, listObjects, tooLargeResourceVersion } from "./list.js";
 import { selectionOf } from "./selection.js";
 
 /** Watches without a timeout of their own end after this and up to twice this, so that they spread over api-servers. Source: --min-request-timeout. */
@@ -60,12 +61,17 @@ async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): As
       : minRequestTimeoutMs + random.below(minRequestTimeoutMs);
   const from = await startOf(call, plan, timeoutMs);
   if (from === undefined) return;
-  const watcher = plan.open(from);
-  watcher.taker = plan.taker;
+  const staleRevision = from === "initial" ? staleRevisionOf(call, plan.options.resourceVersion) : undefined;
+  if (staleRevision !== undefined) yield* staleInitialEvents(context, call, plan.options);
+  const watcher = plan.open(staleRevision ?? from);
+  const gate = new WatchGate();
+  gate.ended.addEventListener("abort", () => watcher.close());
+  const { taker } = plan;
+  watcher.taker = taker && ((item) => gate.isClear && taker(item));
   const timers: Timer[] = [];
-  const onAbort = (): void => watcher.close();
+  const onAbort = (): void => gate.end();
   call.signal.addEventListener("abort", onAbort, { once: true });
-  timers.push(clock.after(timeoutMs, () => watcher.close()));
+  timers.push(clock.after(timeoutMs, () => (gate.isClear ? watcher.close() : gate.end())));
   if (plan.options.allowWatchBookmarks) {
     if (timeoutMs > bookmarkBeforeEndMs) timers.push(clock.after(timeoutMs - bookmarkBeforeEndMs, () => watcher.offerBookmark()));
     const bookmarkLater = (): void => {
@@ -79,16 +85,26 @@ async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): As
     bookmarkLater();
   }
   try {
-    yield* watcher.initial;
-    yield* watcher.queue;
+    const { ended, hold, end } = gate;
+    if (call.intercepted !== undefined) context.interceptors.onWatch({ request: call.intercepted, ended, hold, end });
+    for (const item of watcher.initial) if (gate.isClear || (await gate.pass(item))) yield item;
+    for await (const item of watcher.queue) if (gate.isClear || (await gate.pass(item))) yield item;
+    gate.throwIfFailed();
   } catch (error) {
     // The client resumes from what it has seen.
     if (!(error instanceof WatcherEnded)) throw error;
   } finally {
     for (const timer of timers) timer.cancel();
     call.signal.removeEventListener("abort", onAbort);
-    watcher.close();
+    gate.end();
   }
+}
+
+async function* staleInitialEvents(context: HandlerContext, call: Call, options: ListOptions): AsyncIterable<WatchItem> {
+  const { labelSelector, fieldSelector } = options;
+  const { states, revision } = await listObjects(context, call, { ...emptyListOptions, labelSelector, fieldSelector });
+  for (const state of states) yield { type: "ADDED", state, event: undefined };
+  if (options.sendInitialEvents === true && options.allowWatchBookmarks) yield { type: "BOOKMARK", revision, endsInitialEvents: true };
 }
 
 /** Where the watch starts once the caches are far enough; undefined when its time was over before that. */

@@ -14,6 +14,7 @@ import type { Authenticator, Authorizer, AuthorizerAttributes, UserInfo } from "
 import { type FlowControl, Overloaded } from "./flow-control.js";
 import { forbidden } from "./forbidden.js";
 import { impersonate, wantedUserOf } from "./impersonation.js";
+import type { Interceptors } from "./interception.js";
 import { type Arrival, RequestRecord } from "./record.js";
 import type { RequestMetrics } from "./request-metrics.js";
 import { webhookMsOf } from "./webhook-time.js";
@@ -22,6 +23,7 @@ export interface PipelineOptions {
   readonly authenticator: Authenticator;
   readonly authorizer: Authorizer;
   readonly flowControl: FlowControl;
+  readonly interceptors?: Interceptors;
   readonly allowAnonymous: boolean;
   /** The only ones that may be asked for without credentials; undefined: all. */
   readonly anonymousPaths?: readonly string[];
@@ -87,7 +89,7 @@ export class Pipeline {
 
   async #pass(record: RequestRecord, service: Service, openTrail: () => void): Promise<void> {
     const { arrival } = record;
-    const { flowControl, clock } = this.options;
+    const { flowControl, clock, interceptors } = this.options;
     const deadline = record.isLongRunning ? undefined : this.#startDeadline(arrival);
     const signal = deadline?.signal ?? arrival.signal;
     try {
@@ -103,6 +105,12 @@ export class Pipeline {
         record.waitedMs += clock.monotonicMs() - queuedMs;
       }
       await this.#authorize(record, signal);
+      const { info } = arrival;
+      const isIntercepted = interceptors?.isEmpty === false && info.isResourceRequest;
+      if (isIntercepted || info.verb === "watch") {
+        record.intercepted = { info, user: record.actor, signal, beforeResponse: [] };
+        if (isIntercepted) await interceptors.onRequest(record.intercepted);
+      }
       await service.dispatch(record, signal);
     } finally {
       deadline?.cancel();

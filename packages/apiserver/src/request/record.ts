@@ -5,6 +5,7 @@ import type { AuthorizerAttributes, Credentials, UserInfo } from "../auth/ports.
 import { isSelecting, type RequestInfo } from "../core/request-info.js";
 import { Warnings } from "../core/warnings.js";
 import type { Impersonation } from "./impersonation.js";
+import type { InterceptedRequest } from "./interception.js";
 
 /** What a front reads off a request before anything is decided. */
 export interface Arrival {
@@ -42,6 +43,10 @@ export class RequestRecord {
   actor: UserInfo = nobody;
   impersonation: Impersonation | undefined;
   seat: Seat | undefined;
+  /** Set for watches, and for all resource requests while there is an interceptor. */
+  intercepted: InterceptedRequest | undefined;
+  /** Decided in `answerBegins`. The front then resets the stream instead of responding. */
+  isResponseDropped = false;
   audit: AuditNotes = unaudited;
   /** Asks whether the actor may do something else to the same object, too; the pipeline sets it. Throws StatusError Forbidden. */
   authorize: (verb: string) => Promise<void> = () => Promise.resolve();
@@ -96,6 +101,8 @@ export class RequestRecord {
   answerBegins(code: number): void {
     if (this.code !== undefined) return;
     this.code = code;
+    if (this.intercepted !== undefined && !this.isLongRunning)
+      this.isResponseDropped = this.intercepted.beforeResponse.map((decide) => decide(code)).includes("drop");
     this.#onAnswer?.();
   }
 

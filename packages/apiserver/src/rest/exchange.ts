@@ -48,6 +48,8 @@ export interface Exchange {
   sendPieces?(code: number, headers: Readonly<Record<string, string>>, pieces: Iterable<Uint8Array>, isCompressed: boolean): Promise<void>;
   /** Starts an answer without a known end and flushes its headers. */
   startStream(code: number, headers: Readonly<Record<string, string>>): ResponseStream;
+  /** Resets the stream, or closes an HTTP/1.1 connection. Whatever is sent afterwards is discarded. */
+  abort?(): void;
   readonly hasStarted: boolean;
 }
 

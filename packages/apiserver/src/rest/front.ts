@@ -16,7 +16,7 @@ import { type Answer, isExpected, sendStatus, sendText, statusOf } from "./respo
 import { formatWarnings } from "./warning-header.js";
 
 /** Answers paths outside the resource API; false means 404. */
-export type NonResourceHandler = (exchange: Exchange, answer: Answer) => Promise<boolean>;
+export type NonResourceHandler = (exchange: Exchange, answer: Answer, record: RequestRecord) => Promise<boolean>;
 
 export interface RESTFrontOptions {
   readonly context: HandlerContext;
@@ -73,7 +73,7 @@ export class RESTFront {
     const request = record.arrival.info;
     if (await this.options.aggregator.serve(exchange, record, signal)) return;
     if (!request.isResourceRequest) {
-      if (await this.options.nonResource(exchange, answer)) return;
+      if (await this.options.nonResource(exchange, answer, record)) return;
       return sendText(exchange, 404, "404 page not found\n");
     }
     // Of the old forms only reading watches is left; what was allowed for a watch must do nothing else.
@@ -139,6 +139,7 @@ function timeoutOf(query: URLSearchParams): number | undefined {
 function prepareAnswer(exchange: Exchange, record: RequestRecord): void {
   exchange.beforeAnswer((code) => {
     record.answerBegins(code);
+    if (record.isResponseDropped) return exchange.abort?.();
     exchange.setHeader("cache-control", "no-cache, private");
     for (const [name, value] of Object.entries(record.answerHeaders)) exchange.setHeader(name, value);
     if (record.warnings.texts.length > 0) exchange.setHeader("warning", formatWarnings(record.warnings.texts));

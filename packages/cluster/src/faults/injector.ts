@@ -3,12 +3,16 @@
 // I1. At most one fault per setting (`settingOf`) is active; a newer one replaces it, with its duration.
 import type { Clock, Timer } from "@lenj/base";
 import {
+  type ApiFaultRule,
   durationMsMax,
   type Fault,
   type FaultType,
   faultDescriptors,
   faultTypes,
+  isApiFault,
   isLasting,
+  qualifyTarget,
+  ruleOf,
   settingOf,
   toFault,
   withDuration,
@@ -28,7 +32,17 @@ export interface InjectorPorts {
   /** The autoscaler changes this list. */
   readonly nodes: readonly NodeHost[];
   readonly partition: (partitions: readonly Partition[]) => void;
+  readonly setApiFaults: (rules: readonly ApiFaultRule[]) => void;
 }
+
+interface Active {
+  readonly fault: Fault;
+  readonly host: Host;
+  readonly timer: Timer | undefined;
+  readonly revision: number;
+}
+
+const qualified = (fault: Fault): Fault => ({ ...fault, target: qualifyTarget(fault.target) });
 
 interface Handler<T extends FaultType, Target extends Host = Host> {
   /** By the name that a fault gives as its target. */
@@ -40,7 +54,7 @@ interface Handler<T extends FaultType, Target extends Host = Host> {
 }
 
 export class FaultInjector {
-  readonly #active = new Map<string, { readonly fault: Fault; readonly host: Host; readonly timer: Timer | undefined }>();
+  readonly #active = new Map<string, Active>();
   readonly #handlers: { readonly [T in FaultType]?: Handler<T> };
 
   constructor(readonly ports: InjectorPorts) {
@@ -111,7 +125,7 @@ export class FaultInjector {
 
   /** Throws Error if the fault is invalid or not supported. */
   check(given: Fault, durationMs?: number): { readonly fault: Fault; readonly handler: Handler<FaultType>; readonly host: Host } {
-    const fault = toFault(durationMs === undefined ? given : withDuration(given));
+    const fault = qualified(toFault(durationMs === undefined ? given : withDuration(given)));
     if (durationMs !== undefined && !(durationMs > 0 && durationMs <= durationMsMax))
       throw new Error("The duration of a fault must be above 0 and at most 576h");
     if (durationMs !== undefined && !isLasting(fault)) throw new Error(`A ${fault.type} ends by itself, so it cannot have a duration`);
@@ -128,8 +142,8 @@ export class FaultInjector {
     return { fault, handler, host: find(fault.target) };
   }
 
-  /** The fault is in effect when this returns. The promise of a restart resolves when the component runs again. */
-  inject(given: Fault, durationMs?: number): void | Promise<void> {
+  /** The fault is in effect when this returns. The promise of a restart resolves when the component runs again. `revision` is the store's. */
+  inject(given: Fault, durationMs?: number, revision = 0): void | Promise<void> {
     const { fault, handler, host } = this.check(given, durationMs);
     this.#forget(fault);
     if (faultDescriptors[fault.type].terminates)
@@ -137,12 +151,13 @@ export class FaultInjector {
     // A component that cannot start reports that through its `failed`.
     const expire = (): void => void Promise.resolve(this.clear(fault)).catch(() => {});
     const timer = durationMs === undefined ? undefined : this.ports.clock.after(durationMs, expire);
-    if (isLasting(fault)) this.#active.set(settingOf(fault), { fault, host, timer });
+    if (isLasting(fault)) this.#active.set(settingOf(fault), { fault, host, timer, revision });
     return handler.inject(host, fault);
   }
 
   /** Does nothing if no fault of that setting is active. */
-  clear(fault: Fault): void | Promise<void> {
+  clear(given: Fault): void | Promise<void> {
+    const fault = qualified(given);
     const host = this.#active.get(settingOf(fault))?.host;
     const isListed = this.list().some((active) => settingOf(active) === settingOf(fault));
     this.#forget(fault);
@@ -167,7 +182,19 @@ export class FaultInjector {
     return state === "held" || state === "backoff" || this.#active.has(settingOf({ type: "power-off", target }));
   }
 
-  #handlerOf({ type }: Fault): Handler<FaultType> {
+  #apiHandlerOf(target: string): Handler<FaultType> {
+    const publish = (): void =>
+      this.ports.setApiFaults(
+        [...this.#active.values()].flatMap(({ fault, revision }) => (isApiFault(fault) ? [ruleOf(fault, revision)] : [])),
+      );
+    return { targets: () => new Map([[target, this.ports.components[0] as Host]]), inject: publish, clear: publish };
+  }
+
+  #handlerOf(fault: Fault): Handler<FaultType> {
+    const { type, target } = fault;
+    if (isApiFault(fault)) return this.#apiHandlerOf(target);
+    if (faultDescriptors[type].target === "service account")
+      throw new Error(`Cannot inject ${type} into ${JSON.stringify(target)}: must be serviceaccount/[NAMESPACE/]NAME`);
     const handler = this.#handlers[type] as Handler<FaultType> | undefined;
     if (handler !== undefined) return handler;
     const supported = faultTypes.filter((one) => one in this.#handlers).join(", ");

@@ -13,15 +13,17 @@ export interface CompactorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly intervalMs: number;
+  readonly isPaused?: () => boolean;
 }
 
 /** Runs until aborted. A failed attempt is repeated at the next interval. */
-export async function runCompactor({ client, clock, logger, intervalMs }: CompactorOptions, signal: AbortSignal): Promise<void> {
+export async function runCompactor({ client, clock, logger, intervalMs, isPaused }: CompactorOptions, signal: AbortSignal): Promise<void> {
   let version = 0;
   let revision = 0;
   while (!signal.aborted) {
     try {
       await delay(clock, intervalMs, signal);
+      if (isPaused?.() === true) continue;
       const step = await takeTurn(client, { version, revision });
       if (step.isMine && revision > 0) {
         await client.compact({ revision });

@@ -11,6 +11,7 @@ import { LabServiceService } from "@lenj/proto/lab";
 import { SupervisorServiceService } from "@lenj/proto/supervisor";
 import { apiSocketOf, type LabPaths } from "../../topology/config.js";
 import { LabError, unknownName } from "../errors.js";
+import { readFaultSpec } from "../fault-spec.js";
 import type { ServiceProxy } from "../lab-client.js";
 import type { LabService } from "../lab-service.js";
 import { decodeFault, defined, encodeActiveFault, encodeStatus } from "../messages.js";
@@ -92,7 +93,11 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
     },
     listFlows: async () => ({ flows: (await lab.flows()).map(({ from, to, bytes }) => ({ source: from, destination: to, bytes })) }),
     selectPods: async (request) => ({ targets: await lab.selectPods(defined(request)) }),
-    injectFault: ({ fault, ...options }) => lab.inject(decodeFault(fault), defined(options)),
+    injectFault: async ({ fault: message, spec, ...options }) => {
+      if (message !== undefined && spec !== undefined) throw new LabError("INVALID_ARGUMENT", "Set either fault or spec");
+      const { fault, ...duration } = spec === undefined ? { fault: decodeFault(message) } : readFaultSpec(spec);
+      return lab.inject(fault, { ...defined(options), ...duration });
+    },
     listFaults: async () => ({ faults: (await lab.faults()).map(encodeActiveFault) }),
     clearFaults: async ({ ids, types, target, all }) => {
       const selector = { ...(ids.length > 0 && { ids }), ...(types.length > 0 && { types: types.map(toType) }), ...defined({ target }) };

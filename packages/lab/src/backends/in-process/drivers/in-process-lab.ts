@@ -1,8 +1,8 @@
 // A lab in this process: @lenj/cluster in real time, with fake nodes. It needs no root, and has no store processes and no Service network.
 import { SystemClock } from "@lenj/base";
-import { resources } from "@lenj/client";
+import { isNotFound, resources } from "@lenj/client";
 import { type Cluster, type ClusterOptions, startCluster } from "@lenj/cluster";
-import { describeCleared, type Fault, type FaultType, settingOf } from "@lenj/faults";
+import { apiFaultTypes, describeCleared, type Fault, type FaultType, settingOf } from "@lenj/faults";
 import { LabError, messageOf, unknownName } from "../../../api/errors.js";
 import type { Change, LabClient, LabOperations, ObjectReference } from "../../../api/lab-client.js";
 import { LabService } from "../../../api/lab-service.js";
@@ -33,6 +33,7 @@ export async function startInProcessLab(options: Pick<ClusterOptions, "nodes" | 
 class InProcessBackend implements LabBackend {
   readonly name = "in-process";
   readonly faults: FaultHandlers;
+  readonly serviceAccountFaults: FaultHandlers = Object.fromEntries(apiFaultTypes.map((type) => [type, this.#handlerOf(type)]));
   readonly operations: Partial<LabOperations> = {
     resume: (target) => this.#end({ type: "pause", target }),
     start: (target) => this.#end({ type: "kill", target }),
@@ -78,7 +79,10 @@ class InProcessBackend implements LabBackend {
     return {
       targets: () => this.#targetsOf(type),
       check: (fault) => this.#check(fault),
-      inject: (fault) => this.cluster.inject(fault),
+      inject: (fault) =>
+        this.cluster.inject(fault).catch((error: unknown) => {
+          throw isNotFound(error) ? new LabError("NOT_FOUND", error.message) : error;
+        }),
       clear: (fault) => this.cluster.clear(fault),
       isActive: (fault) => this.#isActive(fault),
     };

@@ -1,6 +1,6 @@
 import type { Server } from "node:net";
 import { programFile } from "@lenj/base/programs";
-import type { LinkQuality } from "@lenj/faults";
+import type { ApiFaultSet, LinkQuality } from "@lenj/faults";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../../../api/control.js";
 import { LabError } from "../../../api/errors.js";
 import type { EventLog } from "../../../events/drivers/event-log.js";
@@ -39,6 +39,8 @@ export abstract class LabSupervisor {
   readonly #replacement: StoreReplacement;
   /** How far the clocks of processes are ahead. */
   readonly skewsMs = new Map<string, number>();
+  /** What an api-server gets when it starts. */
+  apiFaults: ApiFaultSet = { generation: 0, rules: [] };
   /** Power changes run one at a time. This is the last one. */
   #powering: Promise<unknown> = Promise.resolve();
 
@@ -75,6 +77,10 @@ export abstract class LabSupervisor {
 
   get processNames(): string[] {
     return [...this.#processes.keys()];
+  }
+
+  get apiServers(): ProcessSpec[] {
+    return this.topology.processes.filter(({ kind }) => kind === "apiserver");
   }
 
   get cuts(): LabStatus["cuts"] {
@@ -304,7 +310,8 @@ export abstract class LabSupervisor {
   /** What Node.js is given for these components. */
   #programOf(spec: ProcessSpec, others: readonly ProcessSpec[]): string[] {
     const argsOf = (one: ProcessSpec): readonly string[] => withSkew(this.#replacement.argsOf(one), this.skewsMs.get(one.name));
-    if (others.length === 0) return [...nodeArgs([spec.kind], ownProgram(spec.kind)), ...argsOf(spec)];
+    const faults = spec.kind === "apiserver" ? [`--api-faults=${JSON.stringify(this.apiFaults)}`] : [];
+    if (others.length === 0) return [...nodeArgs([spec.kind], ownProgram(spec.kind)), ...argsOf(spec), ...faults];
     const components = [spec, ...others].map((one) => ({ kind: one.kind, args: argsOf(one), logFile: logFileOf(this.paths, one.name) }));
     const kinds = components.map(({ kind }) => kind);
     return [...nodeArgs(kinds, programFile("lab/dist/bin/combined.js")), JSON.stringify(components)];

@@ -12,6 +12,7 @@ import { deleteObject } from "../../drivers/delete-object.js";
 import type { Progress } from "../../namespaces/drivers/bring-up.js";
 import type { Throttles } from "../../namespaces/faults/drivers/throttle.js";
 import { describeHeal } from "../../network-faults.js";
+import { apiFaultHandlers } from "./api-faults.js";
 import { commonFaultHandlers, type NodeFreezer } from "./fault-handlers.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 
@@ -56,6 +57,7 @@ function backendOf({ name, freezer, faults, podFaults, supervisor, client, statu
     name,
     faults: { ...commonFaultHandlers(supervisor, freezer, throttles), ...faults },
     podFaults,
+    serviceAccountFaults: throttles && apiFaultHandlers(supervisor, client),
     status: async () => ({
       ...(await status()),
       hosts: supervisor.hosts.map(({ name }) => name),

@@ -1,0 +1,61 @@
+// lenj.api.v1.SchemaService: discovery, and the conversion of manifests, so that no client needs the JSON mapping of Kubernetes' protobuf.
+import { isJSONObject, type KubernetesObject, newBadRequest, parseAPIVersion } from "@lenj/apimachinery";
+import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
+import type { UnaryHandler } from "@lenj/grpc";
+import type { DecodeRequest, DecodeResponse, DiscoverRequest, DiscoverResponse } from "@lenj/proto/lenj";
+import type { HandlerContext } from "../handlers/handler-context.js";
+import type { Pipeline } from "../request/pipeline.js";
+import { bodyLimitBytes } from "../rest/request-body.js";
+import { tooLarge } from "./bodies.js";
+import { CallServer } from "./calls.js";
+
+export interface SchemaHandlers {
+  readonly discover: UnaryHandler<DiscoverRequest, DiscoverResponse>;
+  readonly decode: UnaryHandler<DecodeRequest, DecodeResponse>;
+}
+
+export function createSchemaService(context: HandlerContext, pipeline: Pipeline): SchemaHandlers {
+  const server = new CallServer(context, pipeline);
+  return {
+    discover: server.nonResource("/apis", () => ({
+      resources: context.resources().all.map(({ declaration: { gvk, plural, scope, verbs, subresources } }) => ({
+        ...gvk,
+        resource: plural,
+        namespaced: scope === "Namespaced",
+        verbs: [...verbs],
+        subresources: subresources.map(({ name }) => name),
+      })),
+    })),
+    decode: server.nonResource("/openapi/v3", ({ manifests, withMessages }: DecodeRequest) => ({
+      objects: readObjects(manifests).map((object) => {
+        const json = Buffer.from(stringifyExactJSON(object));
+        return { json, message: withMessages ? messageOf(context, object, json) : Buffer.alloc(0) };
+      }),
+    })),
+  };
+}
+
+function readObjects(manifests: Buffer): KubernetesObject[] {
+  if (manifests.length > bodyLimitBytes) throw tooLarge();
+  try {
+    return parseYAMLDocuments(manifests).flatMap(({ value }, position) => {
+      if (value === null || value === undefined) return [];
+      const items = isJSONObject(value) && value["kind"] === "List" ? [value["items"] ?? []].flat() : [value];
+      if (!items.every(isJSONObject)) throw new Error(`document ${position + 1} is not an object`);
+      return items as KubernetesObject[];
+    });
+  } catch (error) {
+    throw newBadRequest(`invalid manifest: ${(error as Error).message}`);
+  }
+}
+
+/** Strict, because a message has no place for an unknown field. */
+function messageOf({ codec }: HandlerContext, { apiVersion = "", kind = "" }: KubernetesObject, json: Buffer): Buffer {
+  const gvk = { ...parseAPIVersion(String(apiVersion)), kind };
+  if (!codec.hasProtobuf(gvk))
+    throw newBadRequest(`kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)} has no protobuf message`);
+  const { object, strictProblems } = codec.decode(json, "json", gvk);
+  if (strictProblems.length > 0) throw newBadRequest(`invalid ${kind}: ${strictProblems.join(", ")}`);
+  return Buffer.from(codec.encodeMessage(object, gvk));
+}
