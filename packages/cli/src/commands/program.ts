@@ -12,6 +12,7 @@ import { addEvents } from "./events.js";
 import { addExamples } from "./examples.js";
 import { addExperiment } from "./experiment.js";
 import { addFaults } from "./faults.js";
+import { addFixture } from "./fixture.js";
 import { addFork } from "./fork.js";
 import { addImage } from "./image.js";
 import { addJoin } from "./join.js";
@@ -37,7 +38,7 @@ const groups: Readonly<Record<string, readonly ((program: Command, context: Prog
   "Fault injection:": [addFaults, addExperiment],
   "Snapshots:": [addSnapshot, addRewind, addFork, addRestore],
   "Cluster access:": [addKubectl, addKubeconfig, addEnv, addShell, addImage, addStore],
-  "Other:": [addExamples, addEnvtest, addCompletion],
+  "Other:": [addExamples, addEnvtest, addFixture, addCompletion],
 };
 
 export function createProgram(): Command {
