@@ -1,2 +1,4 @@
 export * from "./packet-queue.js";
 export * from "./stressor.js";
+export * from "./tracer.js";
+export * from "./vdso.js";
