@@ -1,7 +1,7 @@
 // The runtime as one object: wires records, launcher, cgroups, images, sandboxes and containers; starts from what is on disk.
 import { createHash } from "node:crypto";
 import { EventEmitter } from "node:events";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
 import { NamespaceMode } from "@lenj/proto/cri";
@@ -14,6 +14,7 @@ import { findByIDPrefix, type SandboxRecord } from "../core/records.js";
 import { Containers } from "./containers/containers.js";
 import { MountPointLayers } from "./containers/mount-point-layers.js";
 import type { ContainerEvent, Environment } from "./environment.js";
+import { execGateOf } from "./faults.js";
 import { Cgroups } from "./host/cgroups.js";
 import { observeNodePrivileges } from "./host/node-facts.js";
 import { ImageStore } from "./images/image-store.js";
@@ -163,6 +164,7 @@ export class Runtime {
         architecture: this.environment.privileges.architecture,
         shimName,
         containerPID: pid,
+        gate: [execGateOf(record.id)].find((path) => existsSync(path)),
         cgroupProcs: this.cgroups.procsFiles(record.cgroupPath),
         oomScoreAdj: Number(record.config.linux?.resources?.oomScoreAdj ?? 0n),
         terminal: options.terminal,

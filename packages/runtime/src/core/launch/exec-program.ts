@@ -7,6 +7,7 @@
 import {
   AF_INET,
   AF_INET6,
+  AF_UNIX,
   type Architecture,
   type AssembledProgram,
   AT_FDCWD,
@@ -59,6 +60,8 @@ export interface ExecLaunch {
   readonly process: ProcessSpec;
   /** Undefined: the node's users. */
   readonly users?: UserNamespace | undefined;
+  /** A Unix socket at which the process waits before it starts, so that an injected fault applies to it. */
+  readonly gate?: string | undefined;
 }
 
 /** Compiles an exec. The process joins every namespace of the container's first process. */
@@ -76,6 +79,7 @@ export function assembleExec(launch: ExecLaunch): AssembledProgram {
     return descriptor;
   });
   const users = launch.users && emitOpenUsers(program, launch.users.pin);
+  const gate = launch.gate === undefined ? undefined : emitConnectGate(program, launch.gate);
   const target = program.variable();
   program.call("pidfd_open", [launch.containerPID, 0], { into: target, note: "container process" });
   const all = CLONE_NEWNS | CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWPID | CLONE_NEWNET;
@@ -107,12 +111,22 @@ export function assembleExec(launch: ExecLaunch): AssembledProgram {
     program.call("dup3", [ends.stderr.write, 2, 0]);
     emitOwnDescriptors(program, owner, ends.hasStdin);
   }
+  if (gate !== undefined) for (const call of ["write", "read"]) program.call(call, [gate, program.buffer(1), 1], { onError: "ignore" });
   emitDefaultSignals(program);
   if (users !== undefined) emitEnterUsers(program, users, false);
   emitProcess(program, launch.process, true);
   program.place(childFailed);
   emitFailureReport(program, 127);
   return program.assemble();
+}
+
+/** If the fault has just ended, the socket stays unconnected and nothing waits. */
+function emitConnectGate(program: Program, path: string): Variable {
+  const gate = program.variable();
+  const address = Buffer.concat([Buffer.of(AF_UNIX, 0), Buffer.from(path)]);
+  program.call("socket", [AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0], { into: gate });
+  program.call("connect", [gate, program.bytes(address), address.length], { onError: "ignore" });
+  return gate;
 }
 
 function emitStart(program: Program, shimName: string): void {
