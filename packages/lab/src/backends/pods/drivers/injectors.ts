@@ -1,11 +1,13 @@
 // The faults that a namespaces lab injects into pods.
 import type { FaultType } from "@lenj/faults";
 import type { ObjectFaultHandlers } from "../../backend.js";
+import { clockSkew } from "./clock.js";
 import { bandwidth, delay, loss, partition } from "./network.js";
 import { PodFaults, type PodInjector } from "./pod-faults.js";
 import type { PodHost } from "./running-pod.js";
 import { kill, pause } from "./signals.js";
 import { stress } from "./stress.js";
+import { ioFault } from "./volumes.js";
 
 const injectors: { readonly [T in FaultType]?: PodInjector<T> } = {
   kill,
@@ -15,6 +17,8 @@ const injectors: { readonly [T in FaultType]?: PodInjector<T> } = {
   loss,
   bandwidth,
   stress,
+  "io-fault": ioFault,
+  "clock-skew": clockSkew,
 };
 
 export function podFaultHandlers(host: PodHost): ObjectFaultHandlers {

@@ -8,7 +8,7 @@ import { formatDuplication, formatTrafficRules, markForDuplication, type Peer, p
 import { addTable } from "./nft.js";
 import { shapePackets } from "./packet-queue.js";
 import type { PodInjector } from "./pod-faults.js";
-import { addressesOf, type RunningPod, readPod } from "./running-pod.js";
+import { addressesOf, RunningPod, readPod } from "./running-pod.js";
 import type { Undo } from "./undo.js";
 
 type NetworkFault = Fault<"partition" | "delay" | "loss" | "bandwidth">;
@@ -26,7 +26,14 @@ function check({ type, from }: NetworkFault): void {
 
 async function resolvePeer(text: string, { host }: RunningPod): Promise<Peer[]> {
   const peer = parsePeer(text);
-  const peers = peer === undefined ? addressesOf(await readPod(host, text)).flatMap((address) => parsePeer(address) ?? []) : [peer];
+  if (peer !== undefined) return [peer];
+  const object = await readPod(host, text);
+  // After a node's restart, the API has a pod's former addresses for a while.
+  const asksRuntime = object.spec?.hostNetwork !== true && host.initPidOf(object.spec?.nodeName ?? "") !== undefined;
+  const running = asksRuntime
+    ? await RunningPod.find(host, object).catch((error: Error) => Promise.reject(new Error(`peer ${text}: ${error.message}`)))
+    : undefined;
+  const peers = (running?.addresses ?? addressesOf(object)).flatMap((address) => parsePeer(address) ?? []);
   if (peers.length === 0) throw new Error(`${text} has no IP address yet`);
   return peers;
 }

@@ -1,5 +1,5 @@
 // The processes of containers, as the supervisor sees them in /proc. Any of them may exit at any time.
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, writeSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { threadStatesOf } from "../../../host/drivers/process-tree.js";
 import type { Undo } from "./undo.js";
@@ -84,5 +84,24 @@ export async function stopProcesses(list: () => readonly number[], undo: Undo): 
     }
     // A thread in state D, as in vfork(), stops before it runs any more of its program.
     await confirm("its processes to stop", () => fresh.flatMap(threadStatesOf).every((state) => "TtZXD".includes(state)));
+  }
+}
+
+/** Returns fewer bytes at the end of a mapping. */
+export function readMemory(pid: number, address: bigint, length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(length);
+  return withMemory(pid, "r", (file) => bytes.subarray(0, readSync(file, bytes, 0, length, address)));
+}
+
+/** A read-only page is copied first, so no other process is affected. */
+export const writeMemory = (pid: number, address: number, bytes: Buffer): void =>
+  void withMemory(pid, "r+", (file) => writeSync(file, bytes, 0, bytes.length, address));
+
+function withMemory<T>(pid: number, flags: string, use: (file: number) => T): T {
+  const file = openSync(`/proc/${pid}/mem`, flags);
+  try {
+    return use(file);
+  } finally {
+    closeSync(file);
   }
 }
