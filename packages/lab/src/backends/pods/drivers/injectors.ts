@@ -1,6 +1,7 @@
 // The faults that a namespaces lab injects into pods.
 import type { FaultType } from "@lenj/faults";
 import type { ObjectFaultHandlers } from "../../backend.js";
+import { dnsFault, httpFault } from "../../interception/drivers/injectors.js";
 import { clockSkew } from "./clock.js";
 import { bandwidth, delay, loss, partition } from "./network.js";
 import { PodFaults, type PodInjector } from "./pod-faults.js";
@@ -19,6 +20,8 @@ const injectors: { readonly [T in FaultType]?: PodInjector<T> } = {
   stress,
   "io-fault": ioFault,
   "clock-skew": clockSkew,
+  "dns-fault": dnsFault,
+  "http-fault": httpFault,
 };
 
 export function podFaultHandlers(host: PodHost): ObjectFaultHandlers {

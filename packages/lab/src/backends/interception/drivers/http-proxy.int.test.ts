@@ -1,0 +1,88 @@
+// curl and Node.js's server as peers. The redirect into the proxy needs a pod, and is tested in e2e/src/chaos-mesh.e2e.test.ts.
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { text } from "node:stream/consumers";
+import { describeNeeding } from "@lenj/base/testing";
+import type { HTTPFaultParameters } from "@lenj/faults";
+import { tryRun } from "../../../host/drivers/run.js";
+import { serveHTTP } from "./http-proxy.js";
+import { ProxySockets } from "./sockets.js";
+
+describeNeeding(["curl"], "the HTTP fault proxy", () => {
+  let [port, handled] = [0, 0];
+  let faults: HTTPFaultParameters[] = [];
+  const server = createServer((request, response) => {
+    const { method, url, headers } = request;
+    handled++;
+    void text(request).then((body) =>
+      response.setHeader("X-Tag", "server").end(JSON.stringify({ method, url, tag: headers["x-tag"], body })),
+    );
+  })
+    .on("upgrade", (_, socket) => socket.end("HTTP/1.1 101 Switching Protocols\r\n\r\nupgraded"))
+    .on("clientError", (_, socket) => socket.end("not HTTP"));
+
+  beforeAll(async () => {
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    port = (await serveHTTP(new ProxySockets((server.address() as AddressInfo).port, [61_000, 65_535]), () => faults)).incoming ?? 0;
+  });
+  afterAll(() => void server.close());
+
+  const inject = (...given: Omit<HTTPFaultParameters, "port">[]): void => {
+    [faults, handled] = [given.map((fault) => ({ ...fault, port })), 0];
+  };
+  const curl = async (path: string, args: string[] = [], input = ""): Promise<string> => {
+    const { stdout, stderr } = await tryRun("curl", ["-sS", "--noproxy", "*", ...args, `http://127.0.0.1:${port}${path}`], { input });
+    return stdout + stderr;
+  };
+
+  it("aborts only matching requests, before the server sees them", async () => {
+    inject({ abort: true, path: "/a/*/?", method: "GET", requestHeaders: "x-tag: 1" });
+    expect([await curl("/a/b/c/d?e", ["-H", "X-Tag: 1"]), handled]).toEqual([expect.stringContaining("reset"), 0]);
+    await curl("/a/b/cd", ["-H", "X-Tag: 1"]);
+    await curl("/a/b/c", ["-H", "X-Tag: 2"]);
+    await curl("/a/b/c", ["-H", "X-Tag: 1", "-XPUT"]);
+    expect(handled).toBe(3);
+  });
+
+  it("aborts a response after the server has handled the request", async () => {
+    inject({ abort: true, code: 200, responseHeaders: "X-Tag: server" });
+    expect([await curl("/"), handled]).toEqual([expect.stringContaining("reset"), 1]);
+  });
+
+  it("replaces parts of a request, and then patches it", async () => {
+    const replace = { setMethod: "PUT", setPath: "/new", setQuery: "a=2", setHeaders: "X-Tag: 2", setBody: '{"a":1,"b":1}' };
+    inject({ ...replace, addQuery: "a=3", addHeaders: "X-Tag: 3", patchBody: '{"a":null}' });
+    const seen = JSON.parse(await curl("/old?a=1&b=1", ["-H", "X-Tag: 1", "-d", "old"]));
+    expect(seen).toEqual({ method: "PUT", url: "/new?a=2&b=1&a=3", tag: "2, 3", body: '{"b":1}' });
+  });
+
+  it("applies every matching fault to a response", async () => {
+    inject({ setCode: 503 }, { response: true, patchBody: '{"url":"patched"}', delayMs: 200 }, { code: 404, abort: true });
+    const [body = "", code, seconds] = (await curl("/", ["-w", " %{http_code} %{time_total}"])).split(" ");
+    expect([JSON.parse(body), code]).toEqual([{ method: "GET", url: "patched", body: "" }, "503"]);
+    expect(Number(seconds)).toBeGreaterThan(0.19);
+  });
+
+  it.each([[[]], [["-H", "Transfer-Encoding: chunked"]], [["--http1.0"]]])("streams large bodies with %j", async (args) => {
+    inject({ delayMs: 1 }, { response: true, delayMs: 50 });
+    expect(JSON.parse(await curl("/", [...args, "--data-binary", "@-"], "x".repeat(3e6))).body).toHaveLength(3e6);
+  });
+
+  it("keeps connections alive only while it has faults", async () => {
+    const connections = (): Promise<string> => curl("/{a,b}", ["-o", "/dev/null", "-w", "%{num_connects}"]);
+    inject({ delayMs: 1 });
+    expect(await connections()).toBe("10");
+    inject();
+    expect(await connections()).toBe("11");
+  });
+
+  it.each([
+    ["GET / HTTP/1.1\r\nHost: a\r\n\r\n", '"url":"/"'],
+    ["GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n", "upgraded"],
+    ["\x16\x03\x01", "not HTTP"],
+  ])("passes %j from a client that closes its side early", async (sent, expected) => {
+    inject({ delayMs: 20 });
+    expect(await text(connect(port, "127.0.0.1").end(sent))).toContain(expected);
+  });
+});

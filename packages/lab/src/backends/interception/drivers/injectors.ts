@@ -1,0 +1,86 @@
+// Injects DNS and HTTP faults into pods, with one proxy (bin/intercept.ts) for each pod and port.
+//
+// Owns:  the proxy processes and their nftables tables.
+// I1. A table is deleted when its proxy exits, for whatever reason, and the proxy's faults end with it.
+// I2. After its last fault a proxy gets no new connections, but finishes the requests that are in flight.
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import { programFile } from "@lenj/base/programs";
+import { type Fault, httpFaultProblem } from "@lenj/faults";
+import { LabError } from "../../../api/errors.js";
+import { nodeArgs } from "../../../host/drivers/own-programs.js";
+import { runNft } from "../../pods/drivers/nft.js";
+import type { PodInjector } from "../../pods/drivers/pod-faults.js";
+import type { RunningPod } from "../../pods/drivers/running-pod.js";
+import type { Undo } from "../../pods/drivers/undo.js";
+import { removeRedirect } from "../redirect-rules.js";
+
+/** A proxy that takes longer is killed. */
+const acknowledgeMsMax = 60_000;
+
+/** Those that have faults. */
+const proxies = new Map<string, ProxyProcess>();
+let tableCount = 0;
+
+class ProxyProcess {
+  readonly faults = new Set<Fault>();
+  hasExited = false;
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #acknowledgements: AsyncIterator<string>;
+  readonly #errors: Promise<string>;
+  readonly #removeTable: () => Promise<unknown>;
+
+  constructor(type: string, port: number, pod: RunningPod) {
+    const table = `lenj-intercept-${++tableCount}`;
+    const [program = "", ...args] = pod.enterNetwork();
+    const node = [process.execPath, ...nodeArgs(["proxy"], programFile("lab/dist/bin/intercept.js"))];
+    this.#child = spawn(program, [...args, ...node, type, `${port}`, table]);
+    this.#acknowledgements = createInterface(this.#child.stdout)[Symbol.asyncIterator]();
+    this.#errors = text(this.#child.stderr);
+    this.#removeTable = async () => pod.sandbox.isAlive && (await runNft(pod.enterNetwork(), removeRedirect(table)));
+    const onExit = (): void => {
+      this.hasExited = true;
+      this.#removeTable().catch(() => {}); // If it had faults, `update` tries again.
+    };
+    this.#child.once("error", onExit).once("exit", onExit);
+    this.#child.stdin.on("error", () => {}); // It has exited.
+  }
+
+  /** Puts `faults` into effect. If the proxy has exited, returns why. */
+  async update(): Promise<string | undefined> {
+    const timer = setTimeout(() => this.#child.kill("SIGKILL"), acknowledgeMsMax);
+    this.#child.stdin.write(`${JSON.stringify([...this.faults])}\n`);
+    const { done } = await this.#acknowledgements.next().finally(() => clearTimeout(timer));
+    if (done !== true) return undefined;
+    await this.#removeTable();
+    return (await this.#errors) || "the proxy was killed";
+  }
+}
+
+async function start(fault: Fault<"dns-fault" | "http-fault">, pod: RunningPod, undo: Undo): Promise<void> {
+  const port = fault.type === "dns-fault" ? 53 : fault.port;
+  const key = `${pod.sandboxID} ${fault.type} ${port}`;
+  const known = proxies.get(key);
+  const proxy = known?.hasExited === false ? known : new ProxyProcess(fault.type, port, pod);
+  proxies.set(key, proxy);
+  proxy.faults.add(fault);
+  undo.endsWhen(() => proxy.hasExited);
+  undo.add(() => {
+    proxy.faults.delete(fault);
+    if (proxy.faults.size === 0 && proxies.get(key) === proxy) proxies.delete(key);
+    return proxy.update();
+  });
+  const failure = await proxy.update();
+  if (failure !== undefined) throw new Error(failure);
+}
+
+export const dnsFault: PodInjector<"dns-fault"> = { start };
+
+export const httpFault: PodInjector<"http-fault"> = {
+  start,
+  check(fault) {
+    const problem = httpFaultProblem(fault);
+    if (problem !== undefined) throw new LabError("INVALID_ARGUMENT", `Invalid http-fault fault: ${problem}`);
+  },
+};

@@ -1,0 +1,71 @@
+// The sockets of an intercepting proxy: those that accept redirected traffic, and those that lead to its original destination.
+import { createSocket, type Socket as DatagramSocket } from "node:dgram";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, isIPv6, type Socket } from "node:net";
+import type { PortRange } from "../redirect-rules.js";
+
+const bindAttemptsMax = 64;
+
+/** A dual-stack socket shows IPv4 addresses in their mapped form. */
+const unmapped = (address = ""): string => address.replace(/^::ffff:(?=\d+\.)/, "");
+
+export class ProxySockets {
+  /** The connections that were accepted and are still open. */
+  readonly clients = new Set<Socket>();
+  #count = process.pid * 997; // Several proxies in one pod share the range.
+
+  constructor(
+    readonly port: number,
+    readonly sourcePorts: PortRange,
+  ) {}
+
+  /** Returns the port. `serve` gets each connection with the address that it was meant for. */
+  async listen(direction: "incoming" | "outgoing", serve: (client: Socket, destination: string) => void): Promise<number> {
+    const server = createServer({ noDelay: true }, (client) => {
+      this.clients.add(client);
+      client.on("error", () => client.destroy()).once("close", () => this.clients.delete(client));
+      serve(client, unmapped(direction === "incoming" ? client.localAddress : client.remoteAddress));
+    });
+    await once(server.listen(0).unref(), "listening");
+    return (server.address() as AddressInfo).port;
+  }
+
+  /** Connects on behalf of a client, and disconnects when the client does. */
+  connect(client: Socket, host: string): Promise<Socket> {
+    return this.#fromOwnPort(async (localPort) => {
+      if (client.destroyed) throw new Error("The client has disconnected");
+      const server = connect({ host, port: this.port, localPort, noDelay: true });
+      const close = (): void => void (server.connecting ? server.destroy(new Error("The client has disconnected")) : server.destroySoon());
+      client.once("close", close);
+      server.on("error", () => server.destroy()).once("close", () => client.off("close", close));
+      await once(server, "connect");
+      return server;
+    });
+  }
+
+  connectDatagrams(address: string): Promise<DatagramSocket> {
+    return this.#fromOwnPort(async (localPort) => {
+      const socket = createSocket(isIPv6(unmapped(address)) ? "udp6" : "udp4");
+      try {
+        await once(socket.bind(localPort), "listening");
+        socket.connect(this.port, unmapped(address));
+        await once(socket, "connect");
+        return socket;
+      } catch (error) {
+        socket.close();
+        throw error;
+      }
+    });
+  }
+
+  async #fromOwnPort<T>(open: (port: number) => Promise<T>): Promise<T> {
+    const [first, last] = this.sourcePorts;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await open(first + (this.#count++ % (last - first + 1)));
+      } catch (error) {
+        if (attempt === bindAttemptsMax || !(error as NodeJS.ErrnoException).code?.startsWith("EADDR")) throw error;
+      }
+    }
+  }
+}

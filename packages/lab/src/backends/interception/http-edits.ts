@@ -1,0 +1,67 @@
+// Which messages an HTTP fault selects, and how it changes them: first replacements, then additions. Pure.
+import { applyMergePatch } from "@lenj/apimachinery";
+import { actsOnResponse, type Header, type HTTPFaultParameters, parseHeaders } from "@lenj/faults";
+import { matchesWildcard } from "./wildcard.js";
+
+/** A request, or a response with the method and URL of its request. */
+export interface Message {
+  readonly method: string;
+  readonly url: string;
+  readonly code: number;
+  readonly headers: readonly Header[];
+  /** Absent if the body is streamed unchanged. */
+  readonly body?: Buffer;
+}
+
+const isSameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
+
+export const withoutHeaders = (headers: readonly Header[], names: readonly string[]): Header[] =>
+  headers.filter(([name]) => !names.some((other) => isSameName(name, other)));
+
+const hasHeaders = ({ headers }: Message, lines: string | undefined): boolean =>
+  parseHeaders(lines).every(([name, value]) => headers.some((header) => isSameName(header[0], name) && header[1] === value));
+
+function splitURL(url: string): [path: string, query: string] {
+  const at = url.indexOf("?");
+  return at < 0 ? [url, ""] : [url.slice(0, at), url.slice(at)];
+}
+
+export const matchesRequest = ({ path = "*", method, requestHeaders }: HTTPFaultParameters, request: Message): boolean =>
+  matchesWildcard(path, splitURL(request.url)[0]) &&
+  isSameName(method ?? request.method, request.method) &&
+  hasHeaders(request, requestHeaders);
+
+export const matchesResponse = (fault: HTTPFaultParameters, response: Message): boolean =>
+  actsOnResponse(fault) && (fault.code ?? response.code) === response.code && hasHeaders(response, fault.responseHeaders);
+
+/** A fault with `patchBody` needs the message's body. */
+export function editMessage(message: Message, fault: HTTPFaultParameters): Message {
+  const replaced = parseHeaders(fault.setHeaders);
+  const outdated = [...replaced.map(([name]) => name), ...(fault.setBody === undefined ? [] : ["Content-Encoding"])];
+  const body = fault.setBody === undefined ? message.body : Buffer.from(fault.setBody);
+  return {
+    method: fault.setMethod ?? message.method,
+    url: editURL(message.url, fault),
+    code: fault.setCode ?? message.code,
+    headers: [...withoutHeaders(message.headers, outdated), ...replaced, ...parseHeaders(fault.addHeaders)],
+    ...(body !== undefined && { body: fault.patchBody === undefined ? body : patchJSON(body, fault.patchBody) }),
+  };
+}
+
+function editURL(url: string, { setPath, setQuery, addQuery }: HTTPFaultParameters): string {
+  const [path, text] = splitURL(url);
+  if (setQuery === undefined && addQuery === undefined) return (setPath ?? path) + text;
+  const query = new URLSearchParams(text);
+  for (const [name, value] of new URLSearchParams(setQuery)) query.set(name, value);
+  for (const [name, value] of new URLSearchParams(addQuery)) query.append(name, value);
+  return `${setPath ?? path}?${query}`;
+}
+
+/** A body that is not JSON stays as it is. */
+function patchJSON(body: Buffer, patch: string): Buffer {
+  try {
+    return Buffer.from(JSON.stringify(applyMergePatch(JSON.parse(body.toString()), JSON.parse(patch))));
+  } catch {
+    return body;
+  }
+}

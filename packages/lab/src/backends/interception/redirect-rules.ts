@@ -1,0 +1,47 @@
+// The nftables rules that send one port's traffic through a proxy in the pod's network namespace. Pure.
+//
+// Node.js has neither SO_ORIGINAL_DST nor SO_MARK, so the rules do without them:
+// R1. An outgoing connection reaches the proxy with its original destination as its source address.
+// R2. The proxy's own connections have source ports outside the ephemeral range, and are not redirected.
+// R3. Connections that are already open, and traffic within the pod, are left alone.
+
+export type PortRange = readonly [first: number, last: number];
+
+/** Where the proxy listens. */
+export interface ProxyPorts {
+  readonly outgoing: number;
+  readonly incoming?: number;
+  readonly datagrams?: number;
+}
+
+/** The larger of the two ranges outside net.ipv4.ip_local_port_range, without the ports that servers are likely to bind. */
+export const sourcePortsOutside = ([first, last]: PortRange): PortRange =>
+  65_535 - last >= Math.min(first / 2, 1_000) ? [last + 1, 65_535] : [Math.ceil(first / 2), first - 1];
+
+export function redirectRules(table: string, port: number, { outgoing, incoming, datagrams }: ProxyPorts, own: PortRange): string {
+  const opening = `tcp dport ${port} tcp flags & (syn | ack) == syn`;
+  const redirects = [[opening, outgoing], ...(datagrams === undefined ? [] : [[`udp dport ${port}`, datagrams]])];
+  const forFamilies = (rule: (family: string) => string): string => `meta nfproto ipv4 ${rule("ip")}\nmeta nfproto ipv6 ${rule("ip6")}`;
+  return `table inet ${table} {
+    chain incoming {
+      type nat hook prerouting priority -110
+      ${incoming === undefined ? "" : `${opening} redirect to :${incoming}`}
+    }
+    chain outgoing {
+      type nat hook output priority -110
+      oifname lo return
+      meta l4proto { tcp, udp } th sport ${own.join("-")} return
+      ${redirects.map(([match, to]) => forFamilies((ip) => `${match} dnat ${ip} to ${ip} saddr : ${to}`)).join("\n")}
+    }
+    chain source {
+      type nat hook postrouting priority 90
+      ${forFamilies((ip) => `ct status dnat meta l4proto { tcp, udp } th dport { ${outgoing}, ${datagrams ?? outgoing} } snat ${ip} to ct original ${ip} daddr`)}
+    }
+  }\n`;
+}
+
+/** The table stays, because the open connections need its address translation. */
+export const stopRedirecting = (table: string): string => `flush chain inet ${table} incoming\nflush chain inet ${table} outgoing\n`;
+
+/** Succeeds if the table does not exist. */
+export const removeRedirect = (table: string): string => `add table inet ${table}\ndelete table inet ${table}\n`;

@@ -1,0 +1,73 @@
+// The proxy of the DNS faults of a pod, or of the HTTP faults on one of its ports. It runs in the pod's network namespace.
+//
+// Arguments: the fault type, the port, and the name of its nftables table, which the supervisor deletes when this process has exited.
+// Each line of standard input lists all faults in JSON, and is acknowledged with a line once they are in effect. An empty list ends the proxy.
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { connect } from "node:net";
+import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
+import type { DNSFaultParameters, HTTPFaultParameters } from "@lenj/faults";
+import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
+import { messageOf } from "../api/errors.js";
+import { serveDNS } from "../backends/interception/drivers/dns-proxy.js";
+import { serveHTTP } from "../backends/interception/drivers/http-proxy.js";
+import { ProxySockets } from "../backends/interception/drivers/sockets.js";
+import { redirectRules, sourcePortsOutside, stopRedirecting } from "../backends/interception/redirect-rules.js";
+import { run } from "../host/drivers/run.js";
+import { addressPlan } from "../topology/addresses.js";
+
+const confirmMsMax = 10_000;
+/** How long open connections may continue after the last fault has ended. */
+const drainMsMax = 60_000;
+
+const [type, port, table = ""] = process.argv.slice(2);
+const [first = 0, last = 0] = readFileSync("/proc/sys/net/ipv4/ip_local_port_range", "utf8").split(/\s+/).map(Number);
+const sockets = new ProxySockets(Number(port), sourcePortsOutside([first, last]));
+
+async function applyRules(input: string): Promise<void> {
+  await run("nft", ["-f", "-"], { input });
+  if (type !== "dns-fault") return;
+  // A resolver that keeps its UDP socket would otherwise keep its old route.
+  for (const family of ["IPv4", "IPv6"] as const) {
+    const queries = (await listFlows(family)).filter(({ servicePort }) => servicePort === sockets.port);
+    await forgetFlows(family, queries);
+  }
+}
+
+/** Connects as the pod would, and waits until the connection arrives here. */
+async function confirm(): Promise<void> {
+  const signal = AbortSignal.timeout(confirmMsMax);
+  const probe = connect(sockets.port, addressPlan.dnsServiceIP);
+  try {
+    await once(probe, "connect", { signal });
+    while (![...sockets.clients].some(({ remotePort }) => remotePort === probe.localPort)) await setTimeout(5, undefined, { signal });
+  } catch (error) {
+    throw new Error(`a test connection to port ${port} was not intercepted: ${messageOf(error)}`);
+  } finally {
+    probe.destroy();
+  }
+}
+
+async function main(): Promise<void> {
+  let faults: (DNSFaultParameters & HTTPFaultParameters)[] = [];
+  const ports = await (type === "dns-fault" ? serveDNS : serveHTTP)(sockets, () => faults);
+  for await (const line of createInterface(process.stdin)) {
+    const isFirst = faults.length === 0;
+    faults = JSON.parse(line) as typeof faults;
+    if (faults.length === 0) break;
+    if (isFirst) await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts)).then(confirm);
+    process.stdout.write("\n");
+  }
+  faults = [];
+  await applyRules(stopRedirecting(table));
+  process.stdout.write("\n");
+  const deadlineMs = performance.now() + drainMsMax;
+  do await setTimeout(500);
+  while (sockets.clients.size > 0 && performance.now() < deadlineMs);
+}
+
+main().then(
+  () => process.exit(0),
+  (error: unknown) => process.stderr.write(messageOf(error), () => process.exit(1)),
+);
