@@ -22,6 +22,7 @@ export interface UpFlags extends ClockOptions {
   readonly storeReplicas?: number;
   readonly apiservers?: number;
   readonly dnsReplicas?: number;
+  readonly chaosMesh?: boolean;
   readonly compact?: boolean;
   readonly containerRuntime?: ContainerRuntime;
   readonly nodeCpus?: number;
@@ -98,6 +99,7 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["ip-families", flags.ipFamilies?.join(), familiesOf(config), `--ip-families ${familiesOf(config)}`],
     ["clock", isOtherClock(flags, config.clock), false, describeClock(config.clock)],
     ["compact", flags.compact, config.isCompact ?? false],
+    ["chaos-mesh", flags.chaosMesh, config.hasChaosMesh ?? false, config.hasChaosMesh ? "--chaos-mesh" : "no --chaos-mesh"],
     ["egress", flags.egress, config.hasOutside ?? false],
     ["grpc-driver", flags.grpcDriver, config.grpcDriver],
     ["pull-through", flags.pullThrough, config.pullThrough ?? true],
@@ -157,10 +159,13 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     nodeGroups: nodeGroups.length === 0 ? undefined : nodeGroups,
     groupNodes: realGroups.length === 0 ? undefined : keptNodes(last?.groupNodes ?? [], realGroups),
     isCompact: isCompact || undefined,
+    hasChaosMesh: (flags.chaosMesh ?? last?.hasChaosMesh) || undefined,
     hasIPv6: (flags.ipFamilies?.includes("ipv6") ?? last?.hasIPv6) || undefined,
     grpcDriver: flags.grpcDriver ?? last?.grpcDriver,
     joinAddress: last?.joinAddress,
   });
+  if (last?.hasChaosMesh && !config.hasChaosMesh)
+    throw new Error("Cannot turn --chaos-mesh off: its resources need their controller. To start over, run `lenj down --purge`.");
   if (last !== undefined && runsEtcd(config) !== runsEtcd(last))
     throw new Error("Cannot switch between Lenj's store and etcd: their data formats differ. To start over, run `lenj down --purge`.");
   if (config.clock !== undefined && Object.values(config.components ?? {}).some(({ binary }) => binary !== undefined))

@@ -66,6 +66,7 @@ export function addUp(program: Command, context: ProgramContext): void {
       "use about half the memory by combining components into fewer processes; killing or pausing one affects its whole process",
     )
     .option("--no-compact", "run each component in its own process (default)")
+    .option("--chaos-mesh", "inject the faults of Chaos Mesh resources, such as PodChaos; stays on for the life of the lab")
     .optionsGroup("Nodes:")
     .option("--container-runtime <name>", "container runtime: embedded or containerd (default: embedded)", oneOf("embedded", "containerd"))
     .option("--node-cpus <quantity>", "CPU limit of each node, such as 2 or 500m (default: the host's CPUs)", parseCPUs)

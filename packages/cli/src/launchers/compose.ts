@@ -42,6 +42,7 @@ const fixedValues: Readonly<Record<string, unknown>> = {
   dnsReplicas: 1,
   fakeNodes: 0,
   compact: false,
+  chaosMesh: false,
   containerRuntime: "embedded",
   ipFamilies: ["ipv4"],
   egress: true,

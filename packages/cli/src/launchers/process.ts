@@ -35,6 +35,7 @@ function checkOptions({ config, flags }: StartRequest): void {
     "--egress": config.hasOutside,
     "--ingress-port": flags.ingressPort,
     "--ingress-tls-port": flags.ingressTlsPort,
+    "--chaos-mesh": config.hasChaosMesh,
     "--isolate-nodes": config.isolateNodes,
     "--mount": config.mounts?.length,
   };

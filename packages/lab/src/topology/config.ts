@@ -61,6 +61,8 @@ export interface LabConfig {
   readonly isolateNodes?: true;
   readonly mounts?: readonly NodeMount[];
   readonly components?: Components;
+  /** The lab runs the controller of chaos-mesh.org resources. */
+  readonly hasChaosMesh?: true;
   /** Components share processes. */
   readonly isCompact?: true;
   /** Where other machines find this lab, to join it. */

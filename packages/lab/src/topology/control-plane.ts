@@ -5,6 +5,8 @@ import {
   apiserverPorts,
   autoscalerAddress,
   balancerAddress,
+  chaosMeshAddress,
+  chaosMeshPorts,
   controllerManagerAddress,
   dnsAddress,
   dnsHealthPort,
@@ -203,6 +205,11 @@ export function fakeNodesProcess(count: number, paths: LabPaths): ProcessSpec {
       `--healthz-bind-address=${fakeNodesAddress}`,
     ],
   };
+}
+
+export function chaosMeshProcess({ state }: LabPaths): ProcessSpec {
+  const name = "chaos-mesh";
+  return { name, kind: name, host: name, health: `${chaosMeshAddress}:${chaosMeshPorts.health}`, args: [`--state=${state}`] };
 }
 
 export function autoscalerProcess(groups: readonly string[], paths: LabPaths): ProcessSpec {

@@ -11,6 +11,7 @@ export type ProcessKind =
   | "runtime"
   | "proxy"
   | "pretend-nodes"
+  | "chaos-mesh"
   | "node-autoscaler";
 
 export interface Host {

@@ -4,6 +4,7 @@ import {
   apiserverAddress,
   autoscalerAddress,
   balancerAddress,
+  chaosMeshAddress,
   controllerManagerAddress,
   dnsAddress,
   fakeNodesAddress,
@@ -20,6 +21,7 @@ import {
   apiserverProcess,
   autoscalerProcess,
   balancerProcess,
+  chaosMeshProcess,
   controllerManagerProcess,
   dnsProcess,
   fakeNodesProcess,
@@ -49,6 +51,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...(config.nodeGroups === undefined
       ? []
       : [{ name: "node-autoscaler", address: autoscalerAddress, kind: "control-plane" as const, range: groupRange }]),
+    ...(config.hasChaosMesh ? [{ name: "chaos-mesh", address: chaosMeshAddress, kind: "control-plane" as const }] : []),
   ];
   const processes = [
     ...ordinals(config.storeReplicas).map((n) => storeProcess(n, config, paths)),
@@ -60,6 +63,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...nodesOf(config).flatMap((node) => nodeProcesses(node, config, paths)),
     ...(config.pretendNodes === undefined ? [] : [fakeNodesProcess(config.pretendNodes, paths)]),
     ...(config.nodeGroups === undefined ? [] : [autoscalerProcess(config.nodeGroups, paths)]),
+    ...(config.hasChaosMesh ? [chaosMeshProcess(paths)] : []),
   ];
   const topology = { hosts, processes: withClock(withComponentSettings(processes, config, paths), config) };
   return config.isCompact === true ? compacted(topology) : topology;

@@ -8,6 +8,7 @@ import {
   addressPlan,
   apiserverAddress,
   apiserverPorts,
+  chaosMeshAddress,
   clusterAddress,
   fakeNodeAddresses,
   groupNodeAddresses,
@@ -134,6 +135,7 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
   const fleets = [
     ["pretend-nodes", fakeNodeAddresses(config.pretendNodes ?? 0)],
     ["node-autoscaler", groupNodeAddresses(groupNodesMax(config))],
+    ["chaos-mesh", config.hasChaosMesh ? [chaosMeshAddress] : []],
   ] as const;
   for (const [name, ipAddresses] of fleets) {
     if (ipAddresses.length === 0) continue;

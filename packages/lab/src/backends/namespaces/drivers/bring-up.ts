@@ -11,7 +11,7 @@ import { recordRevision } from "../../../state/drivers/store-revision.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { plural } from "../../../text/plural.js";
-import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
+import { chaosMeshAddress, chaosMeshPorts, ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
 import { clusterObjects } from "../../../topology/cluster-objects.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
@@ -121,6 +121,13 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   await until(options, () => controlPlaneLeads(options));
   progress.step("scheduler and controller-manager: leaders elected");
   await until(options, () => storesSettle(options));
+  if (config.hasChaosMesh) progress.step(`chaos-mesh: ${await until(options, () => chaosMeshState(options))}`);
+}
+
+/** A controller that keeps crashing must not keep the lab down: the remedy may need the cluster. */
+async function chaosMeshState({ supervisor }: BringUpOptions): Promise<string | undefined> {
+  if ((await readPage(`http://${chaosMeshAddress}:${chaosMeshPorts.health}/readyz`)) !== undefined) return "CRDs installed";
+  return supervisor.process("chaos-mesh").record.quickDeaths >= deathsOfHopeless ? "cannot start; see `lenj logs chaos-mesh`" : undefined;
 }
 
 /** Every replica follows a leader, or has shown that it will not by itself; that is then told as a problem of the lab. */

@@ -271,6 +271,7 @@ export abstract class LabSupervisor {
   /** Node agents and controllers stop first, the stores last. */
   protected async stopProcesses(): Promise<void> {
     const order: readonly (readonly ProcessSpec["kind"][])[] = [
+      ["chaos-mesh"],
       ["node-autoscaler", "pretend-nodes", "kubelet", "proxy", "runtime", "dns", "scheduler", "controller-manager"],
       ["apiserver"],
       ["balancer"],
