@@ -8,6 +8,7 @@ const pages = [
   "README.md",
   "deploy/README.md",
   "docs/quick-start.md",
+  "docs/how-to/chaos-mesh.md",
   "docs/concepts/differences.md",
   "docs/concepts/labs.md",
   ...["install", "labs", "configure", "nodes", "faults", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map(
