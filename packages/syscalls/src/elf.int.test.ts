@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { describeNeeding, eventually, type Need, temporaryDirectory } from "@lenj/base/testing";
 import { encodeLauncher, encodePause } from "./elf.js";
 import { SIGCHLD } from "./kernel-constants.js";
+import { clockCode } from "./machine-code.js";
 
 const linux: Need = { what: "Linux", isMet: () => process.platform === "linux" };
 
@@ -16,7 +17,8 @@ describeNeeding(["llvm"], "the assembly source", () => {
     const assembled = [...generated.matchAll(/`([^`]*)`/g)].map(([, hex = ""]) => hex.replaceAll("\n", ""));
     const shipped = [encodeLauncher("x64"), encodeLauncher("arm64"), encodePause("x64"), encodePause("arm64")];
     // The code follows the ELF header and two program headers.
-    expect(shipped.map((file) => Buffer.from(file.subarray(64 + 2 * 56)).toString("hex"))).toEqual(assembled);
+    const executables = shipped.map((file) => Buffer.from(file.subarray(64 + 2 * 56)).toString("hex"));
+    expect([...executables, clockCode.x64.replaceAll("\n", "")]).toEqual(assembled);
   });
 });
 

@@ -34,7 +34,7 @@ function understand(command: string): void {
   };
   disarm(program);
   program.parse(
-    command.split(/\s+/).map((word) => word.replace(/^\$.*/, "x").replaceAll(/["']/g, "")),
+    (command.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []).map((word) => word.replace(/^\$.*/, "x").replaceAll(/["']/g, "")),
     { from: "user" },
   );
 }
