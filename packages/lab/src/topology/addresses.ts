@@ -46,10 +46,10 @@ export const dnsAddressCount = 3;
 export const chaosMeshAddress = "10.200.0.63";
 export const chaosMeshPorts = { webhook: 9443, health: 10_248 } as const;
 export const fakeNodesAddress = "10.200.0.61";
-/** Of the pretend nodes themselves; their pods have addresses of the cluster's range, where nobody answers. */
+/** Of the fake nodes themselves; their pods have addresses of the cluster's range, where nobody answers. */
 export const fakeNodesRange = "10.200.128.0/18";
 export const autoscalerAddress = "10.200.0.62";
-/** Of pretend nodes that come and go. */
+/** Of fake nodes that come and go. */
 export const groupRange = "10.200.192.0/18";
 
 const addressesFrom = (third: number, count: number): string[] =>

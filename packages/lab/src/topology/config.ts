@@ -5,13 +5,13 @@ import type { PublishedPort } from "./published-port.js";
 
 /** What the user chose, plus what was decided once at the first `up`. Kept in <state>/lab.json. */
 export interface LabConfig {
-  /** Short and unique on the machine: names cgroups and the socket folder. */
+  /** Short and unique on the host: names cgroups and the socket directory. */
   readonly id: string;
   /** Absent: the namespaces backend, or Compose if `containers` is set. */
   readonly backend?: "process";
   readonly nodes: number;
   readonly storeReplicas: number;
-  /** Ports on 127.0.0.1 through which the machine's own programs reach the lab. */
+  /** Ports on 127.0.0.1 through which the host's own programs reach the lab. */
   readonly ports: {
     readonly apiserver: number;
     readonly grpc: number;
@@ -25,15 +25,15 @@ export interface LabConfig {
     /** Further ports that a backend must keep between starts, by name. */
     readonly internal?: Readonly<Record<string, number>>;
   };
-  /** Per node; undefined: no bound but the machine's own. */
+  /** Per node; undefined: no bound but the host's own. */
   readonly nodeMemoryBytes?: number;
   readonly nodeCPUs?: number;
-  /** Of the file system that each kubelet has for its pods. Absent: the machine's. */
+  /** Of the file system that each kubelet has for its pods. Absent: the host's. */
   readonly nodeDiskBytes?: number;
   readonly containerRuntime: ContainerRuntime;
   /** How long pods stay bound to a node that is gone, unless they say so themselves; undefined: upstream's five minutes. */
   readonly evictionAfterSeconds?: number;
-  /** Services that the machine's own programs reach at a port of 127.0.0.1. */
+  /** Services that the host's own programs reach at a port of 127.0.0.1. */
   readonly published?: readonly PublishedPort[];
   /** False: images are only what was brought. Undefined: what nodes ask for is pulled from its registry. */
   readonly pullThrough?: boolean;
@@ -41,7 +41,7 @@ export interface LabConfig {
   readonly apiservers?: number;
   /** Undefined: one. */
   readonly dnsReplicas?: number;
-  /** Nodes that only pretend to run pods, beside the others; undefined: none. */
+  /** Fake nodes, beside the others; undefined: none. */
   readonly pretendNodes?: number;
   /** Groups of nodes that grow and shrink with their pods, as `--node-group` has them. */
   readonly nodeGroups?: readonly string[];
@@ -49,11 +49,11 @@ export interface LabConfig {
   readonly groupNodes?: readonly GroupNode[];
   /** Its hosts are containers, which an engine starts and ends (deploy/docker-compose.yml). */
   readonly containers?: true;
-  /** The cluster's time of day goes faster than the machine's, or began at another time. */
+  /** The cluster's time of day goes faster than the host's, or began at another time. */
   readonly clock?: ClockSpeed;
   /** Nodes, pods and Services have IPv6 addresses, too. */
   readonly hasIPv6?: true;
-  /** Pods and nodes reach what the machine reaches. */
+  /** Pods and nodes reach what the host reaches. */
   readonly hasOutside?: true;
   /** The gRPC transport of all components. Undefined: the default of each. */
   readonly grpcDriver?: "lean" | "grpc-js";
@@ -65,9 +65,9 @@ export interface LabConfig {
   readonly hasChaosMesh?: true;
   /** Components share processes. */
   readonly isCompact?: true;
-  /** Where other machines find this lab, to join it. */
+  /** Where other hosts find this lab, to join it. */
   readonly joinAddress?: { readonly address: string; readonly port: number };
-  /** It is no lab of its own: this machine has one node of another machine's. */
+  /** It is no lab of its own: this host has one node of another host's. */
   readonly member?: Member;
 }
 
@@ -94,11 +94,11 @@ export interface Member {
   /** Of the node. */
   readonly name: string;
   readonly link: RemoteLink;
-  /** Where the lab lets other machines in. */
+  /** Where the lab lets other hosts in. */
   readonly lab: NonNullable<LabConfig["joinAddress"]>;
 }
 
-/** What a node on another machine is told of the lab. */
+/** What a node on another host is told of the lab. */
 export interface RemoteLink {
   /** Network identifier and UDP port of the VXLAN. */
   readonly id: number;
@@ -112,10 +112,10 @@ export interface RemoteLink {
   readonly clock?: ClockSpeed;
 }
 
-/** The embedded runtime, or the containerd installed on the machine, one daemon a node. */
+/** The embedded runtime, or the containerd installed on the host, one daemon a node. */
 export type ContainerRuntime = "embedded" | "containerd";
 
-/** Folders of a lab, absolute. */
+/** Directories of a lab, absolute. */
 export interface LabPaths {
   readonly state: string;
   readonly pki: string;
@@ -126,7 +126,7 @@ export interface LabPaths {
   readonly sockets: string;
 }
 
-/** The name servers that the machine asks, for a lab with a way out. */
+/** The name servers that the host asks, for a lab with a way out. */
 export const resolvConfOf = ({ state }: Pick<LabPaths, "state">): string => `${state}/resolv.conf`;
 
 /** The lab API and the supervisor's internal service, both gRPC. */

@@ -24,7 +24,7 @@ import { apiSocketOf, type LabConfig, type LabPaths, resolvConfOf } from "./conf
 import { realGroupsOf } from "./group-nodes.js";
 import type { ProcessSpec } from "./spec.js";
 
-/** Where hosts and nodes find the lab's volumes; on the machine they are in hosts/volumes of the state folder. */
+/** Where hosts and nodes find the lab's volumes; on the host they are in hosts/volumes of the state directory. */
 export const volumeDirectory = "/run/lenj/volumes";
 
 export function storeProcess(ordinal: number, config: LabConfig, paths: LabPaths): ProcessSpec {
@@ -146,7 +146,7 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
       "--allocate-node-cidrs=true",
       `--cluster-cidr=${podRangesOf(config)}`,
       `--load-balancer-range=${addressPlan.loadBalancerRange}`,
-      // Nodes of a lab share the machine's file system: a pod finds its data on whichever it runs.
+      // Nodes of a lab share the host's file system: a pod finds its data on whichever it runs.
       `--volume-folder=${volumeDirectory}`,
       ...(config.backend === "process" ? ["--fake-volumes"] : []),
       // A lab is for watching failures: noticed in seconds, where upstream's 50 s suit a data centre.

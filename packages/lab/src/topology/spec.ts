@@ -17,7 +17,7 @@ export type ProcessKind =
 export interface Host {
   readonly name: string;
   readonly address: string;
-  /** A node is a capsule with namespaces of its own; a control-plane host is a network namespace; the rest is on another machine. */
+  /** A node is a sandbox with namespaces of its own; a control-plane host is a network namespace; the rest is on another host. */
   readonly kind: "control-plane" | "node" | "machine";
   /** It answers at all of these addresses, too. */
   readonly range?: string;
@@ -35,7 +35,7 @@ export interface ProcessSpec {
   readonly program?: string;
   /** With the others of its host that do. */
   readonly sharesProcess?: true;
-  /** Plain-HTTP health endpoint on the fabric, or inside the node, as host:port. */
+  /** Plain-HTTP health endpoint on the lab's network, or inside the node, as host:port. */
   readonly health: string;
 }
 
