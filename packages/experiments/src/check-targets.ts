@@ -4,8 +4,8 @@ import type { LabStatus } from "@lenj/lab/api/control";
 import { LabError } from "@lenj/lab/api/errors";
 import type { Capabilities, LabClient } from "@lenj/lab/api/lab-client";
 import { suggest } from "@lenj/lab/text/suggest";
-import type { Experiment, Step } from "./experiment.js";
-import type { FieldPath, FileProblem } from "./file-problems.js";
+import type { Experiment, FaultEntry } from "./experiment.js";
+import type { FieldPath, FileProblem } from "./file/file-problems.js";
 
 export type LabFacts = Pick<LabStatus, "processes" | "nodes"> & Pick<Capabilities, "backend" | "faults" | "operations">;
 /** Each role that the lab can fill, with the names that it may resolve to. */
@@ -48,12 +48,12 @@ export async function rehearseFaults(experiment: Experiment, facts: LabFacts, la
   return problems;
 }
 
-const stepsOf = ({ faults, random }: Experiment): (readonly [Step, FieldPath])[] => [
+const stepsOf = ({ faults, random }: Experiment): (readonly [FaultEntry, FieldPath])[] => [
   ...faults.map((step, index) => [step, ["faults", index]] as const),
   ...(random?.choices ?? []).map((step, index) => [step, ["random", "choose", index]] as const),
 ];
 
-function checkStep({ key, target, faults }: Step, path: FieldPath, lab: LabFacts, roles: Roles): FileProblem[] {
+function checkStep({ key, target, faults }: FaultEntry, path: FieldPath, lab: LabFacts, roles: Roles): FileProblem[] {
   const problem = (at: string, text: string): FileProblem[] => [{ path: [...path, at], text }];
   for (const fault of faults) {
     const names = lab.faults[fault.type];

@@ -5,8 +5,8 @@ import type { LabStatus } from "@lenj/lab/api/control";
 import { LabError } from "@lenj/lab/api/errors";
 import { checkTargets, type LabFacts, rehearseFaults } from "./check-targets.js";
 import type { Experiment } from "./experiment.js";
-import { refuseProblems } from "./file-problems.js";
-import { parseExperiment } from "./parse-experiment.js";
+import { refuseProblems } from "./file/file-problems.js";
+import { parseExperiment } from "./file/parse-experiment.js";
 import { NoTargetError, planEndMs, planFaults, resolveTarget } from "./schedule.js";
 
 const parse = (text: string): Experiment => parseExperiment({ name: "x.yaml", text });

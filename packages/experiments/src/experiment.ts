@@ -2,7 +2,7 @@
 import type { Fault } from "@lenj/faults";
 
 /** One entry of `faults` or `random.choose`. */
-export interface Step {
+export interface FaultEntry {
   /** The key that names the fault in the file. */
   readonly key: string;
   /** "store-1", "node-2/kubelet", or by role: "store/leader", "store/follower", "node/random". */
@@ -13,7 +13,7 @@ export interface Step {
   readonly forMs?: number;
 }
 
-export interface ScheduledStep extends Step {
+export interface ScheduledFault extends FaultEntry {
   /** Since the load began. */
   readonly atMs: number;
 }
@@ -23,7 +23,7 @@ export interface RandomFaults {
   readonly everyMs: number;
   readonly fromMs: number;
   readonly untilMs: number;
-  readonly choices: readonly Step[];
+  readonly choices: readonly FaultEntry[];
 }
 
 export interface RequestLoad {
@@ -63,7 +63,7 @@ export interface Experiment {
   readonly manifests: readonly string[];
   readonly requests: readonly RequestLoad[];
   readonly writes?: WriteLoad;
-  readonly faults: readonly ScheduledStep[];
+  readonly faults: readonly ScheduledFault[];
   readonly random?: RandomFaults;
   readonly expect: Expectations;
 }

@@ -2,11 +2,11 @@
 import type { Random } from "@lenj/base";
 import { isLasting } from "@lenj/faults";
 import type { LabStatus } from "@lenj/lab/api/control";
-import type { Experiment, ScheduledStep } from "./experiment.js";
+import type { Experiment, ScheduledFault } from "./experiment.js";
 
 /** All faults of a run in order of time; random ones are drawn here. */
-export function planFaults({ faults, random }: Experiment, chance: Random): ScheduledStep[] {
-  const drawn: ScheduledStep[] = [];
+export function planFaults({ faults, random }: Experiment, chance: Random): ScheduledFault[] {
+  const drawn: ScheduledFault[] = [];
   if (random !== undefined) {
     for (let atMs = random.fromMs; atMs < random.untilMs; atMs += random.everyMs) {
       const fault = random.choices[chance.below(random.choices.length)];
@@ -20,7 +20,7 @@ export function planFaults({ faults, random }: Experiment, chance: Random): Sche
 const lastingMsMin = 1_000;
 
 /** When the run ends: after its duration, or when its last fault does. */
-export function planEndMs(durationMs: number, faults: readonly ScheduledStep[]): number {
+export function planEndMs(durationMs: number, faults: readonly ScheduledFault[]): number {
   return faults.reduce(
     (endMs, fault) => Math.max(endMs, fault.atMs + (fault.forMs ?? (fault.faults.some(isLasting) ? lastingMsMin : 0))),
     durationMs,

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Random, SeededRandom } from "@lenj/base";
 import { faultDescriptors, isLasting } from "@lenj/faults";
 import type { LabClient, LabSession } from "@lenj/lab/api/lab-client";
-import type { Experiment, ScheduledStep } from "../experiment.js";
-import { seconds } from "../judge.js";
+import type { Experiment, ScheduledFault } from "../experiment.js";
 import type { TimelineEntry } from "../record.js";
 import { isRole, planEndMs, planFaults, resolveTarget } from "../schedule.js";
+import { seconds } from "../verdict/judge.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
 const targetWaitMsMax = 10_000;
@@ -44,7 +44,7 @@ export async function injectFaults(options: InjectOptions): Promise<{ faultsInje
 }
 
 /** Resolves with why the fault could not be injected, or undefined. Never rejects. */
-async function inject(step: ScheduledStep, seed: number, endMs: number, options: InjectOptions): Promise<string | undefined> {
+async function inject(step: ScheduledFault, seed: number, endMs: number, options: InjectOptions): Promise<string | undefined> {
   const { lab, session, nowMs, onEntry, signal } = options;
   const pause = (ms: number): Promise<void> => sleep(ms, undefined, { signal }).catch(() => {}); // The caller reports the interruption.
   const deadlineMs = Math.min(step.atMs + targetWaitMsMax, endMs);

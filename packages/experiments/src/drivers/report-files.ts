@@ -1,8 +1,8 @@
 // Writes an experiment's reports. It overwrites only empty files and Lenj's own reports.
 import { accessSync, constants, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, extname } from "node:path";
-import type { Outcome } from "../report.js";
-import { type ReportForm, reportForms } from "../report-forms.js";
+import type { Outcome } from "../report/report.js";
+import { type ReportForm, reportForms } from "../report/report-forms.js";
 
 /** A larger file is not read, and does not count as a report. */
 const reportBytesMax = 64 * 2 ** 20;

@@ -1,8 +1,8 @@
 // An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
 import { plural } from "@lenj/lab/text/plural";
-import type { Experiment } from "./experiment.js";
-import { seconds, type Verdict, type Violation } from "./judge.js";
-import type { ExperimentRecord, TimelineEntry } from "./record.js";
+import type { Experiment } from "../experiment.js";
+import type { ExperimentRecord, TimelineEntry } from "../record.js";
+import { seconds, type Verdict, type Violation } from "../verdict/judge.js";
 
 export interface Outcome {
   readonly experiment: Experiment;

@@ -1,7 +1,8 @@
 // The verdict on an experiment: figures, what was broken, and what had happened just before. Pure.
+
+import type { Expectations } from "../experiment.js";
+import type { CounterWrite, ExperimentRecord, History, RequestRecord, TimelineEntry, WriteOutcome } from "../record.js";
 import { checkHistory } from "./check-history.js";
-import type { Expectations } from "./experiment.js";
-import type { CounterWrite, ExperimentRecord, History, RequestRecord, TimelineEntry, WriteOutcome } from "./record.js";
 
 /** Of one kind that is broken often only the first are told. */
 const breachesShownMax = 20;

@@ -1,10 +1,10 @@
 // From the text of an experiment's file to what it asks for. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
 import { parseYAMLDocuments, type YAMLDocument } from "@lenj/apimachinery/yaml";
-import type { Expectations, Experiment, RandomFaults, RequestLoad, ScheduledStep, WriteLoad } from "./experiment.js";
+import type { Expectations, Experiment, RandomFaults, RequestLoad, ScheduledFault, WriteLoad } from "../experiment.js";
 import { FieldReader } from "./field-reader.js";
 import { ExperimentError, type ExperimentFile, type FileProblem, refuseProblems } from "./file-problems.js";
-import { readStep } from "./steps.js";
+import { readFault } from "./read-fault.js";
 
 export const experimentBytesMax = 2 ** 20;
 const faultsMax = 10_000;
@@ -117,10 +117,10 @@ function readWrites(reader: FieldReader): WriteLoad {
   };
 }
 
-function readScheduled(reader: FieldReader, durationMs: number): ScheduledStep {
+function readScheduled(reader: FieldReader, durationMs: number): ScheduledFault {
   const atMs = reader.required("at", reader.duration("at", 0)) ?? 0;
   if (atMs > durationMs) reader.report(["at"], "must lie within the run's duration");
-  return { atMs, ...readStep(reader) };
+  return { atMs, ...readFault(reader) };
 }
 
 function readRandom(reader: FieldReader, durationMs: number): RandomFaults {
@@ -130,7 +130,7 @@ function readRandom(reader: FieldReader, durationMs: number): RandomFaults {
   if (fromMs >= untilMs || fromMs > durationMs)
     reader.report(["from"], "must lie before random.until and within the run's duration, or no fault is injected");
   if (Number.isFinite(untilMs) && (untilMs - fromMs) / everyMs > faultsMax) reader.report(["every"], `makes more than ${faultsMax} faults`);
-  const choices = reader.mappings("choose", listLengthMax, readStep);
+  const choices = reader.mappings("choose", listLengthMax, readFault);
   if (choices.length === 0) reader.report(["choose"], "must name at least one fault");
   return { everyMs, fromMs, untilMs, choices };
 }

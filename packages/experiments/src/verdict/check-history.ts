@@ -3,7 +3,7 @@
 // Every object is a counter that starts at 0. A writer reads it, adds one, and updates it with the resourceVersion that it read as the
 // precondition. A correct api-server therefore gives each value to exactly one write and one resourceVersion, and the values order the
 // history without a search. A write with an unknown outcome may be applied at any later time, or never.
-import type { CounterCall, CounterRead, CounterState, CounterWrite, History, WatchedChange, WatchRecord } from "./record.js";
+import type { CounterCall, CounterRead, CounterState, CounterWrite, History, WatchedChange, WatchRecord } from "../record.js";
 
 export interface Breach {
   readonly atMs: number;

@@ -1,6 +1,7 @@
 // An experiment's outcome as one HTML file: the verdict, a plot over time, the timeline. Needs no script and nothing from elsewhere. Pure.
-import { seconds, type Violation } from "./judge.js";
-import type { ExperimentRecord, History, RequestRecord, TimelineEntry } from "./record.js";
+
+import type { ExperimentRecord, History, RequestRecord, TimelineEntry } from "../record.js";
+import { seconds, type Violation } from "../verdict/judge.js";
 import { escapeXML, formatFigures, formatMoment, type Outcome } from "./report.js";
 
 const width = 960;

@@ -1,9 +1,9 @@
+import { parseExperiment } from "../file/parse-experiment.js";
+import type { CounterCall, ExperimentRecord, History, WatchedChange, WatchRecord, WriteOutcome } from "../record.js";
+import type { Outcome } from "../report/report.js";
+import { reportForms } from "../report/report-forms.js";
 import { checkHistory } from "./check-history.js";
 import { judge } from "./judge.js";
-import { parseExperiment } from "./parse-experiment.js";
-import type { CounterCall, ExperimentRecord, History, WatchedChange, WatchRecord, WriteOutcome } from "./record.js";
-import type { Outcome } from "./report.js";
-import { reportForms } from "./report-forms.js";
 
 /** A value's resourceVersion is ten times the value, unless a test says otherwise. */
 const write = (atMs: number, value: number, outcome: WriteOutcome = "acknowledged", resourceVersion = value * 10): CounterCall => ({

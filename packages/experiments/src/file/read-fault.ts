@@ -13,7 +13,7 @@ import {
   withDuration,
 } from "@lenj/faults";
 import { readParameter } from "@lenj/lab/api/fault-text";
-import type { Step } from "./experiment.js";
+import type { FaultEntry } from "../experiment.js";
 import type { FieldReader } from "./field-reader.js";
 
 const cpusMax = 64;
@@ -45,7 +45,7 @@ const keysOf = (some: readonly Spelling[]): string[] =>
 const currentKeys = keysOf(spellings);
 const allKeys = [...new Set(keysOf(allSpellings))];
 
-export function readStep(reader: FieldReader): Step {
+export function readFault(reader: FieldReader): FaultEntry {
   reader.allow(currentKeys, allKeys);
   const problemsBefore = reader.problems.length;
   const forMs = reader.duration("for");
