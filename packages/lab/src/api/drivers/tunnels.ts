@@ -15,15 +15,18 @@ export function openTunnel(address: string, socket: Duplex, tunnels: Set<Socket>
   tunnels.add(inside);
   inside.once("close", () => {
     tunnels.delete(inside);
-    socket.destroy();
+    // What the server sent last may still be buffered.
+    socket.end(() => socket.destroy());
   });
+  let isOpen = false;
   inside.once("connect", () => {
+    isOpen = true;
     socket.write("HTTP/1.1 200 OK\r\n\r\n");
     inside.pipe(socket);
     socket.pipe(inside);
   });
   inside.once("error", (error: NodeJS.ErrnoException) => {
-    if (inside.connecting || inside.bytesRead === 0) socket.end(`HTTP/1.1 502 ${error.code ?? "Failed"}\r\n\r\n`);
+    if (!isOpen) socket.end(`HTTP/1.1 502 ${error.code ?? "Failed"}\r\n\r\n`);
   });
   socket.once("error", () => inside.destroy());
   socket.once("close", () => inside.destroy());
@@ -33,8 +36,10 @@ export function openTunnel(address: string, socket: Duplex, tunnels: Set<Socket>
 export function connectInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const call = request({ ...server, method: "CONNECT", path: address, signal });
-    call.once("connect", (response, socket) => {
+    call.once("connect", (response, socket, head) => {
       if (response.statusCode === 200) {
+        // Some servers speak first.
+        if (head.length > 0) socket.unshift(head);
         resolve(socket);
         return;
       }
