@@ -1,27 +1,24 @@
 // What happened to a lab, one line each: faults that the user made, and what its processes did. `lenj events` shows it.
-import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, statSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import type { Clock } from "@lenj/base";
 import type { LabEvent } from "../../api/lab-client.js";
+import { keepLogsBounded } from "../../state/drivers/rotate-logs.js";
 import type { LabPaths } from "../../topology/config.js";
 import { EventFeed } from "../event-feed.js";
 
-/** Past this size the file is kept once as events.log.1 when the lab starts. */
-const bytesMax = 8 * 1024 * 1024;
 /** While the disk is full, this many of the latest events wait in memory. */
 const unwrittenMax = 1_000;
 
 export const eventFileOf = (paths: LabPaths): string => `${paths.logs}/events.log`;
 
-/** All of it, or what came after its first `from` bytes. */
-export const readEvents = (paths: LabPaths, from = 0): string =>
-  existsSync(eventFileOf(paths)) ? readFileSync(eventFileOf(paths)).subarray(from).toString("utf8") : "";
+const readEvents = (paths: LabPaths): string => (existsSync(eventFileOf(paths)) ? readFileSync(eventFileOf(paths), "utf8") : "");
 
 function parseEvent(line: string): LabEvent[] {
   const [, time, subject = "", text = ""] = /^(\S+Z) {2}(\S+) {2,}(.*)$/.exec(line) ?? [];
   return time === undefined ? [] : [{ timeMs: Date.parse(time), subject, text }];
 }
 
-/** An EventFeed that starts with the events in the file, and appends new ones to it. */
+/** An EventFeed that starts with the events in the file, and appends new ones to it. Each supervisor has one, so it also starts log rotation. */
 export class EventLog extends EventFeed {
   readonly #file: string;
   #unwritten: string[] = [];
@@ -30,7 +27,7 @@ export class EventLog extends EventFeed {
     super(clock, readEvents(paths).split("\n").flatMap(parseEvent));
     this.#file = eventFileOf(paths);
     mkdirSync(paths.logs, { recursive: true });
-    if ((statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0) > bytesMax) renameSync(this.#file, `${this.#file}.1`);
+    void keepLogsBounded(paths.logs);
   }
 
   /** `subject`: the process or host that it happened to, or "lab". Never throws: a full disk must not stop the caller from repairing the lab. */

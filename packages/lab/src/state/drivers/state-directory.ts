@@ -12,12 +12,18 @@ const ownEntry =
 const ownLog =
   /^(supervisor|events|images|machines|ingress|pretend-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
 
+export const isOwnLog = (name: string): boolean => ownLog.test(name);
+
 /** Projects often have directories of these names, so Lenj owns only certain entries in them. */
 const sharedDirectories: Readonly<Record<string, (name: string, path: string) => boolean>> = {
-  logs: (name) => ownLog.test(name),
+  logs: isOwnLog,
   bin: (name) => /^(kubectl(\.tmp)?|carrier|\.lenj-download-\w{6})$/.test(name),
+  runs: (name) => isSavedRun(name.replace(/\.tmp$/, "")),
   snapshots: (name, path) => isSnapshot(path) || isUnfinishedSnapshot(name, path),
 };
+
+/** A run that `lenj experiment run` saved by itself. A file that the user renames is the user's. */
+export const isSavedRun = (name: string): boolean => /^\d{8}T\d{9}-\d+\.lenj-run$/.test(name);
 
 export const isSnapshot = (path: string): boolean => ["snapshot.json", "store.db"].every((file) => namesIn(path).includes(file));
 

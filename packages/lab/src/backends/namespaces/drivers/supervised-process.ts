@@ -3,7 +3,7 @@
 // Owns:  the child process, its log file and its restart timer.
 // P1. What runs is looked up, not remembered: signals may come from anywhere.
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, mkdirSync, openSync, readSync, renameSync, statSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, readSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname } from "node:path";
 import type { ProcessSpec } from "../../../topology/spec.js";
@@ -11,8 +11,6 @@ import { lastWords } from "../exit-reason.js";
 import { childrenOf, observeProcess } from "../nodes/drivers/node-sandbox.js";
 import { applyExit, applyStart, isKilledByUser, newRecord, type ProcessPhase, type ProcessRecord } from "../process-state.js";
 
-/** A log past this size is kept once as <name>.log.1 when its process starts. */
-const logBytesMax = 32 * 1024 * 1024;
 /** As much of a log's end is searched for the reason of a death. */
 const lastWordsBytesMax = 256 * 1024;
 /** How long a program may take to appear behind the shell that starts it. */
@@ -32,8 +30,6 @@ export interface ProcessOptions {
   readonly signals?: Signals | undefined;
   readonly spec: Pick<ProcessSpec, "name">;
   readonly logFile: string;
-  /** Those that it opens itself. */
-  readonly otherLogFiles?: readonly string[];
   /** The command that runs the process where it belongs; asked anew at every start. Throws while its node is off. */
   readonly command: () => { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean };
   /** Told of every start and end, in words. */
@@ -220,7 +216,8 @@ export class SupervisedProcess {
   #lastWords(): string | undefined {
     const { logFile } = this.options;
     const size = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
-    const bytes = Buffer.alloc(Math.min(Math.max(0, size - this.#logOffset), lastWordsBytesMax));
+    if (size < this.#logOffset) this.#logOffset = 0; // It was rotated.
+    const bytes = Buffer.alloc(Math.min(size - this.#logOffset, lastWordsBytesMax));
     if (bytes.length === 0) return undefined;
     const log = openSync(logFile, "r");
     try {
@@ -235,11 +232,9 @@ export class SupervisedProcess {
 
   /** A process runs without a log rather than not at all. */
   #openLog(): number | "ignore" {
-    const { logFile, otherLogFiles = [] } = this.options;
+    const { logFile } = this.options;
     try {
       mkdirSync(dirname(logFile), { recursive: true });
-      for (const file of [logFile, ...otherLogFiles])
-        if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > logBytesMax) renameSync(file, `${file}.1`);
       this.#logOffset = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
       return openSync(logFile, "a");
     } catch (error) {

@@ -289,7 +289,6 @@ export abstract class LabSupervisor {
       const supervised = new SupervisedProcess({
         spec,
         logFile: logFileOf(this.paths, spec.name),
-        otherLogFiles: others.map(({ name }) => logFileOf(this.paths, name)),
         command: () =>
           this.commandOf(
             spec,
