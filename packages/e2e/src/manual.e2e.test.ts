@@ -86,6 +86,23 @@ describeLab("the manual", () => {
     expect(await reader.type("kubectl describe pod NAME", { NAME: "web-0" })).toMatch(/web:9.*`lenj image pull/);
   }, 240_000);
 
+  it("explains a route from what the Gateway controller reports", async () => {
+    const namespace = await lab.namespace("routes");
+    await lab.must(["apply", "-f", "examples/gateway-api.yaml"]);
+    await lab.must(["wait", "--for=condition=Established", "-f", "examples/gateway-api.yaml"]);
+    const broken = readFileSync(`${repository}examples/gateway.yaml`, "utf8")
+      .replace("[{ name: lab }]", "[{ name: lab }, { name: lap }, { name: lab, namespace: routes, sectionName: none }]")
+      .replace("shop.localhost", "routes.localhost");
+    await lab.apply(broken, "-n", namespace);
+    const why = (): Promise<string> => lab.mustLenj("why", "httproute/web", "-n", namespace);
+    await eventually("the route's status", async () => (await why()).startsWith("route web is accepted by 1 of 3 parents"), 120_000);
+    expect(await why()).toMatch(
+      /BackendNotFound.*Gateway lap does not exist.*rejects it.*NoMatchingParent.*backend Service web does not exist/s,
+    );
+    await lab.must(["delete", "-n", namespace, "-f", "examples/gateway.yaml"]);
+    await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+  }, 240_000);
+
   it("leads other programs to the lab", async () => {
     const then = "kubectl get nodes; etcdctl endpoint status; ls $LENJ_CACERT $LENJ_CERT $LENJ_KEY";
     expect(await reader.type('eval "$(lenj env)"', {}, then)).toMatch(/^node-1 +Ready [\s\S]*127\.0\.0\.1:\d+, [\s\S]*admin\.key$/m);

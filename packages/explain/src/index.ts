@@ -8,6 +8,7 @@ import { whyIngress } from "./ingress.js";
 import { whyNamespace } from "./namespace.js";
 import { whyNode } from "./node.js";
 import { isLive, isReady, podCauses, whyPod } from "./pod.js";
+import { gatewayResources, whyGateway, whyRoute } from "./route.js";
 import { whyService } from "./service.js";
 import type { ClusterView } from "./view.js";
 
@@ -15,9 +16,12 @@ interface Kind {
   readonly resource: GroupVersionResource;
   readonly names: readonly string[];
   readonly isClusterScoped?: true;
+  /** The custom resources that the view must have, if they are installed. */
+  readonly custom?: readonly GroupVersionResource[];
   readonly why: (object: never, view: ClusterView) => Cause;
 }
 
+const custom = Object.values(gatewayResources);
 const kinds: readonly Kind[] = [
   { resource: resources.pods, names: ["pod", "pods", "po"], why: whyPod },
   { resource: resources.deployments, names: ["deployment", "deployments", "deploy"], why: whyDeployment },
@@ -33,6 +37,9 @@ const kinds: readonly Kind[] = [
     why: whyAutoscaler,
   },
   { resource: resources.ingresses, names: ["ingress", "ingresses", "ing"], why: whyIngress },
+  { resource: gatewayResources.httpRoutes, names: ["httproute", "httproutes"], custom, why: whyRoute },
+  { resource: gatewayResources.grpcRoutes, names: ["grpcroute", "grpcroutes"], custom, why: whyRoute },
+  { resource: gatewayResources.gateways, names: ["gateway", "gateways", "gtw"], custom, why: whyGateway },
   { resource: resources.nodes, names: ["node", "nodes", "no"], isClusterScoped: true, why: whyNode },
   { resource: resources.namespaces, names: ["namespace", "namespaces", "ns"], isClusterScoped: true, why: whyNamespace },
 ];

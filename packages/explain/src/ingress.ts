@@ -62,18 +62,27 @@ function secretCauses({ metadata, spec }: networkingv1.Ingress, view: ClusterVie
 
 function backendCauses({ metadata, spec }: networkingv1.Ingress, view: ClusterView): Cause[] {
   const backends = [spec?.defaultBackend, ...(spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend)];
-  const services = view.list<corev1.Service>(resources.services, metadata?.namespace);
-  const causes = backends.flatMap((backend): Cause[] => {
-    if (backend?.service === undefined) return backend === undefined ? [] : [{ text: "a resource backend was not checked" }];
-    const { name, port } = backend.service;
-    const service = services.find((one) => one.metadata?.name === name);
-    const names = services.map((one) => one.metadata?.name ?? "");
-    if (service === undefined) return [{ text: `its backend Service ${name} does not exist.${suggest(name, names)}` }];
-    const ports = service.spec?.ports ?? [];
-    if (service.spec?.type === "ExternalName" || ports.some((one) => (port?.name ? one.name === port.name : one.port === port?.number)))
-      return [whyService(service, view)];
-    const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(", ");
-    return [{ text: `its backend Service ${name} has no port ${port?.name || port?.number}; it has ${known || "none"}` }];
-  });
-  return causes.length === 0 ? [{ text: "it has no backend" }] : [...new Map(causes.map((cause) => [cause.text, cause])).values()];
+  return distinctBackends(
+    backends.flatMap((backend) => {
+      if (backend?.service === undefined) return backend === undefined ? [] : [{ text: "a resource backend was not checked" }];
+      const { name, port } = backend.service;
+      return [backendCause(metadata?.namespace, name, port?.name || port?.number, view)];
+    }),
+  );
+}
+
+export const distinctBackends = (causes: readonly Cause[]): Cause[] =>
+  causes.length === 0 ? [{ text: "it has no backend" }] : [...new Map(causes.map((cause) => [cause.text, cause])).values()];
+
+/** `port` is the name or the number of a port of the Service. */
+export function backendCause(namespace: string | undefined, name: string, port: string | number | undefined, view: ClusterView): Cause {
+  const services = view.list<corev1.Service>(resources.services, namespace);
+  const service = services.find((one) => one.metadata?.name === name);
+  const names = services.map((one) => one.metadata?.name ?? "");
+  if (service === undefined) return { text: `its backend Service ${name} does not exist.${suggest(name, names)}` };
+  const ports = service.spec?.ports ?? [];
+  if (service.spec?.type === "ExternalName" || ports.some((one) => (typeof port === "string" ? one.name : one.port) === port))
+    return whyService(service, view);
+  const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(", ");
+  return { text: `its backend Service ${name} has no port ${port}; it has ${known || "none"}` };
 }

@@ -6,6 +6,7 @@ import {
   type ClientConfig,
   createApiClient,
   type GroupVersionResource,
+  isNotFound,
   type KubeObject,
   loadKubeconfig,
   qualifiedResource,
@@ -33,6 +34,11 @@ export async function why(about: string, options: { readonly state: string; read
   try {
     const objects = new Map(await Promise.all(viewed.map((resource) => list(client, resource))));
     const view = new ClusterView(objects, status);
+    for (const resource of kind.custom ?? [])
+      await list(client, resource).then(
+        (listed) => objects.set(...listed),
+        (error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error)),
+      );
     if (kind.resource === resources.ingresses) objects.set(...(await list(client, resources.secrets, options.namespace)));
     if (kind.resource === resources.namespaces && view.get(resources.namespaces, undefined, name)?.metadata?.deletionTimestamp)
       for (const [id, items] of await listContent(client, config, name)) if (!objects.has(id)) objects.set(id, items);
