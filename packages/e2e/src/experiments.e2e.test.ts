@@ -40,7 +40,7 @@ describeLab("experiments", () => {
       expect(report).toMatchObject({ passed: true, seed: 7, violations: [] });
       expect(report.writes.acknowledged).toBeGreaterThan(10);
       expect(report.requests[0].requests).toBeGreaterThan(10);
-      expect(readFileSync(`${reader.folder}/report.html`, "utf8")).toContain("<svg");
+      expect(readFileSync(`${reader.folder}/report.html`, "utf8")).toMatch(/<h3>Requests to default\/web<.*<h3>API writes</s);
       // The page's own experiment; how long things take is the machine's affair.
       const own = readPage("docs/how-to/experiments.md").files.get("mine.yaml") ?? "";
       writeFileSync(`${reader.folder}/mine.yaml`, own.replace("writeGap: 8s", "writeGap: 30s").replace("20%", "90%"));

@@ -1,5 +1,5 @@
 // Checks before a run that the lab supports the experiment's faults and load, and has every target that it names.
-import { parametersOf } from "@lenj/faults";
+import { parametersOf, scopeOf } from "@lenj/faults";
 import type { LabStatus } from "@lenj/lab/api/control";
 import { LabError } from "@lenj/lab/api/errors";
 import type { Capabilities, LabClient } from "@lenj/lab/api/lab-client";
@@ -39,7 +39,7 @@ export async function rehearseFaults(experiment: Experiment, facts: LabFacts, la
       const question = JSON.stringify([fault, forMs]);
       if (asked.has(question)) continue;
       asked.add(question);
-      const member = roles.get(target)?.find((name) => !Object.values(fault).includes(name)) ?? target;
+      const member = roles.get(target)?.find((name) => !Object.values(fault).includes(name)) ?? fault.target;
       await lab.inject({ ...fault, target: member }, { dryRun: true, ...(forMs !== undefined && { durationMs: forMs }) }).catch((error) => {
         if (!(error instanceof LabError)) throw error;
         problems.push({ path: [...path, key], text: error.message });
@@ -56,6 +56,8 @@ const stepsOf = ({ faults, random }: Experiment): (readonly [FaultEntry, FieldPa
 function checkStep({ key, target, faults }: FaultEntry, path: FieldPath, lab: LabFacts, roles: Roles): FileProblem[] {
   const problem = (at: string, text: string): FileProblem[] => [{ path: [...path, at], text }];
   for (const fault of faults) {
+    // The dry run judges faults on objects, which may not exist yet.
+    if (scopeOf(fault.target) !== "lab") continue;
     const names = lab.faults[fault.type];
     if (names === undefined)
       return problem(

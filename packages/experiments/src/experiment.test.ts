@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { SeededRandom } from "@lenj/base";
-import { faultTypes, parametersOf } from "@lenj/faults";
+import { faultTypes } from "@lenj/faults";
 import type { LabStatus } from "@lenj/lab/api/control";
 import { LabError } from "@lenj/lab/api/errors";
 import { checkTargets, type LabFacts, rehearseFaults } from "./check-targets.js";
@@ -71,12 +71,6 @@ describe("an experiment's file", () => {
     ]);
   });
 
-  test.each(faultTypes)("names the %s fault as the model does", (type) => {
-    const given = parametersOf(type).filter(({ example }) => example !== undefined);
-    const [step] = parse(withFaults([`${type}: a`, ...given.map(({ name, example }) => `${name}: ${example}`)].join(", "))).faults;
-    expect(step?.faults).toEqual([{ type, target: "a", ...Object.fromEntries(given.map(({ field }) => [field, expect.anything()])) }]);
-  });
-
   test("of the previous release has the faults of today's example", () => {
     const read = (path: string): Experiment => parse(readFileSync(new URL(path, import.meta.url), "utf8"));
     const meaning = ({ faults, random, ...rest }: Experiment): unknown => [
@@ -120,12 +114,12 @@ expect:
   });
 
   test("is refused with all its problems at once, each with its line", () => {
-    const wrong = "name: x\nduration: 10\nfaults:\n  - at: 1s\n    kil: a\n  - { at: 1s, kill: a, percent: 5% }\nrandom: { every: 1s }\n";
+    const wrong = "name: x\nduration: 10\nfaults:\n  - at: 1s\n    kil: a\n  - { at: 1s, kill: a, offset: 5s }\nrandom: { every: 1s }\n";
     const message = [
       "x.yaml:2: duration must be a duration from 1ms to 24h, such as 500ms, 10s or 1m30s, is 10",
-      "x.yaml:4: faults[0] must have one of kill, pause, restart, power-off, partition, delay, loss, bandwidth, stress, io-fault, clock-skew, throttle, has 0",
+      `x.yaml:4: faults[0] must have one of ${faultTypes.join(", ")}, chaos, has 0`,
       'x.yaml:5: faults[0].kil is unknown. Did you mean "kill"?',
-      "x.yaml:6: faults[1].percent belongs to loss, not to kill",
+      "x.yaml:6: faults[1].offset belongs to clock-skew, not to kill",
       "x.yaml:7: random.choose must name at least one fault",
     ].join("\n");
     for (const end of ["\n", "\r\n", "\r"]) expect(() => parse(wrong.replaceAll("\n", end))).toThrow(message);

@@ -1,5 +1,80 @@
 // An experiment: load on a lab, faults at given times, and what must hold. As a file has it, with durations in milliseconds.
-import type { Fault } from "@lenj/faults";
+import type { Chaos, Schedule } from "@lenj/chaos-mesh";
+import type { Model } from "@lenj/consistency";
+import type { Fault, PodSelection } from "@lenj/faults";
+
+export interface Command {
+  readonly argv: readonly string[];
+  /** What `kubectl exec` accepts, or a selection of one pod. Absent: the host. */
+  readonly in?: string | PodSelection;
+  readonly container?: string;
+}
+
+interface Range {
+  readonly min?: number;
+  readonly max?: number;
+}
+
+interface ChecksByType {
+  http: {
+    url: string;
+    statuses?: readonly number[];
+    body?: string;
+    method?: string;
+    headers?: Readonly<Record<string, string>>;
+    send?: string;
+  };
+  grpc: { address: string; service: string };
+  tcp: { address: string };
+  run: Command & { output?: string };
+  cel: { expression: string; resource: string; name?: string; selector?: string };
+  metric: Range & { url: string; series: string };
+  promql: Range & { url: string; query: string };
+}
+
+export type CheckType = keyof ChecksByType;
+/** Passes or fails at one moment. Probes and conditions repeat a check. `body` and `output` are regular expressions. */
+export type Check<T extends CheckType = CheckType> = {
+  [K in T]: Readonly<{ type: K; namespace: string; timeoutMs: number } & ChecksByType[K]>;
+}[T];
+
+export const phases = ["before", "during", "after"] as const;
+
+export interface Probe {
+  readonly name: string;
+  readonly check: Check;
+  readonly phases: readonly (typeof phases)[number][];
+  readonly everyMs: number;
+}
+
+export interface Trigger {
+  /** Since the load began. */
+  readonly atMs: number;
+  /** From `atMs` on, wait for this check to pass. */
+  readonly when?: Check;
+  /** How long to wait for `when`. Default: until the end of the run's duration. */
+  readonly withinMs?: number;
+}
+
+/** Something that the user does to the cluster. */
+export type Action = { readonly name: string; readonly namespace: string; readonly timeoutMs: number } & Readonly<
+  | { type: "apply"; file: string }
+  | { type: "rollout"; workload: string; image?: string }
+  | { type: "scale"; workload: string; replicas: number }
+  | { type: "drain"; node: string }
+  | ({ type: "run" } & Command)
+>;
+
+export type Step = Trigger & Action;
+
+/** A program that prints its operations on a data store. */
+export interface ClientLoad extends Command {
+  readonly name: string;
+  readonly namespace: string;
+  readonly model: Model;
+  /** HOST:PORT in the cluster, by the environment variable that receives its address on the host. */
+  readonly forward: Readonly<Record<string, string>>;
+}
 
 /** One entry of `faults` or `random.choose`. */
 export interface FaultEntry {
@@ -11,11 +86,20 @@ export interface FaultEntry {
   readonly faults: readonly Fault[];
   /** Cleared after this long. Absent: at the end of the run, unless the fault ends by itself. */
   readonly forMs?: number;
+  /** Cleared as soon as this check passes, which must happen within `forMs`. */
+  readonly until?: Check;
+  /** Selected at injection. They replace `target` and `from`. */
+  readonly pods?: PodSelection;
+  readonly peers?: PodSelection;
+  /** A Chaos Mesh resource, which selects its own targets. `faults` are then only samples for a dry run. */
+  readonly chaos?: Chaos;
+  /** Repeats `chaos`. */
+  readonly schedule?: Schedule;
 }
 
-export interface ScheduledFault extends FaultEntry {
-  /** Since the load began. */
-  readonly atMs: number;
+export interface ScheduledFault extends FaultEntry, Trigger {
+  /** For its random targets. Default: drawn from the run's seed. */
+  readonly seed?: number;
 }
 
 /** Faults chosen by the seed, one after the other. */
@@ -45,12 +129,29 @@ export interface WriteLoad {
   readonly timeoutMs: number;
 }
 
+export const percentiles = ["p50", "p90", "p95", "p99", "p99.9"] as const;
+export type Percentile = (typeof percentiles)[number];
+
+/** On a series of requests, probe results or operations. */
+export interface Bounds {
+  readonly availabilityPercentMin?: number;
+  readonly latencyMsMax?: Readonly<Partial<Record<Percentile, number>>>;
+  /** The longest outage. */
+  readonly recoveryMsMax?: number;
+  /** For a client of a set or counter. */
+  readonly allowsStaleReads?: boolean;
+}
+
 /** Bounds; what is absent is reported and not judged. */
-export interface Expectations {
+export interface Expectations extends Bounds {
+  /** By "probe NAME" or "client NAME". The bounds of this object itself apply to each request load. */
+  readonly named?: Readonly<Record<string, Bounds>>;
+  /** End the run as soon as a bound can no longer be met. */
+  readonly abortsEarly?: boolean;
   readonly failedRequestsMax?: number;
   readonly failedRequestsPercentMax?: number;
   readonly writeGapMsMax?: number;
-  /** From the end of the run until the lab is well again. */
+  /** From the end of the run until the lab is healthy again. */
   readonly healedWithinMs: number;
 }
 
@@ -59,8 +160,15 @@ export interface Experiment {
   readonly description: string;
   readonly seed?: number;
   readonly durationMs: number;
+  /** The default for everything in the file. It is created for the run if it does not exist. */
+  readonly namespace?: string;
   /** Files for `kubectl apply -f` before the load, deleted after the verdict; relative to the experiment's file. */
   readonly manifests: readonly string[];
+  /** In order, after the manifests and before the load. */
+  readonly setup: readonly Action[];
+  readonly steps: readonly Step[];
+  readonly probes: readonly Probe[];
+  readonly clients: readonly ClientLoad[];
   readonly requests: readonly RequestLoad[];
   readonly writes?: WriteLoad;
   readonly faults: readonly ScheduledFault[];

@@ -1,11 +1,46 @@
 // What was seen during an experiment. Times are milliseconds since the load began.
 
-/** One request to a Service. */
+import type { Model } from "@lenj/consistency";
+import type { FieldPath } from "./file/file-problems.js";
+
+/** One request to a Service, result of a probe, or operation of a client. */
 export interface RequestRecord {
   readonly atMs: number;
   readonly tookMs: number;
-  /** Absent: answered well. */
+  /** Absent: it succeeded. */
   readonly error?: string;
+  readonly isTimeout?: boolean;
+}
+
+export interface Series {
+  readonly name: string;
+  /** In the order of their start. */
+  readonly calls: readonly RequestRecord[];
+}
+
+export interface ClientRecord {
+  readonly name: string;
+  readonly model: Model;
+  /** Its standard output, and when each line arrived. */
+  readonly lines: readonly string[];
+  readonly timesMs: readonly number[];
+}
+
+/** The time in which a fault or step was in effect. */
+export interface Span {
+  readonly name: string;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+export interface FaultRecord extends Span {
+  /** Its entry in the file, its planned time and its seed, with which it can be repeated. */
+  readonly path: FieldPath;
+  readonly key: string;
+  readonly atMs: number;
+  readonly seed: number;
+  /** The target that chance chose, if it has the same name in another run. */
+  readonly chosen?: string;
 }
 
 /** A counter at one moment. */
@@ -70,12 +105,26 @@ export interface TimelineEntry {
   readonly subject: string;
   readonly text: string;
   readonly isFault: boolean;
+  /** The start of one of the user's steps. */
+  readonly isStep?: boolean;
 }
 
 export interface ExperimentRecord {
   readonly seed: number;
   readonly startedAt: string;
-  readonly requests: readonly { readonly name: string; readonly calls: readonly RequestRecord[] }[];
+  readonly requests: readonly Series[];
+  /** The probes that ran during the run. */
+  readonly probes?: readonly Series[];
+  /** The names of the probes that had to pass before and after it. */
+  readonly probesBefore?: readonly string[];
+  readonly probesAfter?: readonly string[];
+  readonly clients?: readonly ClientRecord[];
+  readonly faults?: readonly FaultRecord[];
+  readonly steps?: readonly Span[];
+  /** One sentence for each step or client that failed, and for an early abort. */
+  readonly deviations?: readonly string[];
+  /** The last log lines of pods and clients. */
+  readonly logs?: readonly { readonly name: string; readonly text: string }[];
   /** Absent: the experiment has no writes. */
   readonly history?: History;
   readonly faultsInjected: number;
@@ -89,8 +138,9 @@ export interface ExperimentRecord {
   readonly limits?: readonly string[];
   readonly timeline: readonly TimelineEntry[];
   readonly endedMs: number;
-  /** When the lab was well again, and stayed so; undefined: not within the time it was given. */
+  /** When the lab was healthy again, and stayed so; undefined: not within the time it was given. */
   readonly healedMs: number | undefined;
-  /** What was not well at the end. */
+  readonly recoveryWaitMs?: number;
+  /** What was unhealthy at the end. */
   readonly problems: readonly string[];
 }

@@ -1,30 +1,41 @@
 // When which fault happens, and to whom. Pure: the same seed and the same lab give the same faults.
 import type { Random } from "@lenj/base";
-import { isLasting } from "@lenj/faults";
+import { scheduleOffsets } from "@lenj/chaos-mesh";
+import { isLasting, scopeOf } from "@lenj/faults";
 import type { LabStatus } from "@lenj/lab/api/control";
 import type { Experiment, ScheduledFault } from "./experiment.js";
+import type { FieldPath } from "./file/file-problems.js";
 
-/** All faults of a run in order of time; random ones are drawn here. */
-export function planFaults({ faults, random }: Experiment, chance: Random): ScheduledFault[] {
-  const drawn: ScheduledFault[] = [];
+export interface PlannedFault extends ScheduledFault {
+  /** Its entry in the file. */
+  readonly path: FieldPath;
+  readonly seed: number;
+}
+
+/** All faults of a run in order of time; random ones are drawn here. Each has its own seed, so that none changes the targets of another. */
+export function planFaults({ faults, random, durationMs }: Experiment, chance: Random, startWallMs = 0): PlannedFault[] {
+  const planned = faults.flatMap(({ schedule, atMs, ...fault }, index) => {
+    const offsets = schedule === undefined ? [0] : scheduleOffsets(schedule, startWallMs + atMs, durationMs - atMs);
+    return offsets.map((offsetMs) => ({ ...fault, atMs: atMs + offsetMs, path: ["faults", index] }));
+  });
   if (random !== undefined) {
     for (let atMs = random.fromMs; atMs < random.untilMs; atMs += random.everyMs) {
-      const fault = random.choices[chance.below(random.choices.length)];
-      if (fault !== undefined) drawn.push({ atMs, ...fault });
+      const index = chance.below(random.choices.length);
+      const fault = random.choices[index];
+      if (fault !== undefined) planned.push({ atMs, ...fault, path: ["random", "choose", index] });
     }
   }
-  return [...faults, ...drawn].sort((a, b) => a.atMs - b.atMs);
+  return planned.sort((a, b) => a.atMs - b.atMs).map((fault) => ({ seed: chance.below(2 ** 31), ...fault }));
 }
 
 /** A fault without `for` lasts at least this long, even if it begins at the very end. */
 const lastingMsMin = 1_000;
 
-/** When the run ends: after its duration, or when its last fault does. */
+/** When the run ends: after its duration, or when its last fault does. Conditions and steps can prolong it. */
 export function planEndMs(durationMs: number, faults: readonly ScheduledFault[]): number {
-  return faults.reduce(
-    (endMs, fault) => Math.max(endMs, fault.atMs + (fault.forMs ?? (fault.faults.some(isLasting) ? lastingMsMin : 0))),
-    durationMs,
-  );
+  return faults
+    .filter(({ until }) => until === undefined)
+    .reduce((endMs, fault) => Math.max(endMs, fault.atMs + (fault.forMs ?? (fault.faults.some(isLasting) ? lastingMsMin : 0))), durationMs);
 }
 
 /** A fault's target cannot be resolved now. */
@@ -33,7 +44,7 @@ export class NoTargetError extends Error {
 }
 
 /** Whether a target has to be looked for in the lab as it is. */
-export const isRole = (target: string): boolean => /\/(?:leader|follower|random)(?:\/|$)/.test(target);
+export const isRole = (target: string): boolean => scopeOf(target) === "lab" && /\/(?:leader|follower|random)(?:\/|$)/.test(target);
 
 /**
  * The name that a target means in a lab as it is: names stand for themselves, "store/leader" and "store/follower" go by role,

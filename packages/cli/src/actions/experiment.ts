@@ -1,18 +1,18 @@
 // `lenj experiment run`: an experiment from its file to its verdict.
-import { dirname, resolve } from "node:path";
 import { SystemRandom } from "@lenj/base";
 import { checkTargets, readLabFacts, rehearseFaults } from "@lenj/experiments/check-targets";
 import { type Environment, openLabEnvironment, startInProcessEnvironment } from "@lenj/experiments/drivers/environment";
-import { checkReportFile, writeReportFile } from "@lenj/experiments/drivers/report-files";
+import { type LoadedExperiment, loadExperiment } from "@lenj/experiments/drivers/experiment-file";
+import { checkReportFile } from "@lenj/experiments/drivers/report-files";
 import { awaitHealthyLab, runExperiment } from "@lenj/experiments/drivers/run-experiment";
-import { refuseProblems } from "@lenj/experiments/file-problems";
-import { judge, type Verdict } from "@lenj/experiments/judge";
-import { experimentBytesMax, parseExperiment } from "@lenj/experiments/parse-experiment";
-import { formatEntry, formatText } from "@lenj/experiments/report";
+import { checkRunFile, judgeRun, keepRun, type SavedRun, writeRun } from "@lenj/experiments/drivers/saved-run";
+import { refuseProblems } from "@lenj/experiments/file/file-problems";
+import { formatEntry } from "@lenj/experiments/report/report";
 import type { BackendName } from "@lenj/lab/api/control";
 import { connectLab } from "@lenj/lab/api/drivers/connect";
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { backendOf } from "../up-options.js";
+import { exitCodes, reportOutcome, say } from "./experiment-files.js";
 
 export interface ExperimentOptions {
   readonly state: string;
@@ -21,41 +21,75 @@ export interface ExperimentOptions {
   /** Draws random faults and targets; absent: the file's, else any. */
   readonly seed?: number;
   /** Report files. The extension selects the form. */
-  readonly report: readonly string[];
+  readonly report?: readonly string[];
+  /** Absent: in the lab's state directory. */
+  readonly save?: string;
 }
 
-const exitCodes: Readonly<Record<Verdict["result"], number>> = { PASSED: 0, FAILED: 1, INCONCLUSIVE: 2 };
 const interruptions = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** Resolves with the exit code for the verdict. */
 export async function runExperimentFile(name: string, options: ExperimentOptions): Promise<number> {
-  for (const report of options.report) checkReportFile(report);
-  const file = { name, text: readUserText(name, experimentBytesMax) };
-  const parsed = parseExperiment(file);
-  const experiment = { ...parsed, manifests: parsed.manifests.map((manifest) => resolve(dirname(name), manifest)) };
-  const seed = options.seed ?? experiment.seed ?? new SystemRandom().below(2 ** 31);
-  const environment = await openEnvironment(options, seed);
-  const say = (text: string): void => void process.stdout.write(`${text}\n`);
+  const { report = [], save, state } = options;
+  for (const file of report) checkReportFile(file);
+  if (save !== undefined) checkRunFile(save);
+  const loaded = loadExperiment(name);
+  const run = await interruptibly((signal) => recordRun(loaded, options, signal, say));
+  let failure: unknown;
+  try {
+    if (save !== undefined) writeRun(save, run);
+    if (save !== undefined || !run.isInProcess) say(`\nSaved as ${save ?? keepRun(state, run)}`);
+  } catch (error) {
+    // The verdict of a long run is worth printing even if the disk is full.
+    failure = error;
+  }
+  const code = reportOutcome(judgeRun(run), report);
+  if (failure !== undefined) throw failure;
+  return code;
+}
+
+export async function interruptibly<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interrupted = new AbortController();
   const onSignal = (): void => interrupted.abort(new Error("Interrupted. The lab undoes the experiment's faults."));
   for (const signal of interruptions) process.once(signal, onSignal);
+  // A closed pipe ends the command at any moment, and that must not look like PASSED.
+  process.exitCode = exitCodes.INCONCLUSIVE;
+  process.once("exit", onSignal);
   try {
-    const { signal } = interrupted;
+    return await work(interrupted.signal);
+  } finally {
+    for (const signal of [...interruptions, "exit"]) process.off(signal, onSignal);
+  }
+}
+
+export async function recordRun(
+  loaded: LoadedExperiment,
+  options: ExperimentOptions,
+  signal: AbortSignal,
+  onLine: (text: string) => void,
+): Promise<SavedRun> {
+  const { file, experiment, directory } = loaded;
+  const seed = options.seed ?? experiment.seed ?? new SystemRandom().below(2 ** 31);
+  const environment = await openEnvironment(options, seed);
+  try {
     const { lab } = environment;
     const facts = await readLabFacts(lab);
     refuseProblems(file, checkTargets(experiment, facts));
     await awaitHealthyLab(lab, signal);
     refuseProblems(file, await rehearseFaults(experiment, facts, lab));
-    // A closed pipe ends the command at any moment, and that must not look like PASSED.
-    process.exitCode = exitCodes.INCONCLUSIVE;
-    say(`${experiment.name}: ${experiment.durationMs / 1_000} s, seed ${seed}`);
-    const record = await runExperiment({ experiment, environment, seed, onEntry: (entry) => say(formatEntry(entry)), signal });
-    const outcome = { experiment, record, verdict: judge(record, experiment.expect) };
-    say(formatText(outcome).trimEnd());
-    for (const report of options.report) writeReportFile(report, outcome);
-    return exitCodes[outcome.verdict.result];
+    onLine(`${experiment.name}: ${experiment.durationMs / 1_000} s, seed ${seed}`);
+    const onWait = (text: string): void => onLine(`Waiting: ${text}`);
+    const record = await runExperiment({
+      experiment,
+      directory,
+      environment,
+      seed,
+      onEntry: (entry) => onLine(formatEntry(entry)),
+      onWait,
+      signal,
+    });
+    return { ...loaded, record, isInProcess: options.backend === "in-process" };
   } finally {
-    for (const signal of interruptions) process.off(signal, onSignal);
     await environment.close();
   }
 }
@@ -63,7 +97,7 @@ export async function runExperimentFile(name: string, options: ExperimentOptions
 async function openEnvironment({ state, backend }: ExperimentOptions, seed: number): Promise<Environment> {
   if (backend === "in-process") return await startInProcessEnvironment(seed);
   const stored = readOwnLab(state);
-  const actual = stored.config.containers === undefined ? "namespaces" : "compose";
+  const actual = backendOf(stored.config);
   if (backend !== undefined && backend !== actual)
     throw new Error(`The lab in ${stored.paths.state} has the ${actual} backend, not ${backend}`);
   return await openLabEnvironment(stored, await connectLab(stored));

@@ -1,12 +1,22 @@
+import type { Model } from "@lenj/consistency";
 import type { BackendName } from "@lenj/lab/api/control";
 import { type Command, Option } from "commander";
 import { collect, parseCount } from "../arguments.js";
 import type { ProgramContext } from "./context.js";
 
+const reportHelp = "write a report in the format of the extension: .html, .json, .xml (JUnit) or .txt. Repeatable";
+const runHelp = "saved run (default: the lab's latest)";
+const files = () => import("../actions/experiment-files.js");
+
 export function addExperiment(program: Command, context: ProgramContext): void {
-  program
-    .command("experiment")
-    .description("run chaos experiments: faults, load and expectations from a file")
+  const experiment = program.command("experiment").description("run chaos experiments: faults, load and expectations from a file");
+  addRun(experiment, context);
+  addFileCommands(experiment);
+  addSavedRunCommands(experiment, context);
+}
+
+function addRun(experiment: Command, context: ProgramContext): void {
+  experiment
     .command("run")
     .summary("run an experiment on the lab")
     .description("Run an experiment on the lab. Exits with 0 for PASSED, 1 for FAILED or an error, and 2 for INCONCLUSIVE.")
@@ -22,9 +32,71 @@ export function addExperiment(program: Command, context: ProgramContext): void {
       "seed for random faults and targets; the same seed repeats the choices (default: the file's, or random)",
       parseCount,
     )
-    .option("--report <file>", "write a report in the format of the extension: .html, .json, .xml (JUnit) or .txt. Repeatable", collect)
-    .action(async (file: string, options: { backend?: BackendName; seed?: number; report?: string[] }) => {
+    .option("--report <file>", reportHelp, collect)
+    .option("--save <file>", "save the run in this file (default: under runs/ in the lab's state directory)")
+    .action(async (file: string, options: { backend?: BackendName; seed?: number; report?: string[]; save?: string }) => {
       const { runExperimentFile } = await import("../actions/experiment.js");
-      process.exitCode = await runExperimentFile(file, { state: context.state(), report: [], ...options });
+      process.exitCode = await runExperimentFile(file, { state: context.state(), ...options });
+    });
+}
+
+function addFileCommands(experiment: Command): void {
+  experiment
+    .command("validate")
+    .description("check experiment files without a lab")
+    .argument("<files...>", "experiment files (YAML)")
+    .action(async (names: string[]) => {
+      process.exitCode = (await files()).validate(names);
+    });
+  experiment
+    .command("schema")
+    .description("print the JSON Schema of experiment files, for editors")
+    .action(async () => {
+      const { experimentSchema } = await import("@lenj/experiments/file/schema");
+      process.stdout.write(`${JSON.stringify(experimentSchema, null, 2)}\n`);
+    });
+  experiment
+    .command("check-history")
+    .description("check a recorded history of operations for linearizability; exit codes as for `run`")
+    .argument("<file>", "JSON lines, or - for standard input")
+    .addOption(
+      new Option("--model <name>", "what the operations act on")
+        .choices(["register", "set", "counter"] satisfies Model[])
+        .default("register"),
+    )
+    .action(async (file: string, { model }: { model: Model }) => {
+      process.exitCode = (await files()).checkHistoryFile(file, model);
+    });
+}
+
+function addSavedRunCommands(experiment: Command, context: ProgramContext): void {
+  const orLatest = async (run: string | undefined, age = 1): Promise<string> => run ?? (await files()).latestRun(context.state(), age);
+  experiment
+    .command("judge")
+    .description("judge a saved run again; exit codes as for `run`")
+    .argument("[run]", runHelp)
+    .option("--expect <file>", "use the bounds of this experiment file (default: those of the run)")
+    .option("--report <file>", reportHelp, collect)
+    .action(async (run: string | undefined, options: { expect?: string; report?: string[] }) => {
+      process.exitCode = (await files()).judgeAgain(await orLatest(run), options);
+    });
+  experiment
+    .command("compare")
+    .description("show the figures and faults of two saved runs side by side")
+    .argument("[first]", "saved run (default: the one before the lab's latest)")
+    .argument("[second]", runHelp)
+    .action(async (first?: string, second?: string) => (await files()).compare(await orLatest(first, 2), await orLatest(second)));
+  experiment
+    .command("shrink")
+    .summary("find the fewest faults that repeat a failed run")
+    .description(
+      "Find the fewest faults that repeat a failed run, and write them as an experiment file. Each attempt rewinds the lab to a snapshot. Exits with 2 if the failure does not repeat.",
+    )
+    .argument("[run]", runHelp)
+    .option("--tries <number>", "attempts for each schedule, for failures that depend on timing", parseCount, 1)
+    .action(async (run: string | undefined, { tries }: { tries: number }) => {
+      if (tries < 1) throw new Error("--tries must be at least 1");
+      const { shrink } = await import("../actions/experiment-shrink.js");
+      process.exitCode = await shrink(await orLatest(run), { state: context.state(), tries });
     });
 }

@@ -1,32 +1,45 @@
 // Where an experiment runs: on a lab that is up, or on a cluster that it starts in its own process.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, loadKubeconfig } from "@lenj/client";
-import type { LabClient, LabSession } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab/api/lab-client";
+import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
 import type { Lab } from "@lenj/lab/state/drivers/lab-state";
-import { applyManifests } from "./manifests.js";
+import type { Tools } from "./commands.js";
+import { type ApplyOptions, applyManifests } from "./manifests.js";
 
 /** The default of `lenj up`. */
 const inProcessNodes = 3;
 
-export interface Environment {
-  readonly lab: LabClient;
+export interface Environment extends Tools {
   readonly client: ApiClient;
   /** What no run here can check. */
   readonly limits: readonly string[];
   /** Returns the UIDs of all objects in the files. Those that it creates do not outlive the experiment. */
-  applyManifests(files: readonly string[], session: LabSession): Promise<ReadonlySet<string>>;
+  applyManifests(files: readonly string[], options: ApplyOptions): Promise<ReadonlySet<string>>;
   close(): Promise<void>;
+}
+
+function lazily<T>(create: () => Promise<T>): () => Promise<T> {
+  let created: Promise<T> | undefined;
+  return () => (created ??= create());
 }
 
 /** Takes over `lab`, the client of `stored`. */
 export async function openLabEnvironment(stored: Lab, lab: LabClient): Promise<Environment> {
-  const client = await createApiClient(await loadKubeconfig(`${stored.paths.state}/kubeconfig`), { clock: new SystemClock() });
+  const state = resolve(stored.paths.state);
+  const client = await createApiClient(await loadKubeconfig(`${state}/kubeconfig`), { clock: new SystemClock() });
   return {
     lab,
     client,
     limits: [],
-    applyManifests: (files, session) => applyManifests(stored, files, session),
+    variables: { LENJ_STATE: state },
+    kubeconfig: async () => `${state}/kubeconfig`,
+    kubectl: lazily(() => resolveKubectl(state)),
+    applyManifests,
     close: () => client.close().finally(() => lab.close()),
   };
 }
@@ -34,16 +47,24 @@ export async function openLabEnvironment(stored: Lab, lab: LabClient): Promise<E
 export async function startInProcessEnvironment(seed: number): Promise<Environment> {
   const { startInProcessLab } = await import("@lenj/lab/backends/in-process/drivers/in-process-lab");
   const { lab, cluster, close } = await startInProcessLab({ nodes: inProcessNodes, seed });
+  let directory: string | undefined;
+  const temporary = (): string => (directory ??= mkdtempSync(`${tmpdir()}/lenj-experiment-`));
   return {
     lab,
     client: cluster.client,
     limits: ["containers and the replicated store (the in-process backend has fake nodes and keeps objects in memory)"],
-    applyManifests: async (files) => {
-      const objects = await cluster.apply(files.map((file) => pathToFileURL(file))).catch((cause: Error) => {
-        throw new Error(`Cannot apply the experiment's manifests: ${cause.message}`, { cause });
-      });
+    variables: {},
+    kubeconfig: lazily(async () => {
+      writeFileSync(`${temporary()}/kubeconfig`, await cluster.kubeconfig(), { mode: 0o600 });
+      return `${temporary()}/kubeconfig`;
+    }),
+    kubectl: lazily(() => resolveKubectl(temporary())),
+    applyManifests: async (files, options) => {
+      if (options.namespace !== "default") return await applyManifests(files, options);
+      // This needs no kubectl.
+      const objects = await cluster.apply(files.map((file) => pathToFileURL(resolve(options.commands.directory, file))));
       return new Set(objects.map(({ metadata }) => metadata?.uid ?? ""));
     },
-    close,
+    close: () => close().finally(() => directory && rmSync(directory, { recursive: true, force: true })),
   };
 }

@@ -1,11 +1,15 @@
 // Applies an experiment's manifests, and has the lab delete exactly those objects that did not exist before.
+
+import { resolve } from "node:path";
 import { parseAPIVersion } from "@lenj/apimachinery";
-import { type GroupVersionResource, type KubeObject, loadKubeconfig } from "@lenj/client";
+import { type ApiClient, type GroupVersionResource, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab/api/lab-client";
-import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
-import { tryRun } from "@lenj/lab/host/drivers/run";
 import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
-import type { Lab } from "@lenj/lab/state/drivers/lab-state";
+import type { Commands } from "./commands.js";
+import { startMsMax } from "./recovery.js";
+import { retry } from "./waiting.js";
+
+const applyMsMax = 600_000;
 
 /** Has the lab delete the object when the session ends. */
 export function deleteWithSession(
@@ -17,18 +21,40 @@ export function deleteWithSession(
   return session.own({ group, version, resource, namespace, name, uid });
 }
 
+export interface ApplyOptions {
+  /** Other than "default", it must be the namespace of every object that names one. */
+  readonly namespace: string;
+  readonly commands: Commands;
+  readonly session: LabSession;
+  readonly signal: AbortSignal;
+}
+
+/** Creates the namespace for the session unless it exists. That of an earlier run may still be terminating. */
+export async function ensureNamespace(client: ApiClient, { namespace: name, session, signal }: ApplyOptions): Promise<void> {
+  const exists = await retry(startMsMax, signal, async () => {
+    const [found] = (await client.list(resources.namespaces, { fieldSelector: `metadata.name=${name}`, signal })).items;
+    if (found?.metadata?.deletionTimestamp)
+      throw new Error(`Namespace ${name} is terminating. \`lenj why namespace/${name}\` explains why.`);
+    return found !== undefined;
+  });
+  if (exists) return;
+  const created = await client.create(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata: { name } });
+  await deleteWithSession(session, resources.namespaces, created);
+  await retry(startMsMax, signal, () => client.get(resources.serviceAccounts, { namespace: name, name: "default" }));
+}
+
 /** Returns the UIDs of all objects in the files. Those that it creates are deleted with `session`, even if others are refused. */
-export async function applyManifests(lab: Lab, files: readonly string[], session: LabSession): Promise<ReadonlySet<string>> {
+export async function applyManifests(
+  files: readonly string[],
+  { namespace, commands, session }: ApplyOptions,
+): Promise<ReadonlySet<string>> {
   if (files.length === 0) return new Set();
-  const program = await resolveKubectl(lab.paths.state);
-  const kubeconfig = `${lab.paths.state}/kubeconfig`;
+  const kubeconfig = await commands.environment.kubeconfig();
   // kubectl reads the value of --filename as CSV.
-  const named = files.map((file) => `--filename="${file.replaceAll('"', '""')}"`);
-  const kubectl = async (...args: string[]): Promise<string> => {
-    const { code, stdout, stderr } = await tryRun(program, [`--kubeconfig=${kubeconfig}`, ...args, ...named]);
-    if (code !== 0) throw new Error(`Cannot apply the experiment's manifests: ${stderr.trim()}`);
-    return stdout;
-  };
+  const flags = files.map((file) => `--filename="${resolve(commands.directory, file).replaceAll('"', '""')}"`);
+  if (namespace !== "default") flags.push(`--namespace=${namespace}`);
+  // An interruption must not come between creating an object and handing it to the session.
+  const kubectl = (...args: string[]): Promise<string> => commands.kubectl([...args, ...flags], AbortSignal.timeout(applyMsMax));
   const existing = async (): Promise<Map<string, KubeObject>> => {
     const output = JSON.parse((await kubectl("get", "--ignore-not-found", "--output=json")).trim() || '{"kind":"List"}') as KubeObject;
     const objects = output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
@@ -37,10 +63,10 @@ export async function applyManifests(lab: Lab, files: readonly string[], session
   const before = await existing();
   const [applied] = await Promise.allSettled([kubectl("apply")]);
   const after = await existing();
-  const resources = await discoverResources(await loadKubeconfig(kubeconfig));
+  const served = await discoverResources(await loadKubeconfig(kubeconfig));
   for (const [uid, object] of after) {
     const { group } = parseAPIVersion(object.apiVersion ?? "");
-    const resource = resources.find((served) => served.group === group && served.kind === object.kind);
+    const resource = served.find((one) => one.group === group && one.kind === object.kind);
     if (!before.has(uid) && resource !== undefined) await deleteWithSession(session, resource, object);
   }
   if (applied.status === "rejected") throw applied.reason;

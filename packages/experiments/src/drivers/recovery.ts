@@ -1,37 +1,41 @@
 // What is healthy before an experiment, and whether it is healthy again afterwards.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ApiClient, type KubeObject, resources, type TypedResource } from "@lenj/client";
-import { isHealthy, observeWorkloads, type WorkloadObjects } from "../workloads.js";
+import { observeWorkloads, type WorkloadObjects, workloadProblems } from "../workloads.js";
+import { pollMs, retry } from "./waiting.js";
 
-export const pollMs = 250;
 /** Everything must stay healthy for this long to count as recovered. */
 const calmMs = 2_000;
-/** How long the workloads of the experiment's manifests may take to start. */
-const startMsMax = 120_000;
-const listTimeoutMs = 10_000;
+/** How long workloads, probes and clients may take to become ready before a run. */
+export const startMsMax = 120_000;
+export const listTimeoutMs = 10_000;
 
-export async function listWorkloads(client: ApiClient): Promise<WorkloadObjects> {
-  const list = async <T extends KubeObject>(resource: TypedResource<T>): Promise<T[]> =>
-    (await client.list<T>(resource, { signal: AbortSignal.timeout(listTimeoutMs) })).items;
+export async function listWorkloads(client: ApiClient, namespace?: string): Promise<WorkloadObjects> {
+  const list = async <T extends KubeObject>(resource: TypedResource<T>, scope = namespace ? { namespace } : {}): Promise<T[]> =>
+    (await client.list<T>(resource, { ...scope, signal: AbortSignal.timeout(listTimeoutMs) })).items;
   const [deployments, statefulSets, daemonSets, namespaces, pods] = await Promise.all([
     list(resources.deployments),
     list(resources.statefulSets),
     list(resources.daemonSets),
-    list(resources.namespaces),
+    list(resources.namespaces, {}),
     list(resources.pods),
   ]);
   return { deployments, statefulSets, daemonSets, namespaces, pods };
 }
 
-/** All workloads, once those with the given UIDs are healthy or have had their time. */
-export async function awaitWorkloads(client: ApiClient, uids: ReadonlySet<string>, signal: AbortSignal): Promise<WorkloadObjects> {
-  const deadlineMs = performance.now() + startMsMax;
-  for (;;) {
-    const objects = await listWorkloads(client);
-    const isStarted = observeWorkloads(objects).every((workload) => isHealthy(workload) || !uids.has(workload.uid));
-    if (isStarted || performance.now() > deadlineMs) return objects;
-    await sleep(pollMs, undefined, { signal });
-  }
+/** Waits until the workloads with the given UIDs are healthy or have had their time. The verdict names those that are not. */
+export async function awaitWorkloads(
+  client: ApiClient,
+  uids: ReadonlySet<string>,
+  signal: AbortSignal,
+  onWait: (reason: string) => void,
+): Promise<void> {
+  const check = async (): Promise<void> => {
+    const workloads = observeWorkloads(await listWorkloads(client)).filter(({ uid }) => uids.has(uid));
+    const problems = workloadProblems(workloads, workloads);
+    if (problems.length > 0) throw new Error(problems.join("; "));
+  };
+  await retry(startMsMax, signal, check, onWait).catch(() => signal.throwIfAborted());
 }
 
 export interface RecoveryOptions {

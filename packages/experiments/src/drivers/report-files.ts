@@ -1,6 +1,7 @@
 // Writes an experiment's reports. It overwrites only empty files and Lenj's own reports.
-import { accessSync, constants, readFileSync, statSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, extname } from "node:path";
+import type { PageAssets } from "../report/page.js";
 import type { Outcome } from "../report/report.js";
 import { type ReportForm, reportForms } from "../report/report-forms.js";
 
@@ -27,5 +28,18 @@ export function checkReportFile(file: string): ReportForm {
 
 /** Checks the file again: it may have appeared during the run. */
 export function writeReportFile(file: string, outcome: Outcome): void {
-  writeFileSync(file, checkReportFile(file).format(outcome));
+  writeFileSync(file, checkReportFile(file).format(outcome, readPageAssets));
+}
+
+export function readPageAssets(): PageAssets {
+  const read = (path: string): string => readFileSync(new URL(path, import.meta.url), "utf8");
+  // Where the installed package has it, and where a checkout has it.
+  const library = existsSync(new URL("../../../vendor/uplot", import.meta.url))
+    ? "../../../vendor/uplot"
+    : "../../../../node_modules/uplot";
+  return {
+    style: read("../../src/report/page.css") + read(`${library}/dist/uPlot.min.css`),
+    library: `/* ${read(`${library}/LICENSE`)} */\n${read(`${library}/dist/uPlot.iife.min.js`)}`,
+    script: read("../report/plots.js").replace(/^\/\/# sourceMappingURL.*/m, ""),
+  };
 }

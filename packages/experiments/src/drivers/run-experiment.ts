@@ -2,36 +2,39 @@
 //
 // Owns:  the load, and two sessions with the lab: one for the faults and one for the objects that the run creates.
 // X1. No fault and no object outlives its session, and a session does not outlive this process.
-import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "@lenj/base";
-import { type ApiClient, resources } from "@lenj/client";
-import type { LabStatus } from "@lenj/lab/api/control";
-import type { LabClient, LabSession } from "@lenj/lab/api/lab-client";
-import { isClusterObject } from "@lenj/lab/events/cluster-events";
-import { changesBetween } from "@lenj/lab/events/status-changes";
+import { setMaxListeners } from "node:events";
+import type { LabClient } from "@lenj/lab/api/lab-client";
 import { lastingProblems } from "@lenj/lab/status/drivers/lasting-problems";
 import { problemsOf } from "@lenj/lab/status/problems";
-import type { corev1 } from "@lenj/proto/k8s";
-import type { Experiment, WriteLoad } from "../experiment.js";
+import type { Experiment } from "../experiment.js";
 import type { ExperimentRecord, TimelineEntry } from "../record.js";
+import { seconds } from "../verdict/findings.js";
 import { isHealthy, observeWorkloads, type WorkloadObjects, withoutDeadContainers, workloadProblems } from "../workloads.js";
+import { Actions } from "./actions.js";
+import { Checks } from "./checks.js";
+import { ClusterNetwork } from "./cluster-network.js";
+import { Commands } from "./commands.js";
 import type { Environment } from "./environment.js";
-import { injectFaults } from "./inject-faults.js";
-import { deleteWithSession } from "./manifests.js";
-import { awaitRecovery, awaitWorkloads, listWorkloads, pollMs } from "./recovery.js";
-import { Requests } from "./request-load.js";
-import { Writers } from "./write-load.js";
+import { Load } from "./load.js";
+import { ensureNamespace } from "./manifests.js";
+import { awaitRecovery, awaitWorkloads, listWorkloads } from "./recovery.js";
+import { ScheduleRunner } from "./schedule-runner.js";
+import { inNamespace, labEntries, readPodLogs, watchLab } from "./timeline.js";
 
+const abortCheckMs = 500;
 /** How long a lab may take to recover from what happened before the experiment. */
 const recoveryMsMax = 60_000;
 
 export interface RunOptions {
-  /** The paths of its manifests are resolved. */
   readonly experiment: Experiment;
+  /** Of its file. Paths are relative to it, and commands run in it. */
+  readonly directory: string;
   readonly environment: Environment;
   readonly seed: number;
   /** Called for each entry of the timeline as it happens. */
   readonly onEntry: (entry: TimelineEntry) => void;
+  /** Called now and then with what delays the start. */
+  readonly onWait: (reason: string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -54,99 +57,138 @@ export async function runExperiment(options: RunOptions): Promise<ExperimentReco
   }
 }
 
+interface Prepared {
+  readonly checks: Checks;
+  readonly actions: Actions;
+  readonly load: Load;
+  /** As they were just before the load began. */
+  readonly before: WorkloadObjects;
+}
+
 class Run {
   readonly #timeline: TimelineEntry[] = [];
   readonly #closers: (() => Promise<unknown>)[] = [];
-  readonly #killed = new Set<string>();
+  /** The first ends the faults and steps, the second everything. */
+  readonly #stopped = new AbortController();
   readonly #ended = new AbortController();
-  readonly #nowMs = (): number => performance.now() - this.#startMs;
-  #startMs = performance.now();
+  readonly #abort = (): void => {
+    this.#stopped.abort();
+    this.#ended.abort();
+  };
 
-  constructor(readonly options: RunOptions) {}
+  constructor(readonly options: RunOptions) {
+    setMaxListeners(0, this.#stopped.signal, this.#ended.signal);
+    options.signal.addEventListener("abort", this.#abort);
+  }
 
   async execute(): Promise<ExperimentRecord> {
     const { experiment, environment, signal, seed } = this.options;
     const { lab, limits } = environment;
-    const nowMs = this.#nowMs;
-    const subjects = await this.#prepare();
-    const { requests, writers } = subjects;
-    const workloads = observeWorkloads(subjects.before);
-    const session = this.#own(await lab.openSession());
+    signal.throwIfAborted();
+    const prepared = await this.#prepare();
+    const { load, before, actions, checks } = prepared;
+    const { nowMs } = load;
+    const workloads = observeWorkloads(before);
     const startedAt = new Date();
-    this.#startMs = performance.now();
-    writers?.start();
-    for (const load of requests) load.start(nowMs);
-    const watching = this.#watchLab();
-    const faults = await injectFaults({
-      experiment,
-      lab,
-      session,
-      random: new SeededRandom(seed),
-      nowMs,
-      signal,
-      onEntry: (entry) => this.#note(entry),
-      onKilled: (target) => this.#killed.add(target),
-    });
-    await session.close();
+    load.start();
+    void watchLab(lab, (change) => this.#note({ atMs: nowMs(), ...change, isFault: false }), this.#ended.signal);
+    const schedule = await this.#runSchedule(prepared);
     const endedMs = nowMs();
-    const { healedMs, problems } = await awaitRecovery({
-      observeProblems: () => this.#observeProblems(subjects, endedMs),
-      deadlineMs: endedMs + experiment.expect.healedWithinMs,
-      nowMs,
-      signal,
-    });
-    this.#ended.abort();
-    const [history, requested] = await Promise.all([
-      writers?.finish(healedMs !== undefined),
-      Promise.all(requests.map(async (load) => ({ name: load.name, calls: await load.finish() }))),
-      watching,
-    ]);
+    const recoveryWaitMs = experiment.expect.healedWithinMs;
+    const observeProblems = async (): Promise<string[]> => {
+      const uncordoned = await actions.close().then(
+        () => [],
+        (error: Error) => [`cannot uncordon: ${error.message}`],
+      );
+      return [...uncordoned, ...(await this.#observeCluster(before, schedule.killed)), ...(await load.observeProblems(endedMs))];
+    };
+    const recovery = await awaitRecovery({ observeProblems, deadlineMs: endedMs + recoveryWaitMs, nowMs, signal });
+    const { deviations, logs, ...measured } = await load.finish(recovery.healedMs !== undefined);
+    const hasOwnPods = limits.length === 0 && (experiment.manifests.length > 0 || experiment.namespace !== undefined);
+    const podLogs = hasOwnPods ? [await readPodLogs(experiment.namespace ?? "default", checks.commands)] : [];
+    signal.throwIfAborted();
     return {
       seed,
       startedAt: startedAt.toISOString(),
       endedMs,
-      healedMs,
-      problems,
-      requests: requested,
-      ...faults,
-      ...(history && { history }),
+      recoveryWaitMs,
+      ...recovery,
+      ...measured,
+      faults: schedule.faults.sort((a, b) => a.fromMs - b.fromMs),
+      faultsInjected: schedule.faults.length,
+      faultsMissed: schedule.faultsMissed,
+      steps: schedule.steps,
+      deviations: [...schedule.deviations, ...deviations],
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
-      limits,
-      timeline: [...this.#timeline, ...(await labEntries(lab, startedAt.getTime()))].sort((a, b) => a.atMs - b.atMs),
+      limits: experiment.namespace === undefined ? limits : [...limits, "recovery of workloads in other namespaces"],
+      logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),
+      timeline: [...this.#timeline, ...(await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace))].sort(
+        (a, b) => a.atMs - b.atMs,
+      ),
     };
   }
 
   /** X1. Faults end first, and the objects go last. */
   async close(): Promise<void> {
-    this.#ended.abort();
+    this.#abort();
+    this.options.signal.removeEventListener("abort", this.#abort);
     // A closer fails only if the lab has stopped, which has ended its faults as well.
     for (const close of this.#closers.reverse()) await close().catch(() => {});
   }
 
-  async #prepare(): Promise<Subjects> {
-    const { experiment, environment, signal } = this.options;
+  async #prepare(): Promise<Prepared> {
+    const { experiment, environment, directory, seed, onWait } = this.options;
+    const { signal } = this.#ended;
     const { lab, client } = environment;
-    const objects = this.#own(await lab.openSession());
-    const applied = await environment.applyManifests(experiment.manifests, objects);
-    const requests: Requests[] = [];
-    if (experiment.requests.length > 0) {
-      const proxy = this.#own(await lab.openServiceProxy());
-      for (const load of experiment.requests) requests.push(await Requests.prepare(load, client, proxy, signal));
-      this.#closers.push(() => Promise.all(requests.map((load) => load.finish())));
-    }
-    const writers = experiment.writes && (await this.#prepareWriters(experiment.writes, client, objects));
-    return { client, requests, writers, before: await awaitWorkloads(client, applied, signal) };
+    const session = this.#own(await lab.openSession());
+    const commands = new Commands(environment, directory);
+    const checks = new Checks(environment, this.#own(new ClusterNetwork(environment)), commands);
+    const actions = this.#own(new Actions(environment, commands, session));
+    const where = { namespace: experiment.namespace ?? "default", commands, session, signal };
+    await ensureNamespace(client, where);
+    const applied = await environment.applyManifests(experiment.manifests, where).catch((cause: Error) => {
+      throw new Error(`Cannot apply the experiment's manifests: ${cause.message}`, { cause });
+    });
+    const load = this.#own(new Load({ experiment, checks, session, seed, onWait, signal }));
+    await Promise.all([load.prepareNetwork(), awaitWorkloads(client, applied, signal, onWait)]);
+    for (const action of experiment.setup)
+      await actions.perform(action, signal).catch((cause: Error) => {
+        throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
+      });
+    await load.prepare();
+    return { checks, actions, load, before: await listWorkloads(client, experiment.namespace) };
   }
 
-  /** The namespace gets a generated name, because that of an earlier run with the same seed may still be terminating. */
-  async #prepareWriters(load: WriteLoad, client: ApiClient, objects: LabSession): Promise<Writers> {
-    const metadata = { generateName: `lenj-experiment-${this.options.seed}-`, labels: { "lenj.dev/experiment": "" } };
-    const namespace = await client.create<corev1.Namespace>(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata });
-    await deleteWithSession(objects, resources.namespaces, namespace);
-    const writers = this.#own(new Writers({ load, client, namespace: namespace.metadata?.name ?? "", nowMs: this.#nowMs }));
-    await writers.prepare();
-    return writers;
+  async #runSchedule({ load, checks, actions }: Prepared): Promise<ScheduleRunner> {
+    const { experiment, environment, seed } = this.options;
+    const { nowMs } = load;
+    const { signal } = this.#stopped;
+    const session = this.#own(await environment.lab.openSession());
+    const onEntry = (entry: TimelineEntry): void => this.#note(entry);
+    const schedule = new ScheduleRunner({ experiment, environment, session, checks, actions, seed, nowMs, onEntry, signal });
+    const timer = setInterval(() => {
+      const subject = experiment.expect.abortsEarly && !signal.aborted ? load.findBreach() : undefined;
+      if (subject === undefined) return;
+      this.#note({ atMs: nowMs(), subject, text: "exceeded a bound, so the run is aborted", isFault: false });
+      schedule.deviations.push(`the run was aborted at ${seconds(nowMs())}, so later faults and steps were not tried`);
+      this.#stopped.abort();
+    }, abortCheckMs);
+    await schedule.run().finally(() => clearInterval(timer));
+    this.options.signal.throwIfAborted();
+    await session.close();
+    return schedule;
+  }
+
+  async #observeCluster(before: WorkloadObjects, killed: ReadonlySet<string>): Promise<string[]> {
+    const { lab, client } = this.options.environment;
+    const ofLab = await lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
+    const healthy = observeWorkloads(before).filter(isHealthy);
+    const ofWorkloads = await listWorkloads(client, this.options.experiment.namespace).then(
+      (now) => workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, killed))),
+      (error: Error) => [`cannot list the workloads: ${error.message}`],
+    );
+    return [...ofLab, ...ofWorkloads];
   }
 
   #own<T extends { close(): Promise<void> }>(resource: T): T {
@@ -154,60 +196,10 @@ class Run {
     return resource;
   }
 
-  /** A load that never succeeded is left to the judge. */
-  async #observeProblems({ client, requests, writers, before }: Subjects, endedMs: number): Promise<string[]> {
-    const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
-    const stalled = [
-      ...(isStalled(writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
-      ...requests.flatMap(({ name, succeededMs }) => (isStalled(succeededMs) ? [`no request to ${name} has succeeded since the end`] : [])),
-    ];
-    const ofLab = problemsOf(await this.options.environment.lab.status());
-    const healthy = observeWorkloads(before).filter(isHealthy);
-    const ofWorkloads = await listWorkloads(client).then(
-      (now) => workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, this.#killed))),
-      (error: Error) => [`cannot list the workloads: ${error.message}`],
-    );
-    return [...ofLab, ...ofWorkloads, ...stalled];
-  }
-
-  /** Notes changes of the store's leader and of the nodes' readiness. */
-  async #watchLab(): Promise<void> {
-    const { signal } = this.#ended;
-    let last: LabStatus | undefined;
-    while (!signal.aborted) {
-      const sinceMs = performance.now();
-      const status = await this.options.environment.lab.status().catch(() => undefined);
-      if (status !== undefined && last !== undefined)
-        for (const change of changesBetween(last, status)) this.#note({ atMs: this.#nowMs(), ...change, isFault: false });
-      last = status ?? last;
-      // On a busy host, polling takes at most half of the time.
-      await sleep(Math.max(pollMs, performance.now() - sinceMs), undefined, { signal }).catch(() => {}); // The run has ended.
-    }
-  }
-
   #note(entry: TimelineEntry): void {
-    this.#timeline.push(entry);
-    this.options.onEntry(entry);
+    if (this.#ended.signal.aborted) return;
+    const shown = inNamespace(entry, this.options.experiment.namespace);
+    this.#timeline.push(shown);
+    this.options.onEntry(shown);
   }
-}
-
-interface Subjects {
-  readonly client: ApiClient;
-  readonly requests: readonly Requests[];
-  readonly writers: Writers | undefined;
-  /** As they were just before the load began. */
-  readonly before: WorkloadObjects;
-}
-
-/** From the lab's events: the exits and starts of processes, and what happened to objects. */
-async function labEntries(lab: LabClient, sinceMs: number): Promise<TimelineEntry[]> {
-  const entries: TimelineEntry[] = [];
-  try {
-    for await (const { timeMs, subject, text } of lab.events({ sinceMs }))
-      if (/^(started|ended)/.test(text) || isClusterObject(subject))
-        entries.push({ atMs: timeMs - sinceMs, subject, text, isFault: false });
-  } catch {
-    // The lab has stopped, which the verdict reports.
-  }
-  return entries;
 }

@@ -1,4 +1,5 @@
 // Reads the fields of an experiment file and collects every problem. A key without a value counts as absent. Pure.
+import { isJSONObject } from "@lenj/apimachinery";
 import { suggest } from "@lenj/lab/text/suggest";
 import { readBitsPerSecond, readBytes, readDurationMs } from "@lenj/lab/text/units";
 import { type FieldPath, type FileProblem, formatPath } from "./file-problems.js";
@@ -16,7 +17,7 @@ export class FieldReader {
     readonly path: FieldPath,
     readonly problems: FileProblem[],
   ) {
-    const isMapping = typeof value === "object" && value !== null && !Array.isArray(value);
+    const isMapping = isJSONObject(value);
     this.#fields = isMapping ? (value as Record<string, unknown>) : {};
     if (isMapping) return;
     this.report([], `must be a mapping, is ${describe(value)}`);
@@ -36,6 +37,39 @@ export class FieldReader {
 
   text(name: string): string | undefined {
     return this.read(name, "a string", (value) => (typeof value === "string" && value !== "" ? value : undefined));
+  }
+
+  matching(name: string, expected: string, pattern: RegExp): string | undefined {
+    return this.read(name, expected, (value) => (typeof value === "string" && pattern.test(value) ? value : undefined));
+  }
+
+  /** A string that `parse` accepts. The problem quotes what it throws. */
+  parsable(name: string, parse: (text: string) => unknown): string | undefined {
+    const text = this.text(name);
+    try {
+      if (text !== undefined) parse(text);
+    } catch (error) {
+      this.report([name], `is invalid: ${(error as Error).message}`);
+    }
+    return text;
+  }
+
+  number(name: string): number | undefined {
+    return this.read(name, "a number", (value) => (typeof value === "number" && Number.isFinite(value) ? value : undefined));
+  }
+
+  isMapping(name: string): boolean {
+    return isJSONObject(this.#fields[name]);
+  }
+
+  /** The one of `keys` that this mapping has. Without it, the other keys cannot be judged. */
+  kind<T extends string>(keys: readonly T[]): T | undefined {
+    const present = keys.filter((key) => this.has(key));
+    if (present.length === 1) return present[0];
+    const hint = present.length === 0 ? Object.keys(this.#fields).map((key) => suggest(key, keys)) : [];
+    this.report([], `must have one of ${keys.join(", ")}, has ${present.length}.${hint.find((text) => text !== "") ?? ""}`);
+    this.allow([], Object.keys(this.#fields));
+    return undefined;
   }
 
   flag(name: string): boolean | undefined {
@@ -73,7 +107,9 @@ export class FieldReader {
   }
 
   oneOf<T extends string>(name: string, choices: readonly T[]): T | undefined {
-    return this.read(name, `one of ${choices.join(", ")}`, (value) => choices.find((choice) => choice === value));
+    return this.read(name, `one of ${choices.join(", ")}`, (value) =>
+      choices.find((choice) => typeof value !== "object" && choice === String(value)),
+    );
   }
 
   percent(name: string): number | undefined {

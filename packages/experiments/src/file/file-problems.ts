@@ -14,6 +14,8 @@ export interface FileProblem {
 export interface ExperimentFile {
   readonly name: string;
   readonly text: string;
+  /** The text of a file that the experiment names. Throws Error. */
+  readonly readOther?: (name: string) => string;
 }
 
 /** An experiment file is refused. The message has one line for each problem. */

@@ -7,14 +7,25 @@ import {
   isLasting,
   type Parameter,
   type ParameterValue,
+  type PodSelection,
+  podTarget,
+  qualifyTarget,
   type Spelling,
+  scopeOf,
+  scopesOf,
   spellings,
+  type TargetScope,
   type Unit,
   withDuration,
 } from "@lenj/faults";
 import { readParameter } from "@lenj/lab/api/fault-text";
+import { defined } from "@lenj/lab/api/messages";
 import type { FaultEntry } from "../experiment.js";
 import type { FieldReader } from "./field-reader.js";
+import type { ExperimentFile } from "./file-problems.js";
+import { readChaosEntry } from "./read-chaos.js";
+import { readCheck } from "./read-check.js";
+import { readSelection } from "./read-values.js";
 
 const cpusMax = 64;
 const allSpellings = [...spellings, ...deprecatedSpellings];
@@ -35,7 +46,7 @@ const readers: Readonly<Partial<Record<Unit, typeof readAsText>>> = {
   bytes: (reader, { name }) => reader.bytes(name),
   count: (reader, { name }) => reader.count(name, 1, name === "cpu" ? cpusMax : Number.MAX_SAFE_INTEGER),
   flag: (reader, { name }) => reader.flag(name),
-  host: (reader, { name }) => reader.text(name),
+  host: (reader, parameter) => (reader.isMapping(parameter.name) ? undefined : readAsText(reader, parameter)),
   choice: (reader, { name, choices = [] }) => reader.oneOf(name, choices),
 };
 
@@ -45,28 +56,51 @@ const keysOf = (some: readonly Spelling[]): string[] =>
 const currentKeys = keysOf(spellings);
 const allKeys = [...new Set(keysOf(allSpellings))];
 
-export function readFault(reader: FieldReader): FaultEntry {
-  reader.allow(currentKeys, allKeys);
+const targetForms: Readonly<Record<TargetScope, string>> = {
+  lab: "a process or node of the lab",
+  pod: "pods, as pod/NAME or { pods: SELECTOR }",
+  "service account": "a service account, as serviceaccount/NAME",
+};
+
+/** Stands for the selected pods until they are known. */
+const anyPod = ({ namespace = "default" }: PodSelection, name: string): string => podTarget(namespace, name);
+
+export function readFault(reader: FieldReader, namespace: string, file: ExperimentFile): FaultEntry {
   const problemsBefore = reader.problems.length;
   const forMs = reader.duration("for");
+  const until = reader.mapping("until", (nested) => readCheck(nested, namespace));
+  if (reader.has("until") && !reader.has("for")) reader.report(["until"], "needs `for`, the longest time to wait for it");
+  if (reader.has("chaos")) return { ...readChaosEntry(reader, namespace, file), ...defined({ forMs, until }) };
+  reader.allow([...currentKeys, "chaos"], allKeys);
   const present = allSpellings.filter(({ name }) => reader.has(name));
   // Beside `slow`, the key `delay` is a parameter.
   const [spelling, ...others] = present.filter(({ name }) => !present.some((other) => takes(other, name)));
   if (spelling === undefined || others.length > 0) {
-    reader.report([], `must have one of ${spellings.map(({ name }) => name).join(", ")}, has ${spelling ? others.length + 1 : 0}`);
+    reader.report([], `must have one of ${spellings.map(({ name }) => name).join(", ")}, chaos, has ${spelling ? others.length + 1 : 0}`);
     return { key: "", target: "", faults: [] };
   }
-  const step = { key: spelling.name, target: reader.text(spelling.name) ?? "", faults: [], ...(forMs !== undefined && { forMs }) };
+  const key = spelling.name;
+  const pods = readSelection(reader, key, namespace);
+  const peers = readSelection(reader, "from", namespace);
+  const target = pods === undefined ? qualifyTarget(reader.text(key) ?? "", namespace) : anyPod(pods, "selected");
+  if (peers !== undefined && scopeOf(target) !== "pod") reader.report(["from"], "can select pods only if the target is a pod");
+  const scopes = spelling.types.flatMap(scopesOf);
+  if (target !== "" && !scopes.includes(scopeOf(target)))
+    reader.report([key], `must name ${[...new Set(scopes)].map((scope) => targetForms[scope]).join(", or ")}`);
+  const entry = defined({ key, target, faults: [], forMs, until, pods, peers });
   const values = readParameters(reader, spelling);
-  if (reader.problems.length > problemsBefore) return step;
+  const { from } = values;
+  if (typeof from === "string") values["from"] = from.replace(/[^, ]+/g, (peer) => qualifyTarget(peer, namespace));
+  if (peers !== undefined) values["from"] = anyPod(peers, "peer");
+  if (reader.problems.length > problemsBefore) return entry;
   try {
-    const faults = faultsOf(spelling, step.target, values).map((fault) => (forMs === undefined ? fault : withDuration(fault)));
-    if (forMs !== undefined && !faults.every(isLasting)) reader.report(["for"], `does not apply: a ${step.key} ends by itself`);
-    return { ...step, faults };
+    const faults = faultsOf(spelling, target, values).map((fault) => (forMs === undefined ? fault : withDuration(fault)));
+    if (forMs !== undefined && !faults.every(isLasting)) reader.report(["for"], `does not apply: a ${key} ends by itself`);
+    return { ...entry, faults };
   } catch (error) {
     if (!(error instanceof InvalidFaultError)) throw error;
     reader.report([], `is refused. ${error.message}`);
-    return step;
+    return entry;
   }
 }
 

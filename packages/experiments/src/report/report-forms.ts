@@ -1,9 +1,9 @@
 // The forms of a report file, and how to recognize one that Lenj wrote, in this or an earlier release. Pure.
-import { formatPage } from "./page.js";
+import { formatPage, type PageAssets } from "./page.js";
 import { formatJSON, formatJUnit, formatText, type Outcome } from "./report.js";
 
 export interface ReportForm {
-  readonly format: (outcome: Outcome) => string;
+  readonly format: (outcome: Outcome, assets: () => PageAssets) => string;
   readonly isReport: (text: string) => boolean;
 }
 
@@ -23,8 +23,8 @@ export const reportForms: ReadonlyMap<string, ReportForm> = new Map<string, Repo
     {
       format: formatPage,
       isReport: (text) =>
-        /^<!doctype html>\n[\s\S]{0,200}<title>[^<]*: (passed|failed|inconclusive)<\/title>\n<style>\n:root \{ color-scheme/.test(text) &&
-        text.endsWith("</table>\n</html>\n"),
+        /^<!doctype html>\n[\s\S]{0,200}<title>[^<]*: (passed|failed|inconclusive)<\/title>\n<style>\n:root \{\s+color-scheme/.test(text) &&
+        /<\/(table|script)>\n<\/html>\n$/.test(text),
     },
   ],
   [

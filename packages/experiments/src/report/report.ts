@@ -2,7 +2,10 @@
 import { plural } from "@lenj/lab/text/plural";
 import type { Experiment } from "../experiment.js";
 import type { ExperimentRecord, TimelineEntry } from "../record.js";
-import { seconds, type Verdict, type Violation } from "../verdict/judge.js";
+import type { ClientFigures } from "../verdict/clients.js";
+import { type OperationRow, seconds } from "../verdict/findings.js";
+import type { Verdict, Violation } from "../verdict/judge.js";
+import type { RequestFigures } from "../verdict/series.js";
 
 export interface Outcome {
   readonly experiment: Experiment;
@@ -20,10 +23,12 @@ export function formatEntry({ atMs, subject, text }: TimelineEntry): string {
 export function formatFigures(verdict: Verdict): string[] {
   return [
     `faults injected: ${verdict.faultsInjected}`,
-    ...verdict.requests.map(
-      ({ name, requests, failed, longestOutageMs, medianMs, p99Ms }) =>
-        `requests to ${name}: ${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}${failed === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`}`,
-    ),
+    ...verdict.requests.map((figures) => `requests to ${figures.name}: ${formatSeries(figures)}`),
+    ...verdict.probes.map((figures) => `checks of probe ${figures.name}: ${formatSeries(figures)}`),
+    ...verdict.clients.flatMap((figures) => [
+      `operations of client ${figures.name}: ${formatSeries(figures)}`,
+      `checked as a ${figures.model}: ${formatConsistency(figures)}`,
+    ]),
     ...(verdict.writes === undefined
       ? []
       : [
@@ -37,6 +42,17 @@ export function formatFigures(verdict: Verdict): string[] {
   ];
 }
 
+function formatSeries({ requests, failed, longestOutageMs, medianMs, p99Ms }: RequestFigures): string {
+  const outage = failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`;
+  return `${requests}, ${failed} failed${outage}${failed === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`}`;
+}
+
+const formatConsistency = ({ acknowledged, unknown, reads, consistency }: ClientFigures): string =>
+  `${acknowledged} acknowledged writes, ${unknown} with unknown outcome, ${plural(reads, "read")}; ${consistency}`;
+
+const formatRow = ({ atMs, process, text, outcome, line }: OperationRow): string =>
+  `  ${formatMoment(atMs)}  process ${process}: ${text}, ${outcome} (line ${line})`;
+
 /** What the command prints after the timeline. */
 export function formatText({ experiment, record, verdict }: Outcome): string {
   const lines = [
@@ -48,9 +64,10 @@ export function formatText({ experiment, record, verdict }: Outcome): string {
   return lines.map((line) => `${line}\n`).join("");
 }
 
-function formatViolation({ atMs, text, causes }: Violation): string[] {
+function formatViolation({ atMs, text, causes, operations = [] }: Violation): string[] {
   return [
     `${formatMoment(atMs)}  BROKEN: ${text}`,
+    ...operations.filter(({ role, process }) => role !== undefined && process !== "").map(formatRow),
     ...(causes.length === 0 ? [] : ["  before it:", ...causes.map((entry) => `  ${formatEntry(entry)}`)]),
   ];
 }

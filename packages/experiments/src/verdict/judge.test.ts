@@ -1,3 +1,4 @@
+import { readPageAssets } from "../drivers/report-files.js";
 import { parseExperiment } from "../file/parse-experiment.js";
 import type { CounterCall, ExperimentRecord, History, WatchedChange, WatchRecord, WriteOutcome } from "../record.js";
 import type { Outcome } from "../report/report.js";
@@ -116,7 +117,7 @@ describe("the verdict", () => {
   const bounds = { healedWithinMs: 1_000 };
   const experiment = parseExperiment({ name: "x.yaml", text: "name: Leader lost\nduration: 20s\nload: { writes: {} }" });
   const reports = (outcome: Omit<Outcome, "experiment">): Record<string, string> =>
-    Object.fromEntries([...reportForms].map(([extension, { format }]) => [extension, format({ experiment, ...outcome })]));
+    Object.fromEntries([...reportForms].map(([extension, { format }]) => [extension, format({ experiment, ...outcome }, readPageAssets)]));
 
   test("names each violation with what had happened since the last fault", () => {
     const verdict = judge(record(), { ...bounds, failedRequestsMax: 0, writeGapMsMax: 5_000 });
@@ -130,7 +131,7 @@ describe("the verdict", () => {
       [2_000, 10_000, 10_900],
       [10_000, 10_900],
     ]);
-    expect(verdict.requests[0]).toMatchObject({ failed: 1, longestOutageMs: 2_000 });
+    expect(verdict.requests[0]).toMatchObject({ failed: 1, longestOutageMs: 3_000 });
   });
 
   test("is PASSED without bounds, and says what it did not check", () => {

@@ -1,29 +1,20 @@
 // The verdict on an experiment: figures, what was broken, and what had happened just before. Pure.
 
-import type { Expectations } from "../experiment.js";
-import type { CounterWrite, ExperimentRecord, History, RequestRecord, TimelineEntry, WriteOutcome } from "../record.js";
+import type { Bounds, Expectations } from "../experiment.js";
+import type { CounterWrite, ExperimentRecord, History, TimelineEntry, WriteOutcome } from "../record.js";
 import { checkHistory } from "./check-history.js";
+import { type ClientFigures, judgeClient } from "./clients.js";
+import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
+import { judgeSeries, type RequestFigures } from "./series.js";
 
-/** Of one kind that is broken often only the first are told. */
+/** Violations of one kind. */
 const breachesShownMax = 20;
 /** Entries of a chain of causes. */
 const causesMax = 12;
 
-export interface Violation {
-  readonly atMs: number;
-  readonly text: string;
-  /** From the last fault before it to it, in order. */
+export interface Violation extends Omit<Finding, "untilMs"> {
+  /** From the last fault or step before it to it, in order. */
   readonly causes: readonly TimelineEntry[];
-}
-
-export interface RequestFigures {
-  readonly name: string;
-  readonly requests: number;
-  readonly failed: number;
-  /** From the first failure to the next success, at its longest. */
-  readonly longestOutageMs: number;
-  readonly medianMs: number;
-  readonly p99Ms: number;
 }
 
 export interface WriteFigures {
@@ -49,61 +40,104 @@ export interface Verdict {
   readonly notChecked: readonly string[];
   readonly faultsInjected: number;
   readonly workloadsChecked: number;
+  readonly measurements: readonly Measurement[];
   readonly requests: readonly RequestFigures[];
+  readonly probes: readonly RequestFigures[];
+  readonly clients: readonly ClientFigures[];
   readonly writes: WriteFigures | undefined;
-  /** From the end of the run until all was well. */
+  /** From the end of the run until everything was healthy. */
   readonly healedAfterMs: number | undefined;
 }
 
-export function judge(record: ExperimentRecord, expect: Expectations): Verdict {
-  const found: { atMs: number; untilMs?: number; text: string }[] = [];
-  const requests = record.requests.map(({ name, calls }) => requestFigures(name, calls));
-  for (const [position, { name, calls }] of record.requests.entries())
-    found.push(...judgeRequests(requests[position] as RequestFigures, name, calls, expect));
-  const writes = record.history && writeFigures(record.history);
-  if (writes !== undefined && expect.writeGapMsMax !== undefined && writes.longestGapMs > expect.writeGapMsMax)
-    found.push({
-      atMs: writes.gapStartMs,
-      untilMs: writes.gapStartMs + writes.longestGapMs,
-      text: `no write was acknowledged for ${seconds(writes.longestGapMs)}; at most ${seconds(expect.writeGapMsMax)} are allowed`,
-    });
-  const breaches = record.history === undefined ? [] : checkHistory(record.history);
-  found.push(...breaches.slice(0, breachesShownMax));
-  if (breaches.length > breachesShownMax)
-    found.push({ atMs: record.endedMs, text: `and ${breaches.length - breachesShownMax} more consistency violations` });
-  const healedAfterMs = record.healedMs === undefined ? undefined : record.healedMs - record.endedMs;
-  if (healedAfterMs === undefined)
-    found.push({
-      atMs: record.endedMs,
-      text: `not healthy ${seconds(expect.healedWithinMs)} after the end: ${record.problems.join("; ")}`,
-    });
-  else if (healedAfterMs > expect.healedWithinMs)
-    found.push({
-      atMs: record.endedMs,
-      text: `recovery took ${seconds(healedAfterMs)}; at most ${seconds(expect.healedWithinMs)} are allowed`,
-    });
-  const violations = found
-    .sort((a, b) => a.atMs - b.atMs)
-    .map(({ atMs, untilMs, text }) => ({ atMs, text, causes: causesOf(atMs, record.timeline, untilMs) }));
-  const inconclusive = [
-    ...abridge(record.faultsMissed, breachesShownMax),
-    ...requests.flatMap((figures) => (figures.failed === figures.requests ? [`no request to ${figures.name} succeeded`] : [])),
-    ...(record.history === undefined ? [] : blindSpotsOf(record.history)),
+/** `isTimeUp` ends the search for a linearization. */
+export function judge(record: ExperimentRecord, expect: Expectations, isTimeUp: () => boolean = () => false): Verdict {
+  const found = new Findings();
+  found.inconclusive.push(...abridge([...record.faultsMissed, ...(record.deviations ?? [])], breachesShownMax));
+  const unused = new Map(Object.entries(expect.named ?? {}));
+  const boundsOf = (subject: string): Bounds => (unused.delete(subject) && expect.named?.[subject]) || {};
+  const requests = record.requests.map((series) => judgeSeries(series, "requests", expect, found));
+  const probes = (record.probes ?? []).map((series) => judgeSeries(series, "probe", boundsOf(`probe ${series.name}`), found));
+  const clients = (record.clients ?? []).map((client) => judgeClient(client, boundsOf(`client ${client.name}`), found, isTimeUp));
+  const writes = record.history && judgeWrites(record.history, expect, found);
+  const healedAfterMs = judgeRecovery(record, expect, found);
+  // Possible when a saved run is judged by another file.
+  const absent = [
+    ...[...unused].flatMap(([subject, bounds]) => (Object.keys(bounds).length > 0 || subject.startsWith("client ") ? [subject] : [])),
+    ...(requests.length === 0 && (hasRequestBound(expect) || expect.latencyMsMax) ? ["requests"] : []),
+    ...(writes === undefined && expect.writeGapMsMax !== undefined ? ["writes"] : []),
   ];
+  const inconclusive = [...found.inconclusive, ...absent.map((subject) => `the run has no ${subject} to judge`)];
+  const violations = found.violations
+    .sort((a, b) => a.atMs - b.atMs)
+    .map(({ untilMs, ...finding }) => ({ ...finding, causes: causesOf(finding.atMs, record.timeline, untilMs) }));
   const result = violations.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
   return {
     result,
     passed: result === "PASSED",
     violations,
     inconclusive,
-    notChecked: notCheckedOf(record, expect),
+    notChecked: [...notCheckedOf(record, expect), ...found.notChecked],
     faultsInjected: record.faultsInjected,
     workloadsChecked: record.workloadsChecked,
+    measurements: found.measurements,
     requests,
-    writes: writes && withoutStart(writes),
+    probes,
+    clients,
+    writes,
     healedAfterMs,
   };
 }
+
+function judgeWrites(history: History, { writeGapMsMax }: Expectations, found: Findings): WriteFigures {
+  const { gapStartMs, ...figures } = writeFigures(history);
+  const gap = seconds(figures.longestGapMs);
+  found.measure(
+    "API writes",
+    "longest gap",
+    gap,
+    writeGapMsMax !== undefined && {
+      expected: `at most ${seconds(writeGapMsMax)}`,
+      isMet: figures.longestGapMs <= writeGapMsMax,
+      findings: [
+        {
+          atMs: gapStartMs,
+          untilMs: gapStartMs + figures.longestGapMs,
+          text: `no write was acknowledged for ${gap}; at most ${seconds(writeGapMsMax)} are allowed`,
+        },
+      ],
+    },
+  );
+  const breaches = checkHistory(history);
+  const findings = breaches.slice(0, breachesShownMax);
+  if (breaches.length > breachesShownMax)
+    findings.push({ atMs: history.stoppedMs, text: `and ${breaches.length - breachesShownMax} more consistency violations` });
+  found.measure("API writes", "consistency violations", String(breaches.length), { expected: "0", isMet: breaches.length === 0, findings });
+  found.inconclusive.push(...blindSpotsOf(history));
+  return figures;
+}
+
+function judgeRecovery(record: ExperimentRecord, { healedWithinMs }: Expectations, found: Findings): number | undefined {
+  const { healedMs, endedMs, problems, probesBefore = [], probesAfter = [] } = record;
+  for (const name of probesBefore) found.measure(`probe ${name}`, "before the run", "passes", { expected: "passes", isMet: true });
+  for (const name of probesAfter) {
+    const isMet = !problems.some((text) => text.startsWith(`probe ${name} fails: `));
+    found.measure(`probe ${name}`, "after the run", isMet ? "passes" : "fails", { expected: "passes", isMet });
+  }
+  const tookMs = healedMs === undefined ? undefined : healedMs - endedMs;
+  const text =
+    tookMs === undefined
+      ? `not healthy ${seconds(record.recoveryWaitMs ?? healedWithinMs)} after the end: ${problems.join("; ")}`
+      : `recovery took ${seconds(tookMs)}; at most ${seconds(healedWithinMs)} are allowed`;
+  found.measure("cluster", "healthy after the end", tookMs === undefined ? "no" : seconds(tookMs), {
+    expected: `within ${seconds(healedWithinMs)}`,
+    isMet: tookMs !== undefined && tookMs <= healedWithinMs,
+    findings: [{ atMs: endedMs, text }],
+  });
+  return tookMs;
+}
+
+const hasRequestBound = (expect: Expectations): boolean =>
+  (expect.failedRequestsMax ?? expect.failedRequestsPercentMax ?? expect.availabilityPercentMin ?? expect.recoveryMsMax) !== undefined;
 
 /** The consistency checks that had nothing to work on. */
 function blindSpotsOf({ calls, watches, final }: History): string[] {
@@ -122,53 +156,13 @@ function blindSpotsOf({ calls, watches, final }: History): string[] {
 }
 
 function notCheckedOf({ history, requests, workloadsSkipped, limits = [] }: ExperimentRecord, expect: Expectations): string[] {
-  const hasRequestBound = (expect.failedRequestsMax ?? expect.failedRequestsPercentMax) !== undefined;
   return [
     ...(history === undefined ? ["API consistency (no load.writes)"] : []),
     ...(history !== undefined && expect.writeGapMsMax === undefined ? ["the gap between writes (no expect.writeGap)"] : []),
-    ...(requests.length > 0 && !hasRequestBound ? ["the number of failed requests (no expect.failedRequests)"] : []),
+    ...(requests.length > 0 && !hasRequestBound(expect) ? ["the number of failed requests (no expect.failedRequests)"] : []),
     ...(workloadsSkipped.length > 0 ? [`recovery of ${abridge(workloadsSkipped).join(", ")} (unhealthy before the run)`] : []),
     ...limits,
   ];
-}
-
-/** The first few entries, and a count of the rest. */
-export function abridge(texts: readonly string[], shownMax = 5): string[] {
-  return texts.length <= shownMax ? [...texts] : [...texts.slice(0, shownMax), `and ${texts.length - shownMax} more`];
-}
-
-function judgeRequests(
-  figures: RequestFigures,
-  name: string,
-  calls: readonly RequestRecord[],
-  { failedRequestsMax, failedRequestsPercentMax }: Expectations,
-): { atMs: number; text: string }[] {
-  const first = calls.find(({ error }) => error !== undefined);
-  if (first === undefined) return [];
-  const percent = (figures.failed / figures.requests) * 100;
-  const allowed =
-    failedRequestsMax !== undefined && figures.failed > failedRequestsMax
-      ? String(failedRequestsMax)
-      : failedRequestsPercentMax !== undefined && percent > failedRequestsPercentMax
-        ? `${failedRequestsPercentMax}%`
-        : undefined;
-  if (allowed === undefined) return [];
-  const text = `${figures.failed} of ${figures.requests} requests to ${name} failed, first with ${JSON.stringify(first.error)}; at most ${allowed} may`;
-  return [{ atMs: first.atMs, text }];
-}
-
-export function requestFigures(name: string, calls: readonly RequestRecord[]): RequestFigures {
-  const times = calls.flatMap(({ tookMs, error }) => (error === undefined ? [tookMs] : [])).sort((a, b) => a - b);
-  const at = (share: number): number => times[Math.min(times.length - 1, Math.floor(times.length * share))] ?? 0;
-  let longestOutageMs = 0;
-  let since: number | undefined;
-  for (const { atMs, tookMs, error } of calls) {
-    if (error !== undefined) since ??= atMs;
-    else if (since !== undefined && atMs > since) since = undefined;
-    if (since !== undefined) longestOutageMs = Math.max(longestOutageMs, atMs + tookMs - since);
-  }
-  const failed = calls.length - times.length;
-  return { name, requests: calls.length, failed, longestOutageMs, medianMs: at(0.5), p99Ms: at(0.99) };
 }
 
 function writeFigures({ calls, watches, stoppedMs }: History): WriteFigures & { readonly gapStartMs: number } {
@@ -194,17 +188,11 @@ function writeFigures({ calls, watches, stoppedMs }: History): WriteFigures & { 
   };
 }
 
-function withoutStart({ gapStartMs: _, ...figures }: WriteFigures & { readonly gapStartMs: number }): WriteFigures {
-  return figures;
-}
-
 /** The fault that lies nearest before `atMs`, or the first between it and `untilMs`, and what followed until then: its last entries. */
 export function causesOf(atMs: number, timeline: readonly TimelineEntry[], untilMs: number = atMs): TimelineEntry[] {
   const before = timeline.filter((entry) => entry.atMs <= untilMs);
-  const within = before.findIndex((entry) => entry.isFault && entry.atMs >= atMs);
-  const fault = within < 0 ? before.findLastIndex(({ isFault }) => isFault) : within;
+  const within = before.findIndex((entry) => (entry.isFault || entry.isStep) && entry.atMs >= atMs);
+  const fault = within < 0 ? before.findLastIndex(({ isFault, isStep }) => isFault || isStep) : within;
   const [first, ...rest] = fault < 0 ? [] : before.slice(fault);
   return first === undefined ? [] : [first, ...rest.slice(-(causesMax - 1))];
 }
-
-export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;

@@ -1,0 +1,75 @@
+// The `lenj experiment` commands that read only files: validate, judge, compare and check-history. Each returns its exit code.
+import { checkConsistency, type Model, parseHistory } from "@lenj/consistency";
+import { loadExperiment } from "@lenj/experiments/drivers/experiment-file";
+import { checkReportFile, writeReportFile } from "@lenj/experiments/drivers/report-files";
+import { judgeRun, keptRuns, readRun, startSearchClock } from "@lenj/experiments/drivers/saved-run";
+import { compareRuns } from "@lenj/experiments/report/compare";
+import { formatText, type Outcome } from "@lenj/experiments/report/report";
+import { historyBytesMax, summarize } from "@lenj/experiments/verdict/clients";
+import { abridge } from "@lenj/experiments/verdict/findings";
+import type { Verdict } from "@lenj/experiments/verdict/judge";
+import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { plural } from "@lenj/lab/text/plural";
+import { formatTable } from "../table.js";
+
+export const exitCodes: Readonly<Record<Verdict["result"], number>> = { PASSED: 0, FAILED: 1, INCONCLUSIVE: 2 };
+const anomaliesShownMax = 20;
+
+/** What pods and clients printed must not control the terminal. */
+export const say = (text: string): void => void process.stdout.write(`${text.replace(/(?![\t\n])\p{Cc}/gu, "\ufffd")}\n`);
+
+export function reportOutcome(outcome: Outcome, reports: readonly string[]): number {
+  say(formatText(outcome).trimEnd());
+  for (const report of reports) writeReportFile(report, outcome);
+  return exitCodes[outcome.verdict.result];
+}
+
+/** The lab's latest run, or with `age` 2 the one before it. */
+export function latestRun(state: string, age = 1): string {
+  const kept = keptRuns(state);
+  const found = kept.at(-age);
+  if (found === undefined)
+    throw new Error(`The lab in ${state} has ${plural(kept.length, "saved run")}. Run an experiment, or name a saved run.`);
+  return found;
+}
+
+export function validate(files: readonly string[]): number {
+  let code = 0;
+  for (const file of files)
+    try {
+      loadExperiment(file);
+      say(`${file} is valid`);
+    } catch (error) {
+      process.stderr.write(`${(error as Error).message}\n`);
+      code = 1;
+    }
+  return code;
+}
+
+export function judgeAgain(
+  path: string,
+  { expect, report = [] }: { readonly expect?: string; readonly report?: readonly string[] },
+): number {
+  for (const file of report) checkReportFile(file);
+  return reportOutcome(judgeRun(readRun(path), expect === undefined ? undefined : loadExperiment(expect).experiment.expect), report);
+}
+
+export function compare(first: string, second: string): void {
+  const rows = compareRuns([first, second].map((path) => judgeRun(readRun(path))));
+  say(`A: ${first}\nB: ${second}\n\n${formatTable(["", "A", "B"], rows).trimEnd()}`);
+}
+
+export function checkHistoryFile(file: string, model: Model): number {
+  const history = parseHistory(readUserText(file, historyBytesMax).split(/\r\n?|\n/), model);
+  const { anomalies, inconclusive } = checkConsistency(history, model, { isTimeUp: startSearchClock() });
+  const lines = anomalies.map(({ kind, text, operation, witnesses }) => {
+    const others = witnesses.map(({ invoked }) => `line ${invoked}`).join(", ");
+    return `${file}:${operation.invoked}: ${kind}: ${text}${others && ` (see ${others})`}`;
+  });
+  for (const line of [...abridge(lines, anomaliesShownMax), ...abridge(inconclusive).map((text) => `UNPROVEN: ${text}`)]) say(line);
+  const result = anomalies.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
+  say(
+    `${result}: ${plural(history.operations.length, "operation")} on a ${model}${anomalies.length > 0 ? `; ${summarize(anomalies)}` : ""}`,
+  );
+  return exitCodes[result];
+}

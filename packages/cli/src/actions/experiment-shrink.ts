@@ -1,0 +1,106 @@
+// `lenj experiment shrink`: repeats a failed run with fewer and fewer faults.
+//
+// Owns:  one snapshot of the lab, which every attempt starts from. It is restored and removed at the end.
+import { randomUUID } from "node:crypto";
+import { existsSync, writeFileSync } from "node:fs";
+import { join, parse, relative } from "node:path";
+import { loadExperiment } from "@lenj/experiments/drivers/experiment-file";
+import { judgeRun, readRun, type SavedRun } from "@lenj/experiments/drivers/saved-run";
+import { hasLoadOrSteps } from "@lenj/experiments/file/parse-experiment";
+import { formatMoment } from "@lenj/experiments/report/report";
+import { minimize, removableFaults, withFaults } from "@lenj/experiments/shrink";
+import { tryRun } from "@lenj/lab/host/drivers/run";
+import { plural } from "@lenj/lab/text/plural";
+import { interruptibly, recordRun } from "./experiment.js";
+import { exitCodes, say } from "./experiment-files.js";
+
+interface ShrinkOptions {
+  readonly state: string;
+  /** How often a schedule must pass before its faults count as insufficient. */
+  readonly tries: number;
+}
+
+/** Resolves with 0 if it wrote a smaller experiment, and with 2 if the failure does not repeat. */
+export async function shrink(path: string, options: ShrinkOptions): Promise<number> {
+  const run = readRun(path);
+  const {
+    result,
+    violations: [violation],
+  } = judgeRun(run).verdict;
+  if (violation === undefined) throw new Error(`Cannot shrink ${path}: its verdict is ${result}, not FAILED`);
+  if (run.record.faultsInjected === 0) throw new Error(`Cannot shrink ${path}: it has no faults`);
+  if (!existsSync(run.directory)) throw new Error(`Cannot shrink ${path}: its directory ${run.directory} does not exist`);
+  say(`Looking for the fewest faults that violate "${violation.check}"`);
+  const lenj = async (...args: string[]): Promise<void> => {
+    if (run.isInProcess) return;
+    const { code, stderr } = await tryRun(process.execPath, [process.argv[1] ?? "", "--state", options.state, ...args]);
+    if (code !== 0) throw new Error(`\`lenj ${args.join(" ")}\` failed: ${stderr.trim()}`);
+  };
+  const snapshot = `lenj-shrink-${randomUUID().slice(0, 8)}`;
+  return await interruptibly(async (signal) => {
+    await lenj("snapshot", "save", snapshot);
+    if (!run.isInProcess) say(`Each attempt rewinds the lab to the snapshot ${snapshot}. Changes that you make meanwhile are lost.`);
+    try {
+      return await search(run, violation.check, options, () => lenj("rewind", snapshot), signal);
+    } finally {
+      await lenj("rewind", snapshot);
+      await lenj("snapshot", "remove", snapshot);
+    }
+  });
+}
+
+async function search(
+  run: SavedRun,
+  check: string,
+  { state, tries }: ShrinkOptions,
+  rewind: () => Promise<void>,
+  signal: AbortSignal,
+): Promise<number> {
+  const all = removableFaults(run.record.faults ?? []);
+  const output = freeName(run);
+  const options = { state, seed: run.record.seed, ...(run.isInProcess && { backend: "in-process" as const }) };
+  let attempts = 0;
+  let undecided = 0;
+  let isWritten = false;
+  const fails = async (faults: typeof all): Promise<boolean> => {
+    const text = withFaults(run.file, faults, run.experiment.durationMs);
+    for (let count = 0; count < tries; count++) {
+      await rewind();
+      const { verdict } = judgeRun(await recordRun(loadExperiment(output, text), options, signal, () => {}));
+      const isSame = verdict.violations.some((violation) => violation.check === check);
+      say(
+        `Attempt ${++attempts}, ${plural(faults.length, "fault")}: ${verdict.result}${verdict.result === "FAILED" && !isSame ? " in another way" : ""}`,
+      );
+      if (!isSame && verdict.inconclusive.length > 0) undecided++;
+      if (!isSame) continue;
+      // Written at once, so that an interruption keeps the smallest schedule so far.
+      writeFileSync(output, text, { flag: isWritten ? "w" : "wx" });
+      isWritten = true;
+      return true;
+    }
+    return false;
+  };
+  // A file with nothing but faults is invalid without them.
+  const kept = await minimize(all, async (faults) => (faults.length > 0 || hasLoadOrSteps(run.experiment)) && (await fails(faults)));
+  if (!isWritten && !(await fails(all))) {
+    say("The failure did not repeat, even with all faults. It may depend on timing; try --tries 3.");
+    return exitCodes.INCONCLUSIVE;
+  }
+  say(
+    kept.length === 0
+      ? "\nThe experiment fails without any fault."
+      : `\nThe failure needs ${kept.length} of ${plural(all.length, "fault")}:`,
+  );
+  for (const { atMs, name } of kept) say(`${formatMoment(atMs)}  ${name}`);
+  if (undecided > 0) say(`Fewer may be enough, because of ${plural(undecided, "inconclusive attempt")}.`);
+  say(`Wrote ${relative(".", output)}`);
+  return 0;
+}
+
+/** Beside the experiment's file, so that its relative paths stay valid. */
+function freeName({ directory, file }: SavedRun): string {
+  for (let number = 1; ; number++) {
+    const path = join(directory, `${parse(file.name).name}.shrunk${number === 1 ? "" : `-${number}`}.yaml`);
+    if (!existsSync(path)) return path;
+  }
+}

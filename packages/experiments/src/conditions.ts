@@ -1,0 +1,45 @@
+// Evaluates CEL conditions on objects, and selects samples from Prometheus' text format. Pure.
+import { compile, createEnvironment, dynType, formatType, listType } from "@lenj/apimachinery/cel";
+
+/** Throws for an invalid expression. The returned function throws unless the expression is true. */
+export function compileCondition(expression: string, variable: "object" | "objects"): (value: unknown) => void {
+  const variables = { [variable]: variable === "object" ? dynType : listType(dynType) };
+  const program = compile(expression, createEnvironment({ variables }));
+  const type = formatType(program.type);
+  if (type !== "bool" && type !== "dyn") throw new Error(`it must evaluate to bool, not ${type}`);
+  return (input) => {
+    const { value, error } = program.evaluate({ [variable]: input });
+    if (value !== true) throw new Error(error?.message ?? `${expression} is not true`);
+  };
+}
+
+const quoted = String.raw`"((?:[^"\\]|\\.)*)"`;
+const matcher = String.raw`\s*(\w+)\s*(=~|!~|!=|=)\s*${quoted}\s*,?`;
+const series = String.raw`^\s*(?<name>[a-zA-Z_:][\w:]*)\s*(?:\{(?<labels>(?:${matcher})*)\s*\})?`;
+const samplePattern = new RegExp(String.raw`${series}\s+(?<value>\S+)`);
+
+const matchersOf = (labels: string): { label: string; operator: string; text: string }[] =>
+  [...labels.matchAll(new RegExp(matcher, "g"))].map(([, label = "", operator = "", text = ""]) => ({
+    label,
+    operator,
+    text: text.replace(/\\(.)/g, (_, letter: string) => (letter === "n" ? "\n" : letter)),
+  }));
+
+export const parseSampleValue = (text: string): number => Number(text.replace("Inf", "Infinity"));
+
+/** `selector` is as in PromQL: `requests_total{code=~"5.."}`. The returned function gives the values of the matching samples. */
+export function compileSeriesSelector(selector: string): (exposition: string) => number[] {
+  const { name, labels = "" } = new RegExp(`${series}$`).exec(selector.trim())?.groups ?? {};
+  if (name === undefined) throw new Error('it must be a metric name with optional labels, such as requests_total{code="500"}');
+  const tests = matchersOf(labels).map(({ label, operator, text }) => {
+    const pattern = operator.endsWith("~") ? new RegExp(`^(?:${text})$`) : undefined;
+    return { label, accepts: (value = "") => (pattern?.test(value) ?? value === text) !== operator.startsWith("!") };
+  });
+  return (exposition) =>
+    exposition.split("\n").flatMap((line) => {
+      const sample = line.includes(name) ? samplePattern.exec(line)?.groups : undefined;
+      if (sample?.["name"] !== name) return [];
+      const found = new Map(matchersOf(sample["labels"] ?? "").map(({ label, text }) => [label, text]));
+      return tests.every(({ label, accepts }) => accepts(found.get(label))) ? [parseSampleValue(sample["value"] ?? "")] : [];
+    });
+}

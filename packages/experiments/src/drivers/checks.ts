@@ -1,0 +1,105 @@
+// Performs the checks of probes and conditions.
+import { loadKubeconfig, type ServedResource } from "@lenj/client";
+import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
+import { suggest } from "@lenj/lab/text/suggest";
+import { compileCondition, compileSeriesSelector, parseSampleValue } from "../conditions.js";
+import type { Check } from "../experiment.js";
+import type { ClusterNetwork } from "./cluster-network.js";
+import type { Commands } from "./commands.js";
+import type { Environment } from "./environment.js";
+import { addressOfURL, checkGRPCHealth, type HTTPRequest, isExpectedStatus, requestHTTP } from "./protocols.js";
+import { withTimeout } from "./waiting.js";
+
+const quotedLengthMax = 100;
+
+export class Checks {
+  #served: readonly ServedResource[] = [];
+
+  constructor(
+    readonly environment: Pick<Environment, "client" | "kubeconfig">,
+    readonly network: ClusterNetwork,
+    readonly commands: Commands,
+  ) {}
+
+  async prepare(check: Check): Promise<void> {
+    if ("url" in check) await this.network.prepare(addressOfURL(check.url));
+    if ("address" in check) await this.network.prepare(check.address);
+  }
+
+  /** Rejects with the reason unless the check passes. */
+  perform(check: Check, signal: AbortSignal): Promise<void> {
+    return withTimeout(check.timeoutMs, signal, (own) => this.#perform(check, own));
+  }
+
+  async #perform(check: Check, signal: AbortSignal): Promise<void> {
+    const fetchBody = async (request: HTTPRequest, statuses?: readonly number[]): Promise<string> => {
+      const { status, body } = await requestHTTP(await this.network.connect(addressOfURL(request.url), check.namespace, signal), request);
+      if (!isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
+      return body;
+    };
+    switch (check.type) {
+      case "http":
+        return checkText("body", await fetchBody(check, check.statuses), check.body);
+      case "grpc":
+        return await checkGRPCHealth(await this.network.connect(check.address, check.namespace, signal), check);
+      case "tcp":
+        return void (await this.network.connect(check.address, check.namespace, signal));
+      case "run":
+        return checkText("output", await this.commands.run(check, signal), check.output);
+      case "cel":
+        return await this.#evaluate(check, signal);
+      case "metric": {
+        const values = compileSeriesSelector(check.series)(await fetchBody(check));
+        return checkRange(check.series, values.length === 0 ? [] : [values.reduce((sum, value) => sum + value)], check);
+      }
+      case "promql": {
+        const url = `${check.url.replace(/\/$/, "")}/api/v1/query?query=${encodeURIComponent(check.query)}`;
+        return checkRange(check.query, valuesOfQuery(await fetchBody({ url }, [200, 400, 422])), check);
+      }
+    }
+  }
+
+  async #evaluate({ expression, resource: kind, name, selector = "", namespace }: Check<"cel">, signal: AbortSignal): Promise<void> {
+    const { client } = this.environment;
+    const resource = await this.#findResource(kind.toLowerCase());
+    const scope = resource.namespaced ? { namespace } : {};
+    if (name !== undefined) compileCondition(expression, "object")(await client.get(resource, { ...scope, name }, { signal }));
+    else compileCondition(expression, "objects")((await client.list(resource, { ...scope, labelSelector: selector, signal })).items);
+  }
+
+  /** A step may install a CRD, so an unknown kind is looked up again. */
+  async #findResource(wanted: string): Promise<ServedResource> {
+    const namesOf = ({ kind, resource, group }: ServedResource): string[] =>
+      [kind.toLowerCase(), resource].flatMap((name) => [name, `${name}.${group}`]);
+    const find = (): ServedResource | undefined => this.#served.find((one) => namesOf(one).includes(wanted));
+    if (find() === undefined) this.#served = await discoverResources(await loadKubeconfig(await this.environment.kubeconfig()));
+    const found = find();
+    if (found === undefined) throw new Error(`the server has no kind ${wanted}.${suggest(wanted, this.#served.flatMap(namesOf))}`);
+    return found;
+  }
+}
+
+function checkText(what: string, text: string, pattern: string | undefined): void {
+  if (pattern !== undefined && !new RegExp(pattern, "m").test(text))
+    throw new Error(`the ${what} ${JSON.stringify(text.trim().slice(0, quotedLengthMax))} does not match ${pattern}`);
+}
+
+function checkRange(name: string, values: readonly number[], range: Check<"metric" | "promql">): void {
+  const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = range;
+  if (values.length === 0) throw new Error(`${name} has no sample`);
+  const wrong = values.find((value) => !(value >= min && value <= max));
+  if (wrong !== undefined) throw new Error(`${name} is ${wrong}${wrong < min ? `, below ${min}` : wrong > max ? `, above ${max}` : ""}`);
+}
+
+type Sample = readonly [number, string];
+interface QueryResponse {
+  readonly error?: string;
+  readonly data?: { resultType: "scalar"; result: Sample } | { resultType: "vector"; result: { value: Sample }[] };
+}
+
+function valuesOfQuery(body: string): number[] {
+  const { error, data } = JSON.parse(body) as QueryResponse;
+  if (data?.resultType === "scalar") return [parseSampleValue(data.result[1])];
+  if (data?.resultType === "vector") return data.result.map(({ value }) => parseSampleValue(value[1]));
+  throw new Error(error ?? "the query must return an instant vector or a scalar");
+}

@@ -1,0 +1,81 @@
+// Runs a client of the user's data store, and records its output. Closing its standard input tells it to read once more and exit.
+import { createInterface } from "node:readline";
+import { parseHistory } from "@lenj/consistency";
+import type { ClientLoad } from "../experiment.js";
+import type { ClientRecord } from "../record.js";
+import { historyBytesMax } from "../verdict/clients.js";
+import type { ClusterNetwork } from "./cluster-network.js";
+import type { Commands, Started } from "./commands.js";
+import { startMsMax } from "./recovery.js";
+import { PermanentError, retry, withTimeout } from "./waiting.js";
+
+const linesMax = 2_000_000;
+const exitMsMax = 60_000;
+
+export class HistoryClient {
+  readonly #lines: string[] = [];
+  /** These times are of `performance.now()`, because a client starts before the run. */
+  readonly #timesMs: number[] = [];
+  #succeededMs = 0;
+  /** Why the history does not cover the whole run. */
+  #failure: string | undefined;
+  #isFinishing = false;
+
+  private constructor(
+    readonly load: ClientLoad,
+    readonly started: Started,
+  ) {
+    const { stdout } = started.child;
+    let bytes = 0;
+    stdout.on("data", (chunk: Buffer) => {
+      bytes += chunk.length;
+      if (bytes <= historyBytesMax && this.#lines.length <= linesMax) return;
+      this.#failure ??= `printed more than ${historyBytesMax / 2 ** 20} MiB or ${linesMax} lines`;
+      stdout.destroy();
+    });
+    createInterface({ input: stdout, crlfDelay: Number.POSITIVE_INFINITY }).on("line", (line) => {
+      this.#lines.push(line);
+      this.#timesMs.push(performance.now());
+      if (/"type"\s*:\s*"ok"/.test(line)) this.#succeededMs = performance.now();
+    });
+    void started.ended.then((failure) => {
+      if (failure !== undefined) this.#failure ??= `failed: ${failure}`;
+      else if (!this.#isFinishing) this.#failure ??= "exited before the end of the run; it must run until its standard input is closed";
+    });
+  }
+
+  /** Resolves after the client's first successful operation. The client is killed when `signal` aborts. Throws Error. */
+  static async start(load: ClientLoad, commands: Commands, network: ClusterNetwork, signal: AbortSignal): Promise<HistoryClient> {
+    // Python buffers a pipe, which would delay the lines but not reorder them.
+    const variables: NodeJS.ProcessEnv = { PYTHONUNBUFFERED: "1" };
+    for (const [name, address] of Object.entries(load.forward)) variables[name] = await network.forward(address, load.namespace);
+    const client = new HistoryClient(load, await commands.start(load, variables, signal));
+    await retry(startMsMax, signal, async () => {
+      const { problem } = parseHistory(client.#lines, load.model);
+      if (problem !== undefined) throw new PermanentError(`The output of client ${load.name} is invalid in ${problem}`);
+      if (client.#failure !== undefined) throw new PermanentError(`Client ${load.name} ${client.#failure}`);
+      if (client.#succeededMs === 0)
+        throw new Error(`Client ${load.name} completed no operation before any fault. Its last line: ${client.#lines.at(-1) ?? "none"}`);
+    });
+    return client;
+  }
+
+  /** A client that has failed says nothing about the data store. */
+  isStalled(sinceMs: number): boolean {
+    return this.#failure === undefined && this.#succeededMs < sinceMs;
+  }
+
+  async finish(startMs: number, signal: AbortSignal): Promise<{ record: ClientRecord; failures: string[] }> {
+    const { name, model } = this.load;
+    this.#isFinishing = true;
+    this.started.child.stdin.end();
+    await withTimeout(exitMsMax, signal, () => this.started.ended).catch(() => {
+      this.#failure ??= `did not exit within ${exitMsMax / 1_000} s after its standard input was closed`;
+    });
+    const timesMs = this.#timesMs.map((atMs) => Math.round((atMs - startMs) * 100) / 100);
+    return {
+      record: { name, model, lines: [...this.#lines], timesMs },
+      failures: this.#failure === undefined ? [] : [`client ${name} ${this.#failure}`],
+    };
+  }
+}

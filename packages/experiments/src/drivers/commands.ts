@@ -1,0 +1,114 @@
+// Runs the user's commands on the host or in a pod, and kubectl.
+//
+// C1. A command on the host has its own process group, which is killed when the command's signal aborts.
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { delimiter, dirname } from "node:path";
+import { parsePodTarget } from "@lenj/faults";
+import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { Command } from "../experiment.js";
+
+const outputLengthMax = 64 * 2 ** 20;
+const errorLengthMax = 16 * 1024;
+const quotedLengthMax = 500;
+const hasGroups = process.platform !== "win32";
+
+export interface Tools {
+  readonly lab: LabClient;
+  /** For commands on the host. */
+  readonly variables: NodeJS.ProcessEnv;
+  /** These two return a path. */
+  kubeconfig(): Promise<string>;
+  kubectl(): Promise<string>;
+}
+
+export interface Started {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Resolves with why it failed, or undefined. */
+  readonly ended: Promise<string | undefined>;
+  /** The end of its standard error. */
+  readonly log: () => string;
+}
+
+export class Commands {
+  /** `directory` is that of the experiment's file. */
+  constructor(
+    readonly environment: Tools,
+    readonly directory: string,
+  ) {}
+
+  /** Standard output. Rejects with the end of standard error if kubectl fails. */
+  async kubectl(args: readonly string[], signal: AbortSignal): Promise<string> {
+    return await outputOf(await this.#spawn([await this.environment.kubectl(), ...args], {}, signal));
+  }
+
+  async run(command: Command & { readonly namespace: string }, signal: AbortSignal): Promise<string> {
+    return await outputOf(await this.start(command, undefined, signal));
+  }
+
+  /** With `variables`, the command's standard input stays open. */
+  async start(
+    command: Command & { readonly namespace: string },
+    variables: NodeJS.ProcessEnv | undefined,
+    signal: AbortSignal,
+  ): Promise<Started> {
+    const { argv, container, namespace, in: pod } = command;
+    if (pod === undefined) {
+      // A command that does not use kubectl must work without it.
+      const tools = await this.environment.kubectl().then(
+        (path) => [dirname(path)],
+        () => [],
+      );
+      const PATH = [process.env["PATH"], ...tools].join(delimiter);
+      return await this.#spawn(argv, { PATH, LENJ_NAMESPACE: namespace, ...variables }, signal);
+    }
+    const found =
+      typeof pod === "string" ? { namespace, name: pod } : parsePodTarget((await this.environment.lab.selectPods(pod))[0] ?? "");
+    const flags = [`--namespace=${found?.namespace}`, "--quiet", `--container=${container ?? ""}`, `--stdin=${variables !== undefined}`];
+    return await this.#spawn([await this.environment.kubectl(), "exec", ...flags, found?.name ?? "", "--", ...argv], {}, signal);
+  }
+
+  async #spawn([program = "", ...args]: readonly string[], variables: NodeJS.ProcessEnv, signal: AbortSignal): Promise<Started> {
+    const env = { ...process.env, ...this.environment.variables, KUBECONFIG: await this.environment.kubeconfig(), ...variables };
+    signal.throwIfAborted();
+    const child = spawn(program, args, { cwd: this.directory, env, detached: hasGroups });
+    const kill = (): void => {
+      try {
+        if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, "SIGKILL");
+      } catch {
+        // The group has exited.
+      }
+      // A process that left the group may hold the pipes.
+      for (const stream of child.stdio) stream?.destroy();
+    };
+    signal.addEventListener("abort", kill);
+    let log = "";
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      log = (log + text).slice(-errorLengthMax);
+    });
+    child.stdin.on("error", () => {}); // It exited without reading.
+    const ended = new Promise<string | undefined>((resolve) => {
+      child.once("error", (error: NodeJS.ErrnoException) =>
+        resolve(`cannot run ${program}: ${error.code === "ENOENT" ? "not found" : error.message}`),
+      );
+      child.once("close", (code, name) => {
+        const words = log
+          .trim()
+          .slice(-quotedLengthMax)
+          .replace(/\p{Cc}+/gu, " ");
+        resolve(code === 0 && !signal.aborted ? undefined : `${name ?? `exit code ${code}`}${words && `: ${words}`}`);
+      });
+    });
+    return { child, ended: ended.finally(() => signal.removeEventListener("abort", kill)), log: () => log };
+  }
+}
+
+async function outputOf({ child, ended }: Started): Promise<string> {
+  let output = "";
+  child.stdin.end();
+  child.stdout.setEncoding("utf8").on("data", (text: string) => {
+    if (output.length < outputLengthMax) output += text;
+  });
+  const failure = await ended;
+  if (failure !== undefined) throw new Error(failure);
+  return output;
+}

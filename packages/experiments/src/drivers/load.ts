@@ -1,0 +1,162 @@
+// Everything that an experiment measures with: requests, API writes, clients and probes.
+//
+// Owns:  the run's clock, the samplers and the writers. `signal` kills the clients.
+import { resources } from "@lenj/client";
+import type { LabSession } from "@lenj/lab/api/lab-client";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
+import type { ExperimentRecord } from "../record.js";
+import { isBeyondBounds } from "../verdict/series.js";
+import type { Checks } from "./checks.js";
+import { HistoryClient } from "./client-load.js";
+import { deleteWithSession } from "./manifests.js";
+import { startMsMax } from "./recovery.js";
+import { openRequestsMax, prepareRequests } from "./request-load.js";
+import { Sampler } from "./sampler.js";
+import { retry } from "./waiting.js";
+import { Writers } from "./write-load.js";
+
+const openCommandsMax = 20;
+
+export interface LoadOptions {
+  readonly experiment: Experiment;
+  readonly checks: Checks;
+  /** Owns the writers' namespace. */
+  readonly session: LabSession;
+  readonly seed: number;
+  readonly onWait: (reason: string) => void;
+  readonly signal: AbortSignal;
+}
+
+type Measured = Pick<ExperimentRecord, "history"> &
+  Required<Pick<ExperimentRecord, "requests" | "probes" | "probesBefore" | "probesAfter" | "clients" | "deviations" | "logs">>;
+
+export class Load {
+  readonly #requests: Sampler[] = [];
+  readonly #probes: Sampler[];
+  readonly #clients: HistoryClient[] = [];
+  #writers: Writers | undefined;
+  #startMs = performance.now();
+  /** Since `start`. */
+  readonly nowMs = (): number => performance.now() - this.#startMs;
+
+  constructor(readonly options: LoadOptions) {
+    this.#probes = this.#probesOf("during").map(({ name, check, everyMs }) => {
+      const openMax = check.type === "run" ? openCommandsMax : openRequestsMax;
+      return new Sampler({ name, everyMs, openMax, attempt: () => options.checks.perform(check, options.signal) });
+    });
+  }
+
+  /** Rejects if the lab cannot reach what a probe or condition names. */
+  async prepareNetwork(): Promise<void> {
+    const { probes, faults, steps, random } = this.options.experiment;
+    const all = [
+      ...probes.map(({ check }) => check),
+      ...[...faults, ...steps].map(({ when }) => when),
+      ...[...faults, ...(random?.choices ?? [])].map(({ until }) => until),
+    ];
+    for (const check of all) if (check !== undefined) await this.options.checks.prepare(check);
+  }
+
+  /** Waits for the steady state. Throws Error if it is not reached. */
+  async prepare(): Promise<void> {
+    const { experiment, checks, signal } = this.options;
+    for (const { name, check } of this.#probesOf("before"))
+      await retry(
+        startMsMax,
+        signal,
+        () => checks.perform(check, signal),
+        (reason) => this.options.onWait(`probe ${name} fails: ${reason}`),
+      ).catch((cause: Error) => {
+        throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
+      });
+    for (const load of experiment.requests) this.#requests.push(await prepareRequests(load, checks.network, signal));
+    if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
+    for (const load of experiment.clients) this.#clients.push(await HistoryClient.start(load, checks.commands, checks.network, signal));
+  }
+
+  start(): void {
+    this.#startMs = performance.now();
+    this.#writers?.start();
+    for (const sampler of [...this.#requests, ...this.#probes]) sampler.start(this.nowMs);
+  }
+
+  /** Names a load or probe whose bounds can no longer be met. */
+  findBreach(): string | undefined {
+    const { expect, durationMs } = this.options.experiment;
+    const isBeyond = ({ calls, options }: Sampler, bounds: Bounds = {}): boolean =>
+      isBeyondBounds(calls, bounds, durationMs / options.everyMs);
+    for (const one of this.#requests) if (isBeyond(one, expect)) return `requests to ${one.options.name}`;
+    for (const one of this.#probes) if (isBeyond(one, expect.named?.[`probe ${one.options.name}`])) return `probe ${one.options.name}`;
+    const gapMs = this.nowMs() - (this.#writers?.acknowledgedMs ?? 0);
+    return gapMs > (expect.writeGapMsMax ?? Number.POSITIVE_INFINITY) ? "API writes" : undefined;
+  }
+
+  /** What has not recovered since `endedMs`. A load that never succeeded is left to the judge. */
+  async observeProblems(endedMs: number): Promise<string[]> {
+    const { checks, signal } = this.options;
+    const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
+    const stalled = [
+      ...this.#requests.filter(({ succeededMs }) => isStalled(succeededMs)).map(({ options }) => `request to ${options.name}`),
+      ...this.#clients.filter((client) => client.isStalled(this.#startMs + endedMs)).map(({ load }) => `operation of client ${load.name}`),
+      ...this.#probes
+        .filter((probe) => isStalled(probe.succeededMs) && this.#mayStillRecover(probe))
+        .map(({ options }) => `check of probe ${options.name}`),
+    ];
+    const failing = this.#probesOf("after").map(({ name, check }) =>
+      checks.perform(check, signal).then(
+        () => [],
+        (error: Error) => [`probe ${name} fails: ${error.message}`],
+      ),
+    );
+    return [
+      ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
+      ...stalled.map((what) => `no ${what} has succeeded since the end`),
+      ...(await Promise.all(failing)).flat(),
+    ];
+  }
+
+  async finish(isHealed: boolean): Promise<Measured> {
+    const [history, requests, probes, clients] = await Promise.all([
+      this.#writers?.finish(isHealed),
+      Promise.all(this.#requests.map((sampler) => sampler.close())),
+      Promise.all(this.#probes.map((sampler) => sampler.close())),
+      Promise.all(this.#clients.map((client) => client.finish(this.#startMs, this.options.signal))),
+    ]);
+    return {
+      ...(history && { history }),
+      requests,
+      probes,
+      probesBefore: this.#probesOf("before").map(({ name }) => name),
+      probesAfter: this.#probesOf("after").map(({ name }) => name),
+      clients: clients.map(({ record }) => record),
+      deviations: clients.flatMap(({ failures }) => failures),
+      logs: this.#clients.map(({ load, started }) => ({ name: `client ${load.name}`, text: started.log() })),
+    };
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#requests, ...this.#probes, this.#writers].map(async (one) => one?.close()));
+  }
+
+  /** An outage that has not ended would be measured too short, unless it is already too long. */
+  #mayStillRecover({ options, calls }: Sampler): boolean {
+    const recoveryMsMax = this.options.experiment.expect.named?.[`probe ${options.name}`]?.recoveryMsMax;
+    return recoveryMsMax !== undefined && !isBeyondBounds(calls, { recoveryMsMax }, 0);
+  }
+
+  #probesOf(phase: Probe["phases"][number]): Probe[] {
+    return this.options.experiment.probes.filter(({ phases }) => phases.includes(phase));
+  }
+
+  /** The namespace gets a generated name, because that of an earlier run with the same seed may still be terminating. */
+  async #prepareWriters(load: WriteLoad): Promise<void> {
+    const { checks, seed, session } = this.options;
+    const { client } = checks.environment;
+    const metadata = { generateName: `lenj-experiment-${seed}-`, labels: { "lenj.dev/experiment": "" } };
+    const namespace = await client.create<corev1.Namespace>(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata });
+    await deleteWithSession(session, resources.namespaces, namespace);
+    this.#writers = new Writers({ load, client, namespace: namespace.metadata?.name ?? "", nowMs: this.nowMs });
+    await this.#writers.prepare();
+  }
+}

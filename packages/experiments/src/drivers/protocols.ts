@@ -1,0 +1,69 @@
+// One HTTP request or gRPC health check on a connection that is already open.
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import { connect as connectHTTP2, type IncomingHttpHeaders } from "node:http2";
+import { isIP, type Socket } from "node:net";
+import { connect as connectTLS } from "node:tls";
+import { healthpb } from "@lenj/proto/etcd";
+import type { Check } from "../experiment.js";
+
+/** The rest of a response is read and discarded. */
+const bodyLengthMax = 64 * 2 ** 20;
+const grpcPrefixBytes = 5;
+const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
+
+export type HTTPRequest = Pick<Check<"http">, "url" | "method" | "headers" | "send">;
+
+export function addressOfURL(url: string): string {
+  const { hostname, port, protocol } = new URL(url);
+  return `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
+}
+
+/** Like the kubelet's probes, it does not verify certificates. `path` replaces that of the URL, without being normalized. */
+export async function requestHTTP(
+  socket: Socket,
+  { url, method, headers, send }: HTTPRequest,
+  path?: string,
+): Promise<{ status: number; body: string }> {
+  const { protocol, host, hostname, pathname, search } = new URL(url);
+  const servername = isIP(hostname) === 0 ? hostname : "";
+  const call = request({
+    createConnection: () => (protocol === "https:" ? connectTLS({ socket, servername, rejectUnauthorized: false }) : socket),
+    method: method ?? (send === undefined ? "GET" : "POST"),
+    path: path ?? pathname + search,
+    headers: { host, connection: "close", ...headers },
+  });
+  call.on("error", () => {}); // After the response has begun, its stream fails as well.
+  const [response] = (await once(call.end(send), "response")) as [IncomingMessage];
+  let body = "";
+  for await (const text of response.setEncoding("utf8")) if (body.length < bodyLengthMax) body += text;
+  return { status: response.statusCode ?? 0, body };
+}
+
+export const isExpectedStatus = (status: number, statuses?: readonly number[]): boolean =>
+  statuses?.includes(status) ?? (status >= 200 && status < 400);
+
+/** Rejects unless grpc.health.v1.Health/Check says SERVING. */
+export async function checkGRPCHealth(socket: Socket, { address, service }: Check<"grpc">): Promise<void> {
+  const session = connectHTTP2(`http://${address}`, { createConnection: () => socket });
+  session.on("error", () => {}); // Its stream fails as well.
+  try {
+    const message = Buffer.concat([Buffer.alloc(grpcPrefixBytes), healthpb.HealthCheckRequest.encode({ service }).finish()]);
+    message.writeUInt32BE(message.length - grpcPrefixBytes, 1);
+    const call = session.request({
+      ":method": "POST",
+      ":path": "/grpc.health.v1.Health/Check",
+      "content-type": "application/grpc",
+      te: "trailers",
+    });
+    const metadata: IncomingHttpHeaders = {};
+    for (const event of ["response", "trailers"]) call.on(event, (headers: IncomingHttpHeaders) => Object.assign(metadata, headers));
+    const response = Buffer.concat(await call.end(message).toArray());
+    const { "grpc-status": code = "missing", "grpc-message": text = "" } = metadata;
+    if (code !== "0") throw new Error(`gRPC status ${code} ${text}`.trim());
+    const status = servingStatuses[healthpb.HealthCheckResponse.decode(response.subarray(grpcPrefixBytes)).status];
+    if (status !== "SERVING") throw new Error(`the service is ${status}`);
+  } finally {
+    session.destroy();
+  }
+}

@@ -1,0 +1,40 @@
+// Turns the roles and selectors of a planned fault into the targets that they mean now.
+import { SeededRandom } from "@lenj/base";
+import { resolveChaos } from "@lenj/chaos-mesh";
+import { type Fault, pickCount } from "@lenj/faults";
+import type { FaultRecord } from "../record.js";
+import { isRole, NoTargetError, type PlannedFault, resolveTarget } from "../schedule.js";
+import type { Environment } from "./environment.js";
+import { listTimeoutMs } from "./recovery.js";
+
+export async function resolveFaults(planned: PlannedFault, { lab, client }: Environment): Promise<Fault[]> {
+  const { faults, pods, peers, seed, chaos } = planned;
+  if (chaos !== undefined)
+    return await resolveChaos(chaos, { client, random: new SeededRandom(seed), signal: AbortSignal.timeout(listTimeoutMs) });
+  let targets = [planned.target];
+  if (pods !== undefined) targets = await lab.selectPods({ ...pods, seed });
+  else if (isRole(planned.target)) targets = [resolveTarget(planned.target, await lab.status(), new SeededRandom(seed))];
+  if (peers === undefined) return targets.flatMap((target) => faults.map((fault) => ({ ...fault, target })));
+  const candidates = await lab.selectPods({ ...peers, pick: "all" });
+  // The targets form one side. If they are all of the peers, each is a side of its own.
+  const others = candidates.filter((peer) => !targets.includes(peer));
+  return targets.flatMap((target) => {
+    const from = pickSome(others.length > 0 ? others : candidates.filter((peer) => peer !== target), peers.pick ?? "all", seed).join();
+    if (from === "") throw new NoTargetError(`\`from\` selects no pod other than ${target}`);
+    return faults.map((fault) => ({ ...fault, target, from }));
+  });
+}
+
+function pickSome(candidates: readonly string[], pick: string, seed: number): string[] {
+  const random = new SeededRandom(seed);
+  const kept = candidates.toSorted();
+  while (kept.length > (pickCount(pick, candidates.length) ?? 0)) kept.splice(random.below(kept.length), 1);
+  return kept;
+}
+
+/** Of pods, only those of a StatefulSet have the same name in another run. */
+export function chosenTarget({ target, pods }: PlannedFault, [chosen = "", ...more]: readonly string[]): Pick<FaultRecord, "chosen"> {
+  const isByChance =
+    pods === undefined ? isRole(target) && target.includes("/random") : !pods.where && !pods.namedBy && /-\d{1,3}$/.test(chosen);
+  return isByChance && more.length === 0 ? { chosen } : {};
+}

@@ -1,0 +1,156 @@
+// Starts an experiment's faults and steps at their times or on their conditions. The lab times and undoes the faults.
+import { setTimeout as sleep } from "node:timers/promises";
+import { SeededRandom } from "@lenj/base";
+import { type Fault, faultDescriptors, isLasting } from "@lenj/faults";
+import type { LabSession } from "@lenj/lab/api/lab-client";
+import type { Check, Experiment, Step, Trigger } from "../experiment.js";
+import type { FaultRecord, Span, TimelineEntry } from "../record.js";
+import { type PlannedFault, planEndMs, planFaults } from "../schedule.js";
+import { abridge, seconds } from "../verdict/findings.js";
+import type { Actions } from "./actions.js";
+import type { Checks } from "./checks.js";
+import type { Environment } from "./environment.js";
+import { chosenTarget, resolveFaults } from "./resolve-faults.js";
+import { retry } from "./waiting.js";
+
+/** How long a fault waits for its target, which may be restarting or in an election. */
+const targetWaitMsMax = 10_000;
+
+export interface ScheduleOptions {
+  readonly experiment: Experiment;
+  readonly environment: Environment;
+  readonly session: LabSession;
+  readonly checks: Checks;
+  readonly actions: Actions;
+  readonly seed: number;
+  readonly nowMs: () => number;
+  readonly onEntry: (entry: TimelineEntry) => void;
+  /** Ends the schedule early. */
+  readonly signal: AbortSignal;
+}
+
+export class ScheduleRunner {
+  readonly faults: FaultRecord[] = [];
+  readonly steps: Span[] = [];
+  readonly faultsMissed: string[] = [];
+  readonly deviations: string[] = [];
+  /** The nodes, processes and pods that a fault has killed. */
+  readonly killed = new Set<string>();
+  readonly #planned: readonly PlannedFault[];
+  readonly #endMs: number;
+
+  constructor(readonly options: ScheduleOptions) {
+    this.#planned = planFaults(options.experiment, new SeededRandom(options.seed), Date.now());
+    for (const { schedule, chaos, target } of options.experiment.faults)
+      if (schedule !== undefined && !this.#planned.some((one) => one.chaos === chaos))
+        this.faultsMissed.push(`${target} is not due within the run`);
+    this.#endMs = planEndMs(options.experiment.durationMs, this.#planned);
+  }
+
+  /** Resolves when every step and timed fault is over, or `signal` aborts. A slow one does not delay the next. */
+  async run(): Promise<void> {
+    const tasks = [
+      ...this.#planned.map((fault) => ({ atMs: fault.atMs, run: () => this.#runFault(fault) })),
+      ...this.options.experiment.steps.map((step) => ({ atMs: step.atMs, run: () => this.#runStep(step) })),
+    ];
+    const running: Promise<void>[] = [];
+    for (const { atMs, run } of tasks.sort((a, b) => a.atMs - b.atMs)) {
+      await this.#sleepUntil(atMs);
+      if (!this.options.signal.aborted) running.push(run());
+    }
+    await Promise.all([...running, this.#sleepUntil(this.#endMs)]);
+  }
+
+  async #runStep(step: Step): Promise<void> {
+    const { actions, nowMs, signal } = this.options;
+    const { name } = step;
+    try {
+      await this.#awaitTrigger(step);
+      const fromMs = nowMs();
+      this.#note(name, "started", { isStep: true });
+      await actions.perform(step, signal).finally(() => this.steps.push({ name, fromMs, untilMs: nowMs() }));
+      this.#note(name, "finished");
+    } catch (error) {
+      if (signal.aborted) return;
+      this.#note(name, `failed: ${(error as Error).message}`);
+      this.deviations.push(`the step "${name}" failed: ${(error as Error).message}`);
+    }
+  }
+
+  async #runFault(planned: PlannedFault): Promise<void> {
+    const { nowMs, signal } = this.options;
+    const { key, path, atMs, seed, forMs, until, pods } = planned;
+    const subject = pods === undefined ? planned.target : `pods ${pods.selector}`;
+    try {
+      await this.#awaitTrigger(planned);
+      const { faults, ids, fromMs } = await this.#inject(planned);
+      const targets = [...new Set(faults.map(({ target }) => target))];
+      const name = `${key} ${abridge(targets, 3).join(", ")}`.replaceAll(`pod/${this.options.experiment.namespace ?? "default"}/`, "pod/");
+      if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, name, ids);
+      else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
+      this.faults.push({ name, fromMs, untilMs: nowMs(), key, path, atMs, seed, ...chosenTarget(planned, targets) });
+    } catch (error) {
+      if (signal.aborted) return;
+      const reason = (error as Error).message;
+      this.#note(subject, `${key} not injected: ${reason}`);
+      this.faultsMissed.push(`the fault "${key}: ${subject}" at ${seconds(atMs)} was not injected: ${reason}`);
+    }
+  }
+
+  /** The targets are chosen again until the first injection succeeds. */
+  async #inject(planned: PlannedFault): Promise<{ faults: readonly Fault[]; ids: string[]; fromMs: number }> {
+    const { environment, session, nowMs, signal } = this.options;
+    let faults: readonly Fault[] = [];
+    let fromMs = 0;
+    const injected = new Map<Fault, string | undefined>();
+    const inject = async (fault: Fault): Promise<void> => {
+      // A fault without `for` gets a duration too, in case this process is suspended.
+      const durationMs = planned.forMs ?? Math.max(1, Math.ceil((this.#endMs - nowMs()) / 1_000)) * 1_000;
+      // It takes effect before the lab confirms it, and must precede its consequences in the timeline.
+      const atMs = nowMs();
+      const { id, text } = await session.inject(fault, isLasting(fault) ? { durationMs } : {});
+      if (injected.size === 0) fromMs = atMs;
+      injected.set(fault, id);
+      this.#note(fault.target, text, { atMs, isFault: true });
+      if (faultDescriptors[fault.type].terminates) this.killed.add(fault.target);
+    };
+    const isConditional = planned.when !== undefined || planned.until !== undefined;
+    await retry(isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
+      if (injected.size === 0) faults = await resolveFaults(planned, environment);
+      const results = await Promise.allSettled(faults.filter((fault) => !injected.has(fault)).map(inject));
+      for (const result of results) if (result.status === "rejected") throw result.reason;
+    });
+    return { faults, ids: [...injected.values()].filter((id) => id !== undefined), fromMs };
+  }
+
+  async #clearWhen(until: Check, withinMs: number, name: string, ids: readonly string[]): Promise<void> {
+    const { lab } = this.options.environment;
+    try {
+      await this.#awaitCheck("until", until, withinMs);
+      await lab.clear({ ids: (await lab.faults()).map(({ id }) => id).filter((id) => ids.includes(id)) });
+      this.#note(name, "ended: its `until` condition holds");
+    } catch (error) {
+      if (!this.options.signal.aborted) this.deviations.push(`the fault "${name}" did not end as planned: ${(error as Error).message}`);
+    }
+  }
+
+  async #awaitTrigger({ atMs, when, withinMs = this.options.experiment.durationMs - atMs }: Trigger): Promise<void> {
+    if (when !== undefined) await this.#awaitCheck("when", when, withinMs);
+  }
+
+  async #awaitCheck(key: string, check: Check, withinMs: number): Promise<void> {
+    const { checks, signal } = this.options;
+    await retry(withinMs, signal, () => checks.perform(check, signal)).catch((cause: Error) => {
+      throw new Error(`its \`${key}\` condition did not hold within ${seconds(withinMs)}: ${cause.message}`, { cause });
+    });
+  }
+
+  async #sleepUntil(atMs: number): Promise<void> {
+    const { nowMs, signal } = this.options;
+    await sleep(Math.max(0, atMs - nowMs()), undefined, { signal }).catch(() => {}); // The caller reports the interruption.
+  }
+
+  #note(subject: string, text: string, more: Partial<TimelineEntry> = {}): void {
+    this.options.onEntry({ atMs: this.options.nowMs(), subject, text, isFault: false, ...more });
+  }
+}

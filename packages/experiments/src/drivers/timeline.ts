@@ -1,0 +1,64 @@
+// What the lab itself did during a run, for the timeline, and what the pods logged.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabClient } from "@lenj/lab/api/lab-client";
+import { isClusterObject } from "@lenj/lab/events/cluster-events";
+import { changesBetween } from "@lenj/lab/events/status-changes";
+import type { TimelineEntry } from "../record.js";
+import type { Commands } from "./commands.js";
+import { pollMs } from "./waiting.js";
+
+const logLines = 100;
+const logLengthMax = 2 ** 20;
+const logTimeoutMs = 10_000;
+
+/** Leaves out the experiment's own namespace, and how to end a fault by hand. */
+export function inNamespace(entry: TimelineEntry, namespace = "default"): TimelineEntry {
+  const shorten = (text: string): string => text.replaceAll(`pod/${namespace}/`, "pod/").replace(/ until `lenj [^`]*`/, "");
+  return { ...entry, subject: shorten(entry.subject), text: shorten(entry.text) };
+}
+
+/** Reports changes of the store's leader and of the nodes' readiness, until `signal` aborts. */
+export async function watchLab(
+  lab: LabClient,
+  onChange: (change: Pick<TimelineEntry, "subject" | "text">) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  let last: LabStatus | undefined;
+  while (!signal.aborted) {
+    const sinceMs = performance.now();
+    const status = await lab.status().catch(() => undefined);
+    if (status !== undefined && last !== undefined) for (const change of changesBetween(last, status)) onChange(change);
+    last = status ?? last;
+    // On a busy host, polling takes at most half of the time.
+    await sleep(Math.max(pollMs, performance.now() - sinceMs), undefined, { signal }).catch(() => {}); // The run has ended.
+  }
+}
+
+/** From the lab's events: the exits and starts of processes, and what happened to objects. `known` entries are left out. */
+export async function labEntries(
+  lab: LabClient,
+  sinceMs: number,
+  known: readonly TimelineEntry[],
+  namespace?: string,
+): Promise<TimelineEntry[]> {
+  const entries: TimelineEntry[] = [];
+  const faults = new Set(known.filter(({ isFault }) => isFault).map(({ subject, text }) => `${subject} ${text}`));
+  try {
+    for await (const { timeMs, subject, text } of lab.events({ sinceMs }))
+      if (/^(started|ended)/.test(text) || isClusterObject(subject))
+        entries.push(inNamespace({ atMs: timeMs - sinceMs, subject, text, isFault: false }, namespace));
+  } catch {
+    // The lab has stopped, which the verdict reports.
+  }
+  return entries.filter(({ subject, text }) => !faults.has(`${subject} ${text}`));
+}
+
+export async function readPodLogs(namespace: string, commands: Commands): Promise<{ name: string; text: string }> {
+  // kubectl needs a selector, and every pod lacks this label.
+  const flags = ["--selector=!no-such-label", "--all-containers", "--prefix", "--timestamps", "--ignore-errors", `--tail=${logLines}`];
+  const text = await commands
+    .kubectl(["logs", `--namespace=${namespace}`, ...flags], AbortSignal.timeout(logTimeoutMs))
+    .catch((error: Error) => `Cannot read the logs: ${error.message}`);
+  return { name: `pods in namespace ${namespace}`, text: text.slice(0, logLengthMax) };
+}

@@ -1,0 +1,32 @@
+// Two runs side by side. Pure.
+import { type Measurement, seconds } from "../verdict/findings.js";
+import type { Outcome } from "./report.js";
+
+/** Rows of a label and a cell for each run: the verdict, every measurement, and the faults and steps that differ. */
+export function compareRuns(outcomes: readonly Outcome[]): string[][] {
+  const measurements = outcomes.map(({ verdict }) =>
+    verdict.measurements.map((one) => [`${one.subject}: ${one.name}`, cellOf(one)] as const),
+  );
+  const events = outcomes.map(({ record: { faults = [], steps = [] } }) => [
+    ...faults.map(({ atMs, name }) => [`fault at ${seconds(atMs)}`, name] as const),
+    ...steps.map(({ name, fromMs, untilMs }) => [`step ${name}`, `took ${seconds(untilMs - fromMs)}`] as const),
+  ]);
+  return [
+    ["experiment", ...outcomes.map(({ experiment }) => experiment.name)],
+    ["seed", ...outcomes.map(({ record }) => String(record.seed))],
+    ["verdict", ...outcomes.map(({ verdict }) => verdict.result)],
+    ...align(measurements),
+    ["faults injected", ...outcomes.map(({ record }) => String(record.faultsInjected))],
+    ...align(events).filter(([, ...cells]) => new Set(cells).size > 1),
+  ];
+}
+
+const cellOf = ({ measured, isMet }: Measurement): string => (isMet === false ? `${measured} BROKEN` : measured);
+
+function align(columns: readonly (readonly (readonly [string, string])[])[]): string[][] {
+  const labels = new Set(columns.flat().map(([label]) => label));
+  return [...labels].map((label) => [
+    label,
+    ...columns.map((cells) => cells.flatMap(([one, text]) => (one === label ? [text] : [])).join("; ") || "-"),
+  ]);
+}

@@ -1,0 +1,113 @@
+// Judges the history that a client of the user's data store printed. Pure.
+import {
+  type Anomaly,
+  checkConsistency,
+  formatOperation,
+  formatValue,
+  groupBy,
+  type Model,
+  type Operation,
+  parseHistory,
+} from "@lenj/consistency";
+import { plural } from "@lenj/lab/text/plural";
+import type { Bounds } from "../experiment.js";
+import type { ClientRecord, Series } from "../record.js";
+import { abridge, contextCount, type Finding, type Findings, type OperationRow } from "./findings.js";
+import { judgeSeries, type RequestFigures } from "./series.js";
+
+export const historyBytesMax = 128 * 2 ** 20;
+const lostShownMax = 10;
+
+export interface ClientFigures extends RequestFigures {
+  readonly model: Model;
+  readonly acknowledged: number;
+  readonly unknown: number;
+  readonly reads: number;
+  /** "linearizable", "undecided", or the number of anomalies of each kind. */
+  readonly consistency: string;
+  /** Every acknowledged write that is known to be lost. A counter cannot tell which ones. */
+  readonly lostWrites: readonly Pick<Operation, "key" | "value">[];
+}
+
+export function judgeClient(client: ClientRecord, bounds: Bounds, found: Findings, isTimeUp: () => boolean): ClientFigures {
+  const { name, model } = client;
+  const history = parseHistory(client.lines, model);
+  const { operations } = history;
+  const { anomalies, inconclusive } = checkConsistency(history, model, { isTimeUp });
+  const groups = [...groupBy(anomalies, ({ kind }) => kind)];
+  const writes = operations.filter(({ f }) => f !== "read");
+  const isPartial = model === "counter" && writes.some(({ value }) => Number(value) > 1);
+  const consistency = summarize(anomalies) || (inconclusive.length > 0 ? "undecided" : isPartial ? "no anomaly" : "linearizable");
+  const findings = groups.flatMap(([kind, some]) =>
+    bounds.allowsStaleReads && kind === "stale read" ? [] : findingOf(some, operations, client),
+  );
+  const isDecided = findings.length > 0 || inconclusive.length === 0;
+  const expected = bounds.allowsStaleReads ? "no lost write" : "linearizable";
+  found.measure(`client ${name}`, "consistency", consistency, isDecided && { expected, isMet: findings.length === 0, findings });
+  found.inconclusive.push(...abridge(inconclusive).map((text) => `client ${name}: ${text}`));
+  if (isPartial) found.notChecked.push(`whether adds above 1 are atomic (client ${name})`);
+  return {
+    ...judgeSeries(seriesOf(client, operations), "client", bounds, found),
+    model,
+    acknowledged: writes.filter(({ outcome }) => outcome === "ok").length,
+    unknown: writes.filter(({ outcome }) => outcome === "unknown").length,
+    reads: operations.filter(({ f, outcome }) => f === "read" && outcome === "ok").length,
+    consistency,
+    lostWrites: lostOf(anomalies).map(({ key, value }) => ({ key, value })),
+  };
+}
+
+const lostOf = (anomalies: readonly Anomaly[]): Operation[] =>
+  anomalies.flatMap(({ kind, operation }) => (kind === "lost write" && operation.f !== "read" ? [operation] : []));
+
+/** "3 lost writes, 1 stale read" */
+export function summarize(anomalies: readonly Anomaly[]): string {
+  return [...groupBy(anomalies, ({ kind }) => kind)]
+    .map(([kind, some]) => {
+      if (kind === "lost write" && lostOf(some).length === 0) return "lost writes";
+      return kind === "not linearizable" ? kind : plural(some.length, kind);
+    })
+    .join(", ");
+}
+
+/** One finding for all anomalies of a kind. */
+function findingOf(anomalies: readonly Anomaly[], all: readonly Operation[], client: ClientRecord): Omit<Finding, "check"> {
+  const { operation, witnesses, text } = anomalies[0] as Anomaly;
+  const lost = lostOf(anomalies).map(({ value }) => formatValue(value));
+  const detail =
+    lost.length > 1
+      ? `, each acknowledged: ${abridge(lost, lostShownMax).join(", ")}`
+      : `${anomalies.length > 1 ? ", first" : ""}: ${text}`;
+  const onKey = all.filter(({ key }) => key === operation.key);
+  const position = onKey.indexOf(operation);
+  const operations = onKey
+    .filter((one, index) => Math.abs(index - position) <= contextCount || witnesses.includes(one))
+    .map(
+      (one): OperationRow => ({
+        line: one.invoked,
+        atMs: timeOf(one.invoked, client),
+        endMs: timeOf(one.completed, client),
+        process: one.process,
+        text: formatOperation(one),
+        outcome: one.outcome,
+        ...(one === operation ? { role: "violation" } : witnesses.includes(one) && { role: "witness" }),
+      }),
+    );
+  return { atMs: timeOf(operation.completed, client), text: `client ${client.name}: ${summarize(anomalies)}${detail}`, operations };
+}
+
+const timeOf = (line: number, { timesMs }: ClientRecord): number => timesMs[line - 1] ?? timesMs.at(-1) ?? 0;
+
+/** The operations since the load began. A compare-and-swap that fails without an error is a response like any other. */
+export function seriesOf(client: ClientRecord, operations = parseHistory(client.lines, client.model).operations): Series {
+  const calls = operations.map(({ f, outcome, error, invoked, completed }) => {
+    const atMs = timeOf(invoked, client);
+    const isServed = outcome === "ok" || (outcome === "fail" && f === "cas" && error === undefined);
+    return {
+      atMs,
+      tookMs: timeOf(completed, client) - atMs,
+      ...(!isServed && { error: error ?? outcome, isTimeout: outcome === "unknown" }),
+    };
+  });
+  return { name: client.name, calls: calls.filter(({ atMs }) => atMs >= 0) };
+}

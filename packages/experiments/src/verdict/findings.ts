@@ -1,0 +1,61 @@
+// Collects what the parts of the judge measure and find. Pure.
+
+/** A row of "expected against measured". A figure without a bound has neither `expected` nor `isMet`. */
+export interface Measurement {
+  readonly subject: string;
+  readonly name: string;
+  readonly measured: string;
+  readonly expected?: string;
+  readonly isMet?: boolean;
+}
+
+/** Operations that are shown on each side of a violation. */
+export const contextCount = 6;
+
+export interface OperationRow {
+  /** Of its invocation, in the client's output. Of a request or check, its number. */
+  readonly line: number;
+  readonly atMs: number;
+  readonly endMs: number;
+  readonly process: string;
+  readonly text: string;
+  readonly outcome: string;
+  readonly role?: "violation" | "witness";
+}
+
+export interface Finding {
+  /** The measurement that it violates. The same failure has the same value in another run. */
+  readonly check: string;
+  readonly atMs: number;
+  readonly untilMs?: number;
+  readonly text: string;
+  /** The operations around it. */
+  readonly operations?: readonly OperationRow[];
+}
+
+interface Bound {
+  readonly expected: string;
+  readonly isMet: boolean;
+  /** Reported unless the bound is met. */
+  readonly findings?: readonly Omit<Finding, "check">[];
+}
+
+export class Findings {
+  readonly measurements: Measurement[] = [];
+  readonly violations: Finding[] = [];
+  readonly inconclusive: string[] = [];
+  readonly notChecked: string[] = [];
+
+  measure(subject: string, name: string, measured: string, bound: Bound | false = false): void {
+    this.measurements.push({ subject, name, measured, ...(bound && { expected: bound.expected, isMet: bound.isMet }) });
+    if (bound && !bound.isMet)
+      for (const finding of bound.findings ?? []) this.violations.push({ check: `${subject}: ${name}`, ...finding });
+  }
+}
+
+/** The first few entries, and a count of the rest. */
+export function abridge(texts: readonly string[], shownMax = 5): string[] {
+  return texts.length <= shownMax ? [...texts] : [...texts.slice(0, shownMax), `and ${texts.length - shownMax} more`];
+}
+
+export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
