@@ -14,7 +14,7 @@ export const quickFiles = [
 
 /** Longest first, so that no worker is left alone with a long file at the end. Jest knows durations only from an earlier run. */
 const startOrder = [
-  /\/(compose|lab|clients|(pretend|fake)-nodes)\.e2e\./,
+  /\/(compose|chaos-examples|lab|clients|(pretend|fake)-nodes)\.e2e\./,
   /\/(install|grpc-clients|experiments|examples|state-directory)\.e2e\./,
   /\/(failures|rootless|configure|process-backend|workloads|manual|leaders|hardships|faults|two-machines|node-groups|compact)\.e2e\./,
   /\.e2e\./,

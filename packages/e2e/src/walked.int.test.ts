@@ -8,6 +8,7 @@ const pages = [
   "README.md",
   "deploy/README.md",
   "docs/quick-start.md",
+  "docs/how-to/consistency.md",
   "docs/how-to/chaos-mesh.md",
   "docs/concepts/differences.md",
   "docs/concepts/labs.md",

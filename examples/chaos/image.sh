@@ -1,0 +1,60 @@
+#!/bin/sh
+# Writes an image archive to standard output, assembled from Debian's or Ubuntu's programs. It needs neither root nor Docker.
+# Packages that the host lacks are downloaded and unpacked, not installed.
+#
+#     sh image.sh redis > redis.tar && lenj image load redis.tar
+set -eu
+name=${1:-}
+data=
+case $name in
+  redis) packages=redis-server programs='usr/bin/redis-server usr/bin/redis-cli' ;;
+  etcd) packages=etcd-server programs=usr/bin/etcd ;;
+  web) packages=nginx programs=usr/sbin/nginx ;;
+  postgres)
+    packages=postgresql data='usr/share/postgresql usr/share/zoneinfo/UTC' programs=
+    for file in bin/postgres bin/initdb bin/psql bin/pg_basebackup lib/plpgsql.so lib/dict_snowball.so lib/libpqwalreceiver.so; do
+      programs="$programs usr/lib/postgresql/*/$file"
+    done
+    ;;
+  *) echo "Usage: $0 redis|postgres|etcd|web > FILE" >&2 && exit 2 ;;
+esac
+command -v apt-get > /dev/null || { echo "$0 needs Debian or Ubuntu" >&2 && exit 1; }
+programs="$programs bin/sh bin/sleep bin/cat bin/grep usr/bin/timeout"
+work=$(mktemp -d -t lenj-image-XXXXXX)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+umask 022
+mkdir unpacked root root/etc
+mkdir -m 1777 root/tmp
+
+if ! (cd / && ls $programs) > /dev/null 2>&1; then
+  apt-get download $(apt-get install --simulate --no-install-recommends $packages | awk '$1 == "Inst" { print $2 }') >&2
+  for archive in *.deb; do dpkg --extract "$archive" unpacked; done
+fi
+
+copy() {
+  target=root${1#"$work/unpacked"}
+  mkdir -p "$(dirname "$target")"
+  cp -rLT "$1" "$target"
+}
+libraries=$(echo "$work"/unpacked/usr/lib/*-linux-gnu "$work"/unpacked/lib/*-linux-gnu | tr ' ' :)
+for pattern in $programs $data; do
+  for file in /$pattern "$work"/unpacked/$pattern; do
+    [ -e "$file" ] || continue
+    copy "$file"
+    for library in $(LD_LIBRARY_PATH=$libraries ldd "$file" 2> /dev/null | grep -o '/[^ ]*'); do copy "$library"; done
+  done
+done
+printf 'root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/tmp:/bin/sh\n' > root/etc/passwd
+printf 'root:x:0:\nnogroup:x:65534:\n' > root/etc/group
+path=$(cd root && find . -type d -name '*bin' | sort -rV | cut -c2- | paste -sd:)
+
+tar --create --file layer.tar --directory root --owner 0 --group 0 --sort name --mtime @0 .
+cat > config.json << END
+{ "os": "linux", "architecture": "$(dpkg --print-architecture)", "config": { "Env": ["PATH=$path"] },
+  "rootfs": { "type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -d' ' -f1)"] } }
+END
+cat > manifest.json << END
+[{ "Config": "config.json", "RepoTags": ["lenj.local/chaos/$name:1"], "Layers": ["layer.tar"] }]
+END
+tar --create manifest.json config.json layer.tar
