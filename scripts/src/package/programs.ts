@@ -26,7 +26,7 @@ export const heavyCommands: readonly string[] = inPackage("cli", ["actions/up", 
 /** Those that only a lab starts. */
 export const labPrograms: readonly string[] = [
   ...inPackage("lab", ["bin/supervise", "bin/combined", "bin/balancer", "bin/host-helper", "bin/remote-hosts", "bin/stress", "deploy"]),
-  ...inPackage("lab", ["bin/supervise-processes", "bin/process-agent"]),
+  ...inPackage("lab", ["bin/supervise-processes", "bin/process-agent", "bin/intercept", "bin/chaos-mesh"]),
   "packages/fake-nodes/dist/main.js",
   mainOf("node-autoscaler"),
 ];
