@@ -1,7 +1,9 @@
 // Unmodified client libraries of four languages do the same things in one lab (clients/README.md), and see the same.
+import { spawn } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { describeLab, Lab, repository, run } from "./lab.js";
+import { createInterface } from "node:readline";
+import { describeLab, eventually, Lab, repository, run, stop } from "./lab.js";
 
 const namespace = "clients";
 const pod = "target";
@@ -53,6 +55,49 @@ describeLab("client libraries", () => {
         forwarded: expect.stringMatching(/^HTTP\/1\.1 200[\s\S]*\r\n\r\n[\s\S]*Hello from target/) as string,
         watched: ["ADDED 1", "MODIFIED 2", "DELETED 2"],
       });
+    },
+    10 * minutes,
+  );
+
+  it(
+    "go: an informer under API faults starts stale, resumes and relists",
+    async () => {
+      const target = `serviceaccount/${namespace}/default`;
+      const kubectl = (...args: string[]): Promise<string> => lab.must(["-n", namespace, ...args]);
+      const lines: string[] = [];
+      const next = (count: number): Promise<string[]> => eventually("events", () => lines.length >= count && lines.splice(0), 2 * minutes);
+      await kubectl("create", "rolebinding", "follow", "--clusterrole=admin", `--serviceaccount=${namespace}:default`);
+      await kubectl("create", "secret", "generic", "a");
+      await lab.mustLenj("stale-read", target, "--for", "10m");
+      await kubectl("delete", "secret", "a");
+      const env = { ...process.env, KUBECONFIG: lab.kubeconfig, FOLLOW_TOKEN: (await kubectl("create", "token", "default")).trim() };
+      const informer = spawn(`${folder}/go/client-test`, [namespace, pod], { env, stdio: ["ignore", "pipe", "ignore"] });
+      createInterface(informer.stdout).on("line", (line) => lines.push(line));
+      try {
+        expect(await next(1)).toEqual(["ADDED a"]);
+        await lab.mustLenj("clear", "--all");
+        await kubectl("create", "secret", "generic", "b");
+        expect(await next(2)).toEqual(["DELETED a", "ADDED b"]);
+
+        await lab.mustLenj("broken-watch", target, "--mode", "stall");
+        await kubectl("delete", "secret", "b");
+        await lab.mustLenj("broken-watch", target, "--mode", "expire");
+        expect(await next(1)).toEqual(["MISSING b"]);
+        await lab.mustLenj("clear", "--all");
+        for (const name of ["c", "d"]) {
+          // The first may still arrive through a list.
+          await kubectl("create", "secret", "generic", name);
+          expect(await next(1)).toEqual([`ADDED ${name}`]);
+        }
+
+        await lab.mustLenj("broken-watch", target, "--mode", "stall");
+        await kubectl("delete", "secret", "c");
+        await lab.mustLenj("broken-watch", target, "--mode", "drop");
+        expect(await next(1)).toEqual(["DELETED c"]);
+      } finally {
+        await lab.mustLenj("clear", "--all");
+        await stop(informer);
+      }
     },
     10 * minutes,
   );

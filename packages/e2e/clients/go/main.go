@@ -33,6 +33,9 @@ func main() {
 	must(err)
 	// Protobuf, as Kubernetes' own components and most operators use it.
 	config.ContentType = "application/vnd.kubernetes.protobuf"
+	if token := os.Getenv("FOLLOW_TOKEN"); token != "" {
+		follow(config, token)
+	}
 	client := kubernetes.NewForConfigOrDie(config)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
