@@ -67,6 +67,14 @@ const recipes: readonly Recipe[] = [
     assets: ["packages/client/README.md"],
   },
   {
+    name: "@lenj/sdk",
+    description: "Typed Kubernetes calls with manifests, and labs with fault injection as a jest or vitest fixture",
+    keywords: ["client", "testing", "fault-injection"],
+    exports: { ".": "packages/sdk/dist/index.js" },
+    hasRequire: true,
+    assets: ["packages/sdk/README.md"],
+  },
+  {
     name: "@lenj/store",
     description: "A replicated key-value store with etcd's API",
     keywords: ["etcd", "raft", "key-value"],

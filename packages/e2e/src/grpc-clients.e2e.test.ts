@@ -3,33 +3,38 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from "node:os";
 import { describeLab, Lab, repository, run } from "./lab.js";
 import { readPage } from "./page.js";
+import { sdkSuites } from "./sdk-suites.js";
 
 const namespace = "rollouts";
 const minutes = 60_000;
 
 describeLab("the gRPC examples", () => {
   let lab: Lab;
-  let folder: string;
+  let directory: string;
 
   beforeAll(async () => {
-    folder = mkdtempSync(`${tmpdir()}/lenj-grpc-`);
-    cpSync(`${repository}examples/grpc`, folder, { recursive: true });
-    const packed = await run(process.execPath, [`${repository}scripts/dist/package.js`, folder, "@lenj/client", "go", "python"], {
-      timeoutMs: 8 * minutes,
-    });
+    directory = mkdtempSync(`${tmpdir()}/lenj-grpc-`);
+    cpSync(`${repository}examples/grpc`, directory, { recursive: true });
+    const packed = await run(
+      process.execPath,
+      [`${repository}scripts/dist/package.js`, directory, "@lenj/client", "@lenj/sdk", "go", "python"],
+      {
+        timeoutMs: 8 * minutes,
+      },
+    );
     if (packed.code !== 0) throw new Error(packed.stderr);
-    // What `npm install` and `lenj examples` put into a folder.
-    mkdirSync(`${folder}/node_modules`);
-    symlinkSync(repository, `${folder}/node_modules/lenj`);
-    mkdirSync(`${folder}/examples`);
-    symlinkSync(`${repository}examples/grpc`, `${folder}/examples/grpc`);
+    // What `npm install` and `lenj examples` put into a directory.
+    mkdirSync(`${directory}/node_modules`);
+    symlinkSync(repository, `${directory}/node_modules/lenj`);
+    mkdirSync(`${directory}/examples`);
+    symlinkSync(`${repository}examples/grpc`, `${directory}/examples/grpc`);
     lab = await Lab.shared();
     await lab.namespace(namespace);
     await lab.must(["-n", namespace, "create", "deployment", "web", "--image=lenj.local/web:1", "--replicas=2"]);
   }, 12 * minutes);
 
   afterAll(async () => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
     await lab?.must(["delete", "namespace", namespace, "--wait=false"]);
   }, minutes);
 
@@ -47,7 +52,7 @@ describeLab("the gRPC examples", () => {
       if (commands === undefined) throw new Error(`docs/how-to/grpc.md does not say how to run ${language}`);
       const outcome = await run(
         "bash",
-        ["-ec", `eval "$(lenj env)"; cd "$0/${place}"; ${commands.replace(" web\n", ` web ${namespace}\n`)}`, folder],
+        ["-ec", `eval "$(lenj env)"; cd "$0/${place}"; ${commands.replace(" web\n", ` web ${namespace}\n`)}`, directory],
         {
           env: { ...process.env, LENJ_STATE: lab.state, PATH: `${repository}node_modules/.bin:${process.env["PATH"]}` },
           timeoutMs: 8 * minutes,
@@ -66,13 +71,15 @@ describeLab("the gRPC examples", () => {
       await lab.must(["-n", namespace, "run", "hello", "--image=lenj.local/web:1"]);
       await lab.must(["-n", namespace, "wait", "--for=condition=Ready", "pod/hello", "--timeout=120s"]);
       const program = readPage("docs/how-to/grpc.md").files.get("palette.py") ?? "";
-      writeFileSync(`${folder}/python/palette.py`, program.replaceAll('"default"', `"${namespace}"`));
-      const outcome = await run("bash", ["-ec", 'eval "$(lenj env)"; cd "$0/python"; env/bin/python palette.py', folder], {
+      writeFileSync(`${directory}/python/palette.py`, program.replaceAll('"default"', `"${namespace}"`));
+      const outcome = await run("bash", ["-ec", 'eval "$(lenj env)"; cd "$0/python"; env/bin/python palette.py', directory], {
         env: { ...process.env, LENJ_STATE: lab.state, PATH: `${repository}node_modules/.bin:${process.env["PATH"]}` },
         timeoutMs: 2 * minutes,
       });
-      expect(outcome).toMatchObject({ code: 0, stdout: "blue\nListening on 8080, version 1\nfrom inside\n" });
+      expect(outcome).toMatchObject({ code: 0, stdout: "blue\ndark green\nListening on 8080, version 1\nfrom inside\n" });
     },
     5 * minutes,
   );
+
+  describe("and the SDKs", () => sdkSuites(() => ({ lab, directory })));
 }, ["downloads", "go", "python"]);

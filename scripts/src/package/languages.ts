@@ -1,6 +1,6 @@
-// Clients of the gRPC API for other languages, generated from /proto/lenj and /proto/k8s: a Go module and a Python wheel.
+// Clients of the gRPC API for other languages, as a Go module and a Python wheel: code generated from /proto, and /packages/sdk.
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,7 +13,7 @@ const versions = { protocGenGo: "1.36.12", protocGenGoGrpc: "1.6.2", goGrpc: "1.
 
 export const languages: Readonly<Record<string, (target: string, version: string) => string>> = { go: makeModule, python: makeWheel };
 
-/** A tarball with one folder: users point a `replace` at it. */
+/** A tarball with one directory: users point a `replace` at it. */
 function makeModule(target: string, version: string): string {
   const tools = `${cache}/go-${versions.protocGenGo}-${versions.protocGenGoGrpc}`;
   if (!existsSync(`${tools}/protoc-gen-go-grpc`)) {
@@ -30,7 +30,12 @@ function makeModule(target: string, version: string): string {
     }));
     const inputs = [{ directory: "proto", paths: ["proto/lenj", "proto/k8s"], exclude_paths: ["proto/lenj/typed"] }];
     run(`${root}node_modules/.bin/buf`, ["generate", "--template", JSON.stringify({ version: "v2", plugins, inputs })]);
-    const needs = [`google.golang.org/grpc v${versions.goGrpc}`, `google.golang.org/protobuf v${versions.protocGenGo}`];
+    const needs = [
+      `google.golang.org/grpc v${versions.goGrpc}`,
+      `google.golang.org/protobuf v${versions.protocGenGo}`,
+      "sigs.k8s.io/yaml v1.6.0",
+    ];
+    cpSync(`${root}packages/sdk/go`, `${module}/sdk`, { recursive: true });
     writeFileSync(`${module}/go.mod`, `module lenj.dev/api\n\ngo 1.24.0\n\nrequire (\n${needs.map((line) => `\t${line}\n`).join("")})\n`);
     const file = join(target, `lenj-api-go-${version}.tar.gz`);
     run("tar", ["-czf", file, "-C", stage, "lenj-api-go"]);
@@ -52,16 +57,26 @@ function makeWheel(target: string, version: string): string {
       .filter((name) => /^(?:lenj|k8s)\/.*\.proto$/.test(name) && !name.startsWith("lenj/typed/"));
     const outputs = ["--python_out", "--pyi_out", "--grpc_python_out"].map((option) => `${option}=${stage}`);
     run(python, ["-m", "grpc_tools.protoc", "-I.", ...outputs, ...files], { cwd: `${root}proto` });
-    const project = [
-      ...['[build-system]\nrequires = ["setuptools"]\nbuild-backend = "setuptools.build_meta"\n', "[project]", 'name = "lenj-api"'],
-      `version = "${version}"\ndescription = "Client for Lenj's gRPC API"\nrequires-python = ">=3.9"`,
-      `dependencies = ["grpcio>=${versions.grpcioTools}", "protobuf>=${versions.protobuf}"]\n`,
-      '[tool.setuptools.packages.find]\ninclude = ["lenj*", "k8s*"]\n[tool.setuptools.package-data]\n"*" = ["*.pyi"]\n',
-    ];
-    writeFileSync(`${stage}/pyproject.toml`, project.join("\n"));
+    cpSync(`${root}packages/sdk/python`, stage, { recursive: true });
+    writeFileSync(`${stage}/VERSION`, version);
+    writeFileSync(`${stage}/lenj/kinds.py`, kindsModule(files));
+    for (const name of ["lenj", "k8s"]) writeFileSync(`${stage}/${name}/py.typed`, "");
     run(python, ["-m", "pip", "wheel", "--quiet", "--no-deps", "--no-build-isolation", "--wheel-dir", target, stage]);
     return join(target, `lenj_api-${version}-py3-none-any.whl`);
   });
+}
+
+/** One module for all built-in kinds. Of two kinds with one name, the core group's or the newer version's is exported. */
+function kindsModule(files: readonly string[]): string {
+  const modules = new Map<string, string>();
+  for (const file of files.toSorted()) {
+    const text = readFileSync(`${root}proto/${file}`, "utf8");
+    for (const [, kind = ""] of text.matchAll(/^message (\w+) \{\s+option \((?:k8s\.)?kind\)/gm))
+      if (!modules.get(kind)?.includes(".core."))
+        modules.set(kind, file.replace(".proto", "_pb2").replaceAll("/", ".").replaceAll("-", "_"));
+  }
+  const imports = [...modules].map(([kind, module]) => `from ${module} import ${kind} as ${kind}\n`);
+  return `"""The messages of the built-in kinds."""\n\n${imports.join("")}`;
 }
 
 function inStage<Result>(make: (stage: string) => Result): Result {
