@@ -137,6 +137,15 @@ expect "store-2 *store-3" lenj status
 expect "all cuts healed" lenj heal
 say "status, kill and partition by lenj"
 
+# Faults on a pod.
+expect "$pod has a disk that is full" lenj io-fault pods -l app=web --named-by "echo $pod" --volume / --path /full --error full
+expect "No space left" fails kubectl exec "$pod" -- sh -c 'echo > /full'
+expect "partitioned" lenj partition "pod/$pod" "$address"
+expect "" fails kubectl exec "$pod" -- wget -qO- -T 1 "http://$address/"
+expect "connected" lenj clear --all
+eventually "the pod to reach the Service again" from_pod "$address"
+say "faults on a pod"
+
 # Bad links.
 milliseconds_to() { curl --silent --output "$work/out" --write-out '%{time_total}' "$1" | awk '{ print int($1 * 1000) }'; }
 expect "has a link 60 ms slower" lenj link registry --delay 60ms

@@ -77,6 +77,15 @@ program
   .action(runRegistry);
 
 program
+  .command("pod-agent")
+  .description("inject the faults that standard input requests into this node's pods, until it is closed")
+  .requiredOption("--kubeconfig <file>", "kubeconfig of an administrator")
+  .action(async ({ kubeconfig }: { kubeconfig: string }) => {
+    await (await import("./backends/compose/drivers/pod-agent.js")).servePodAgent(kubeconfig);
+    process.exit();
+  });
+
+program
   .command("entrance", { hidden: true })
   .requiredOption("--state <directory>")
   .action(async ({ state }: { state: string }) =>

@@ -189,7 +189,7 @@ export class LabService implements LabClient {
     if (scope === "pod" && this.backend.podFaults === undefined)
       throw new LabError(
         "UNIMPLEMENTED",
-        `The ${this.backend.name} backend does not support faults on pods. Use the namespaces backend, on Linux.`,
+        `The ${this.backend.name} backend does not support faults on pods. Use the namespaces or Compose backend.`,
       );
     return (
       this.#handlersIn(scope)[type] ?? this.#refuse(`the ${type} fault${scope === "lab" ? "" : ` on a ${scope}`}`, this.#supported(scope))

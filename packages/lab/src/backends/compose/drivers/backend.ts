@@ -18,6 +18,7 @@ import { ContainerEngine } from "./engine.js";
 import { FaultFile } from "./fault-file.js";
 import { FaultHelpers, straceArguments, stressArguments } from "./fault-helpers.js";
 import { ContainerNetwork } from "./network.js";
+import { PodAgents } from "./pod-agents.js";
 import { snapshotOperations } from "./snapshots.js";
 import { componentOf, Targets } from "./targets.js";
 import { findTunnel, readPageInside } from "./tunnel.js";
@@ -28,6 +29,7 @@ const componentsWithClock = ["apiserver", "scheduler", "controller-manager", "dn
 export class ComposeBackend implements LabBackend {
   readonly name = "compose";
   readonly faults: FaultHandlers;
+  readonly podFaults: LabBackend["podFaults"];
   readonly operations: LabBackend["operations"];
   readonly network: ContainerNetwork;
   readonly #engine: ContainerEngine;
@@ -40,7 +42,13 @@ export class ComposeBackend implements LabBackend {
     this.network = new ContainerNetwork(this.#engine, new FaultFile(lab.paths.state));
     const targets = new Targets(this.#engine, this.network);
     this.faults = { ...lifecycleFaults(targets), ...this.#networkFaults(targets), ...this.#componentFaults(targets) };
-    this.operations = { ...this.#operationsOn(targets), ...snapshotOperations(this.#engine, this.status) };
+    const agents = new PodAgents(this.#engine, client);
+    this.podFaults = agents.handlers;
+    this.operations = {
+      ...this.#operationsOn(targets),
+      ...snapshotOperations(this.#engine, this.status),
+      selectPods: (selection) => agents.select(selection),
+    };
   }
 
   readonly status: LabBackend["status"] = async () => {

@@ -8,7 +8,7 @@ import { tunnelSocketOf } from "../../../topology/config.js";
 import { containerdSocket, runtimeSocket } from "../../../topology/nodes.js";
 import { podFaultHandlers } from "../../pods/drivers/injectors.js";
 import type { PodHost } from "../../pods/drivers/running-pod.js";
-import { selectPods } from "../../pods/drivers/select-pods.js";
+import { localPods, selectPods } from "../../pods/drivers/select-pods.js";
 import { type BackendParts, serveBackend } from "../../supervision/drivers/serve-backend.js";
 import { faultHandlersOf } from "../faults/drivers/handlers.js";
 import type { Supervisor } from "./supervisor.js";
@@ -37,7 +37,7 @@ export async function serveSupervisor(parts: SupervisorParts): Promise<() => voi
     faults: faultHandlersOf(supervisor),
     podFaults: podFaultHandlers(pods),
     operations: {
-      selectPods: (selection) => selectPods(pods, selection),
+      selectPods: (selection) => selectPods(localPods(pods), selection),
       openServiceProxy: async () => {
         await gateway.acquire();
         return { server: { socketPath: tunnelSocketOf(paths) }, close: () => gateway.release() };

@@ -1,6 +1,6 @@
-// The faults that a namespaces lab injects into pods.
+// The faults that a lab injects into pods.
 import type { FaultType } from "@lenj/faults";
-import type { ObjectFaultHandlers } from "../../backend.js";
+import type { ObjectFaultHandler, ObjectFaultHandlers } from "../../backend.js";
 import { dnsFault, httpFault } from "../../interception/drivers/injectors.js";
 import { clockSkew } from "./clock.js";
 import { bandwidth, delay, loss, partition } from "./network.js";
@@ -24,9 +24,10 @@ const injectors: { readonly [T in FaultType]?: PodInjector<T> } = {
   "http-fault": httpFault,
 };
 
+export const mapInjectors = (handlerOf: (injector: PodInjector<FaultType>) => ObjectFaultHandler<FaultType>): ObjectFaultHandlers =>
+  Object.fromEntries(Object.entries(injectors).map(([type, injector]) => [type, handlerOf(injector as PodInjector<FaultType>)]));
+
 export function podFaultHandlers(host: PodHost): ObjectFaultHandlers {
   const faults = new PodFaults(host);
-  return Object.fromEntries(
-    Object.entries(injectors).map(([type, injector]) => [type, faults.handlerOf(injector as PodInjector<FaultType>)]),
-  );
+  return mapInjectors((injector) => faults.handlerOf(injector));
 }

@@ -25,7 +25,7 @@ export interface RunningContainer {
 
 export const addressesOf = (pod: corev1.Pod): string[] => (pod.status?.podIPs ?? []).flatMap(({ ip }) => ip ?? []);
 
-export function readPod({ client }: PodHost, target: string): Promise<corev1.Pod> {
+export function readPod({ client }: Pick<PodHost, "client">, target: string): Promise<corev1.Pod> {
   const key = parsePodTarget(target) ?? { name: target };
   return client.get<corev1.Pod>(resources.pods, key, { signal: AbortSignal.timeout(callMsMax) }).catch((error: unknown) => {
     throw isNotFound(error) ? new LabError("NOT_FOUND", `${target} does not exist. \`kubectl get pods -A\` lists the pods.`) : error;

@@ -1,6 +1,6 @@
 // Resolves a PodSelection to the targets of faults.
 import { SeededRandom, SystemRandom } from "@lenj/base";
-import { ApiError, resources } from "@lenj/client";
+import { type ApiClient, ApiError, resources } from "@lenj/client";
 import { type PodSelection, pickCount, podTarget } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LabError, messageOf } from "../../../api/errors.js";
@@ -15,12 +15,26 @@ interface Candidate extends Named {
   readonly pod: corev1.Pod;
 }
 
-export async function selectPods(host: PodHost, selection: PodSelection): Promise<string[]> {
-  const { namespace = "default", selector = "", pick = "one", where = [], namedBy = [], container, seed } = selection;
+export interface SelectablePods {
+  readonly client: ApiClient;
+  /** Whether faults can reach the node's pods. */
+  readonly hasNode: (name: string) => boolean;
+  /** Resolves with the standard output if the command succeeds. An empty name means the first container. */
+  readonly exec: (pod: corev1.Pod, container: string, command: readonly string[]) => Promise<string>;
+}
+
+export const localPods = (host: PodHost): SelectablePods => ({
+  client: host.client,
+  hasNode: (name) => host.initPidOf(name) !== undefined,
+  exec: async (pod, container, command) => (await RunningPod.find(host, pod)).exec(container || undefined, command, commandSecondsMax),
+});
+
+export async function selectPods(pods: SelectablePods, selection: PodSelection): Promise<string[]> {
+  const { namespace = "default", selector = "", pick = "one", where = [], namedBy = [], container = "", seed } = selection;
   if (pickCount(pick, 1) === undefined)
     throw new LabError("INVALID_ARGUMENT", `Invalid pick ${JSON.stringify(pick)}: must be one, all, a number, or a percentage such as 30%`);
   const nobody = `No running pod in namespace ${namespace}${selector === "" ? "" : ` with the labels ${selector}`}`;
-  let candidates = await listRunning(host, namespace || "default", selector);
+  let candidates = await listRunning(pods, namespace || "default", selector);
   if (candidates.length === 0) throw new LabError("NOT_FOUND", nobody);
 
   /** `keep` receives the output in each candidate, or undefined where the command failed. */
@@ -30,9 +44,7 @@ export async function selectPods(host: PodHost, selection: PodSelection): Promis
     keep: (outputs: (string | undefined)[]) => Candidate[],
   ): Promise<void> => {
     if (command.length === 0) return;
-    const results = await Promise.allSettled(
-      candidates.map(async ({ pod }) => (await RunningPod.find(host, pod)).exec(container, command, commandSecondsMax)),
-    );
+    const results = await Promise.allSettled(candidates.map(async ({ pod }) => pods.exec(pod, container, command)));
     const reports = results
       .slice(0, 3)
       .map((result, index) =>
@@ -55,7 +67,7 @@ export async function selectPods(host: PodHost, selection: PodSelection): Promis
   return sample(candidates, pickCount(pick, candidates.length) ?? 0, random).map(({ name }) => podTarget(namespace || "default", name));
 }
 
-async function listRunning({ client, initPidOf }: PodHost, namespace: string, labelSelector: string): Promise<Candidate[]> {
+async function listRunning({ client, hasNode }: SelectablePods, namespace: string, labelSelector: string): Promise<Candidate[]> {
   const { items } = await client
     .list<corev1.Pod>(resources.pods, { namespace, labelSelector, signal: AbortSignal.timeout(callMsMax) })
     .catch((error: unknown) => {
@@ -63,7 +75,7 @@ async function listRunning({ client, initPidOf }: PodHost, namespace: string, la
       throw new LabError(isInvalid ? "INVALID_ARGUMENT" : "FAILED_PRECONDITION", `Cannot select pods: ${messageOf(error)}`);
     });
   return items
-    .filter(({ metadata, spec }) => metadata?.deletionTimestamp === undefined && initPidOf(spec?.nodeName ?? "") !== undefined)
+    .filter(({ metadata, spec }) => metadata?.deletionTimestamp === undefined && hasNode(spec?.nodeName ?? ""))
     .filter(({ status }) => status?.containerStatuses?.some(({ state }) => state?.running !== undefined))
     .map((pod) => ({ pod, name: pod.metadata?.name ?? "", addresses: addressesOf(pod) }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));

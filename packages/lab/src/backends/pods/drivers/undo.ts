@@ -1,7 +1,7 @@
 // What one fault on a pod has changed, and how to reverse it.
 //
 // U1. Steps run in reverse order. A step that fails stays, with those before it, for the next `run`.
-// U2. Nothing is recorded on disk: all that a fault changes is in the lab's namespaces, which end with the supervisor.
+// U2. Nothing is recorded on disk: all that a fault changes ends with the node's namespaces, and those end with a supervisor.
 import type { ChildProcess } from "node:child_process";
 import { setTimeout } from "node:timers/promises";
 

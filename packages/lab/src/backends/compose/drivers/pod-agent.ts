@@ -1,0 +1,66 @@
+// Injects faults into the pods of one node's container, for pod-agents.ts. Requests and responses are JSON lines.
+//
+// A1. It clears its faults when its standard input closes, so they end even if the lab's server on the host is killed.
+import { hostname } from "node:os";
+import { createInterface } from "node:readline";
+import { SystemClock } from "@lenj/base";
+import { createApiClient, loadKubeconfig } from "@lenj/client";
+import type { Fault, FaultType } from "@lenj/faults";
+import { LabError, type LabErrorCode, messageOf } from "../../../api/errors.js";
+import { runtimeSocket } from "../../../topology/nodes.js";
+import type { ObjectFaultHandler } from "../../backend.js";
+import { podFaultHandlers } from "../../pods/drivers/injectors.js";
+import type { PodHost } from "../../pods/drivers/running-pod.js";
+import { localPods, type SelectablePods } from "../../pods/drivers/select-pods.js";
+
+/** `key` identifies one injection. */
+export type AgentRequest =
+  | { readonly verb: "inject" | "clear"; readonly key: number; readonly fault: Fault }
+  | { readonly verb: "exec"; readonly args: Parameters<SelectablePods["exec"]> };
+
+export type AgentMessage =
+  | { readonly id: number; readonly output?: string; readonly error?: { readonly code: LabErrorCode; readonly message: string } }
+  | { readonly endedKey: number };
+
+const sweepMs = 250;
+
+/** Resolves when the process should exit. */
+export async function servePodAgent(kubeconfig: string): Promise<void> {
+  const host: PodHost = {
+    client: await createApiClient(await loadKubeconfig(kubeconfig), { clock: new SystemClock() }),
+    initPidOf: (node) => (node === hostname() ? process.pid : undefined),
+    runtimeSocket: new URL(runtimeSocket).pathname,
+  };
+  const handlers = podFaultHandlers(host);
+  const handlerOf = ({ type }: Fault): ObjectFaultHandler<FaultType> => handlers[type] as ObjectFaultHandler<FaultType>;
+  const faults = new Map<number, Fault>();
+  const send = (message: AgentMessage): void => void process.stdout.write(`${JSON.stringify(message)}\n`);
+  process.stdout.on("error", () => {}); // The server is gone.
+
+  const handle = async (request: AgentRequest): Promise<string> => {
+    if (request.verb === "exec") return await localPods(host).exec(...request.args);
+    const fault = faults.get(request.key) ?? request.fault;
+    faults.set(request.key, fault);
+    await handlerOf(fault)[request.verb](fault);
+    return "";
+  };
+  const sweeper = setInterval(async () => {
+    for (const [key, fault] of faults) {
+      if (await handlerOf(fault).isActive?.(fault)) continue;
+      if (faults.delete(key)) send({ endedKey: key });
+    }
+  }, sweepMs);
+
+  const lines = createInterface({ input: process.stdin });
+  process.once("SIGTERM", () => lines.close());
+  for await (const line of lines) {
+    const { id, ...request } = JSON.parse(line) as AgentRequest & { id: number };
+    handle(request).then(
+      (output) => send({ id, output }),
+      (error: unknown) =>
+        send({ id, error: { code: error instanceof LabError ? error.code : "FAILED_PRECONDITION", message: messageOf(error) } }),
+    );
+  }
+  clearInterval(sweeper);
+  await Promise.allSettled([...faults.values()].map((fault) => handlerOf(fault).clear(fault)));
+}
