@@ -44,12 +44,13 @@ export async function servePodAgent(kubeconfig: string): Promise<void> {
     await handlerOf(fault)[request.verb](fault);
     return "";
   };
-  const sweeper = setInterval(async () => {
+  const sweep = async (): Promise<void> => {
     for (const [key, fault] of faults) {
       if (await handlerOf(fault).isActive?.(fault)) continue;
       if (faults.delete(key)) send({ endedKey: key });
     }
-  }, sweepMs);
+  };
+  const sweeper = setInterval(() => void sweep(), sweepMs);
 
   const lines = createInterface({ input: process.stdin });
   process.once("SIGTERM", () => lines.close());

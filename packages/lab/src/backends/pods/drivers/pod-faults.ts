@@ -74,7 +74,9 @@ export class PodFaults {
     if (!isLasting(fault)) return await undo.run();
     const endIfCurrent = async (): Promise<unknown> => this.#active.get(setting)?.undo === undo && this.#end(setting);
     // The next sweep retries what fails.
-    const sweeper = setInterval(() => undo.isOver && this.#lock.run(setting, endIfCurrent).catch(() => {}), sweepMs).unref();
+    const sweeper = setInterval(() => {
+      if (undo.isOver) this.#lock.run(setting, endIfCurrent).catch(() => {});
+    }, sweepMs).unref();
     this.#active.set(setting, { fault, sandboxID, undo, sweeper });
   }
 

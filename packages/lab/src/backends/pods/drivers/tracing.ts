@@ -117,7 +117,7 @@ class Tracer {
   async openGate(path: string): Promise<void> {
     const gate = createServer((socket) => {
       const open = (): void => void socket.destroy();
-      socket.on("error", open).once("data", () => this.attach("new").then(open, open));
+      socket.on("error", open).once("data", () => void this.attach("new").then(open, open));
     });
     mkdirSync(dirname(path), { recursive: true });
     await once(gate.listen(path), "listening");
