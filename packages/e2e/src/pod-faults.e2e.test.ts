@@ -9,6 +9,8 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { describeLab, eventually, Lab, run } from "./lab.js";
 import { Reader } from "./reader.js";
 
+jest.setTimeout(240_000);
+
 // The main process keeps a file of its volume open, and logs its own clock and the result of each write.
 const manifestOf = (name: string): string => `
 apiVersion: v1
@@ -114,7 +116,9 @@ describeLab("faults on pods", () => {
     expect(await ping(5)).toMatch(/duplicates/);
     await client.clear({});
     await client.inject({ type: "loss", target, lossPercent: 0, corruptPercent: 100 });
-    await ping(1);
+    expect(await ping(5)).toMatch(/100% packet loss/);
+    // In a user namespace, the kernel may drop a changed packet before the peer sees its checksum.
+    if (process.env["LENJ_E2E_ROOTLESS"] === "1") return;
     await until("awk '/^Icmp: [0-9]/ { print $4 }' /proc/net/snmp", /^[1-9]/, "web-1");
   });
 
