@@ -10,6 +10,7 @@ const pages = [
   "docs/quick-start.md",
   "docs/how-to/consistency.md",
   "docs/how-to/chaos-mesh.md",
+  "docs/how-to/api-faults.md",
   "docs/concepts/differences.md",
   "docs/concepts/labs.md",
   ...["install", "labs", "configure", "nodes", "faults", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map(
@@ -99,8 +100,10 @@ it("has no broken link between pages", () => {
         .replace(/[^\w -]/g, "")
         .replaceAll(" ", "-"),
     );
+  // A call of a generic Go function looks like a link.
+  const proseOf = (file: string): string => readFileSync(file, "utf8").replaceAll(/^```go$.*?^```$/gms, "");
   const links = all.flatMap((file) =>
-    [...readFileSync(file, "utf8").matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)]+))?\)/g)].map(([link, path = "", anchor]) => {
+    [...proseOf(file).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)]+))?\)/g)].map(([link, path = "", anchor]) => {
       const target = path === "" ? file : resolve(dirname(file), path);
       return { at: `${file}: ${link}`, isValid: existsSync(target) && (anchor === undefined || anchorsOf(target).includes(anchor)) };
     }),
