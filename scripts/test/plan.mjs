@@ -16,7 +16,7 @@ export const quickFiles = [
 const startOrder = [
   /\/(compose|chaos-examples|lab|clients|(pretend|fake)-nodes)\.e2e\./,
   /\/(install|grpc-clients|experiments|examples|state-directory)\.e2e\./,
-  /\/(failures|rootless|configure|process-backend|workloads|manual|leaders|hardships|faults|two-machines|node-groups|compact)\.e2e\./,
+  /\/(failures|pod-faults|chaos-mesh|rootless|configure|process-backend|workloads|manual|leaders|hardships|faults|two-machines|node-groups|compact)\.e2e\./,
   /\.e2e\./,
   /\/(campaign|etcdctl|chaos|flood|cri-contract|snapshot-resume)\.int\./,
   /\/(pod-fields|server|termination|store-failure|membership|data-directory|streams|store-cluster)\.int\./,
