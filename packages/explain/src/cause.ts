@@ -69,10 +69,14 @@ const warningsMax = 3;
 export function warningCauses(
   object: KubeObject,
   view: ClusterView,
-  { max, by }: { max: number; by: "reason" | "message" } = { max: warningsMax, by: "reason" },
+  { max = warningsMax, by = "reason", since = "" }: { max?: number; by?: "reason" | "message"; since?: string } = {},
 ): Cause[] {
   return view
     .warnings(object)
+    .filter(
+      ({ lastTimestamp, series, eventTime }) =>
+        !(Date.parse(lastTimestamp ?? series?.lastObservedTime ?? eventTime ?? "") < Date.parse(since)),
+    )
     .filter((event, position, all) => all.findIndex((other) => other[by] === event[by]) === position)
     .slice(0, max)
     .map(({ reason = "", message = "", count = 1, lastTimestamp, eventTime }) => {

@@ -79,13 +79,28 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
       ...(unprobed.length > 0 && { notChecked: `whether container ${unprobed.join(", ")} works (no readiness probe)` }),
     };
   }
-  const causes = [...doubts, ...containerCauses(pod), ...(isLive(pod) ? readinessGateCauses(pod) : []), ...warningCauses(pod, view)];
+  // What only delayed its start is no longer a cause.
+  const since = startOf(pod);
+  const causes = [
+    ...doubts,
+    ...containerCauses(pod),
+    ...(isLive(pod) ? readinessGateCauses(pod) : []),
+    ...warningCauses(pod, view, { since }),
+  ];
   const { phase = "Pending", reason, message = "" } = pod.status ?? {};
   const text =
     phase === "Failed"
       ? `${about} has failed on ${pod.spec.nodeName}${reason === undefined ? "" : `: ${reason}${message === "" ? "" : `, ${message}`}`}`
       : `${about} is on ${pod.spec.nodeName}, ${phase}, and not ready`;
-  return { text, ...sinceOf(pod, "Ready"), decidedBy, causes };
+  return { text, ...sinceOf(pod, "Ready"), decidedBy: { ...decidedBy, ...(since !== "" && { since }) }, causes };
+}
+
+/** The earliest start among its current and previous containers. Empty unless all have started. */
+function startOf({ status }: corev1.Pod): string {
+  const times = status?.containerStatuses?.map(
+    ({ state, lastState }) => (lastState?.terminated ?? state?.terminated ?? state?.running)?.startedAt ?? "",
+  );
+  return times?.sort()[0] ?? "";
 }
 
 /** Since when a condition is as it is; a pod without it has been so from the start. */

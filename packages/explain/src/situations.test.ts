@@ -49,6 +49,19 @@ describe("lenj why", () => {
     );
   });
 
+  it("leaves out warnings from before the containers started", () => {
+    const warning = (reason: string, second: number): string =>
+      object(
+        "v1",
+        "Event",
+        `name: e${second}`,
+        `type: Warning\nreason: ${reason}\ninvolvedObject: { uid: p }\nlastTimestamp: "2026-01-01T00:00:0${second}Z"`,
+      );
+    const status = 'containerStatuses: [{ name: main, state: { running: { startedAt: "2026-01-01T00:00:05Z" } } }]';
+    const text = why("pod/web", pod({ status }) + warning("NetworkNotReady", 1) + warning("Unhealthy", 9));
+    expect(text.match(/NetworkNotReady|Unhealthy/g)).toEqual(["Unhealthy"]);
+  });
+
   it("names an OOM kill and the limit", () => {
     const status = "containerStatuses: [{ name: main, state: { terminated: { exitCode: 137, reason: OOMKilled } } }]";
     expect(why("pod/web", pod({ container: "resources: { limits: { memory: 32Mi } }", status }))).toContain(
