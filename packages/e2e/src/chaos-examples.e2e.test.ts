@@ -101,7 +101,7 @@ expect: { healedWithin: 1s }`,
     // Without a rewind, the second attempt could not create it.
     await lab.must(["delete", "configmap", "once"]);
     expect(await reader.type("lenj experiment shrink")).toMatch(
-      /needs 1 of 2 faults:\n +0.0 s {2}chaos pod\/etcd\n(.*\n)?Wrote fragile.shrunk.yaml/,
+      /needs 1 of 2 faults:\n +0.0 s {2}PodChaos pod\/etcd\n(.*\n)?Wrote fragile.shrunk.yaml/,
     );
     expect(readFileSync(`${reader.folder}/fragile.shrunk.yaml`, "utf8")).not.toMatch(/loss|random/);
     expect(await lab.mustLenj("snapshot", "list")).toContain("No snapshots");

@@ -54,6 +54,12 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
     expect(run(process.execPath, "--test", "a.node.mjs")).toMatch(/pass 1/);
   }, 300_000);
 
+  it("writes an experiment's report with its plotting library", () => {
+    writeFileSync(`${folder}/x.yaml`, "name: x\nduration: 1s\nload: { writes: { timeout: 30s } }");
+    run("npx", "lenj", "experiment", "run", "x.yaml", "--backend", "in-process", "--report", "x.html");
+    expect(readFileSync(`${folder}/x.html`, "utf8")).toMatch(/MIT License.*var uPlot=.*new uPlot/s);
+  }, 120_000);
+
   it.each([
     ["lenj", "@grpc/grpc-js"],
     ["@lenj/client", "yaml"],

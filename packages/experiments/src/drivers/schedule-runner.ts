@@ -85,7 +85,10 @@ export class ScheduleRunner {
       await this.#awaitTrigger(planned);
       const { faults, ids, fromMs } = await this.#inject(planned);
       const targets = [...new Set(faults.map(({ target }) => target))];
-      const name = `${key} ${abridge(targets, 3).join(", ")}`.replaceAll(`pod/${this.options.experiment.namespace ?? "default"}/`, "pod/");
+      const name = `${planned.chaos?.kind ?? key} ${abridge(targets, 3).join(", ")}`.replaceAll(
+        `pod/${this.options.experiment.namespace ?? "default"}/`,
+        "pod/",
+      );
       if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, name, ids);
       else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
       this.faults.push({ name, fromMs, untilMs: nowMs(), key, path, atMs, seed, ...chosenTarget(planned, targets) });

@@ -84,7 +84,7 @@ function judgeLatency(
     const limitMs = latencyMsMax?.[name];
     if (times.length === 0 || (limitMs === undefined && name !== "p50" && name !== "p99")) continue;
     const measured = `${Math.ceil(at(name))} ms`;
-    const { atMs = 0, tookMs = 0 } = timed.find((call) => call.tookMs >= at(name)) ?? {};
+    const { atMs = 0 } = timed.find(({ tookMs }) => tookMs > (limitMs ?? 0)) ?? {};
     found.measure(
       subject,
       `${name} latency`,
@@ -95,7 +95,7 @@ function judgeLatency(
         findings: [
           {
             atMs,
-            untilMs: atMs + tookMs,
+
             text: `the ${name} latency of ${subject} is ${measured}; at most ${limitMs} ms are allowed`,
             operations: callsAround(calls, atMs),
           },
