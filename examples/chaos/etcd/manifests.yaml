@@ -36,5 +36,6 @@ spec:
             - --initial-advertise-peer-urls=http://$(POD).etcd:2380
             - --initial-cluster=etcd-0=http://etcd-0.etcd:2380,etcd-1=http://etcd-1.etcd:2380,etcd-2=http://etcd-2.etcd:2380
             - --pre-vote
+          resources: { requests: { cpu: 200m } }
           volumeMounts: [{ name: data, mountPath: /data }]
           readinessProbe: { httpGet: { port: 2379, path: /health }, periodSeconds: 1, timeoutSeconds: 3 }
