@@ -59,6 +59,7 @@ import type { APIServerSettings, ServerContext } from "./settings.js";
 
 export { parseIPRange } from "./core/ip-range.js";
 export { parsePortRange } from "./core/port-bitmap.js";
+export type { WebhookCaller, WebhookTarget } from "./core/webhook.js";
 export type { InterceptedRequest, InterceptedWatch, Interceptor } from "./request/interception.js";
 export type { APIServerSettings, ServerContext } from "./settings.js";
 

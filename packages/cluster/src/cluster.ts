@@ -16,6 +16,8 @@ import { explain } from "./explain.js";
 import type { ComponentStatus } from "./faults/component.js";
 import { FaultInjector } from "./faults/injector.js";
 import type { HistoryEntry, RecordedStorage } from "./history.js";
+import type { Hook, HookOptions, RequestFilter, RequestHandler } from "./hook-types.js";
+import { dropResponses, holdWatches, interceptRequests, Selection } from "./hooks.js";
 import type { Nodes } from "./nodes.js";
 import type { Pace } from "./pace.js";
 
@@ -149,10 +151,12 @@ export class Cluster implements AsyncDisposable {
   /** A kubeconfig for kubectl and client libraries, as YAML text. Calls `listen`. `as` is as for `clientAs`. */
   async kubeconfig({ as }: { readonly as?: string } = {}): Promise<string> {
     const endpoint = await this.#listen(0);
-    return as === undefined ? endpoint.kubeconfig : endpoint.kubeconfigOf(serviceAccountUser(as));
+    if (as === undefined) return endpoint.kubeconfig;
+    const user = serviceAccountUser(as);
+    return endpoint.kubeconfigOf(user, this.#parts.plane.groupsOf(user));
   }
 
-  /** A client that the API faults of "serviceaccount/[NAMESPACE/]NAME" affect. Like every user, it has administrator permissions. */
+  /** A client that the API faults of "serviceaccount/[NAMESPACE/]NAME" affect. It is an administrator unless `authorization` is "RBAC". */
   clientAs(serviceAccount: string): TypedApiClient {
     return this.#parts.plane.clientOf(serviceAccountUser(serviceAccount));
   }
@@ -167,6 +171,21 @@ export class Cluster implements AsyncDisposable {
     if (options.dryRun === true) return;
     const revision = isApiFault(fault) ? await this.#parts.pace.finish(this.#checkApiFault(fault)) : undefined;
     await this.#parts.pace.finish(Promise.resolve(this.#faults.inject(fault, durationMs, revision)));
+  }
+
+  /** Calls `handler` before each selected request takes effect. If the handler throws, so does the next `advance` or `until`. */
+  intercept(filter: RequestFilter, handler: RequestHandler, { times }: HookOptions = {}): Hook {
+    return interceptRequests(this.#parts.plane.intercept, new Selection(filter, times), handler, (error) => (this.#failure ??= error));
+  }
+
+  /** Lets the next selected request that succeeds take effect, but gives its client a connection reset instead of the response. */
+  dropResponse(filter: RequestFilter, { times = 1 }: HookOptions = {}): Hook {
+    return dropResponses(this.#parts.plane.intercept, new Selection(filter, times));
+  }
+
+  /** Holds back the events of the selected watches, both open and future ones, until the hook is removed. */
+  holdWatch(filter: RequestFilter): Hook {
+    return holdWatches(this.#parts.plane.intercept, new Selection(filter));
   }
 
   /** Lists the active faults, oldest first. */
@@ -228,7 +247,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   async #applyOne(object: KubeObject): Promise<KubeObject> {
-    const served = this.#parts.plane.server.machine.resources();
+    const served = this.#parts.plane.server.handlerContext.resources();
     const { group, version } = parseAPIVersion(object.apiVersion ?? "");
     const declaration = served.byKind({ group, version, kind: object.kind ?? "" })?.declaration;
     if (declaration === undefined)

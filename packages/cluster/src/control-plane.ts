@@ -3,8 +3,17 @@
 // Owns:  every component that it starts; close() stops the clients before the api-server.
 // Not:   the store.
 import { builtinResources } from "@lenj/api";
-import { type APIServer, type APIServerSettings, createAPIServer, parseIPRange, parsePortRange } from "@lenj/apiserver/assembly";
+import {
+  type APIServer,
+  type APIServerSettings,
+  createAPIServer,
+  type Interceptor,
+  parseIPRange,
+  parsePortRange,
+  type WebhookCaller,
+} from "@lenj/apiserver/assembly";
 import { StorageError } from "@lenj/apiserver/core";
+import { alwaysAllowAuth, createRBACAuth } from "@lenj/apiserver/in-process-auth";
 import { createInProcessClient, createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import { WebhookClient } from "@lenj/apiserver/webhook-client";
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
@@ -37,6 +46,10 @@ export interface ServerPorts extends ProcessPorts {
   readonly storage: APIServerSettings["storage"];
   /** The advertise address; unique among the api-servers of a cluster. */
   readonly address?: string;
+  readonly authorization?: "AlwaysAllow" | "RBAC" | undefined;
+  readonly exec?: APIServerSettings["kubelets"]["exec"];
+  /** Wraps the calls of admission and conversion webhooks. */
+  readonly wrapWebhooks?: (direct: WebhookCaller) => WebhookCaller["call"];
 }
 
 export interface ControllerPorts extends ProcessPorts {
@@ -68,20 +81,29 @@ export interface FaultyControlPlane extends ControlPlane {
   clientOf(user: string, host?: Host): ApiClient;
   /** They also apply after the api-server restarts. */
   setApiFaults(rules: readonly ApiFaultRule[]): void;
+  /** So does the interceptor. Returns the function that removes it. */
+  readonly intercept: (interceptor: Interceptor) => () => void;
+  groupsOf(user: string): readonly string[];
 }
 
 const port = 6443;
 /** Read once, however many api-servers a process starts. */
 let schemaTable: ReturnType<typeof loadSchemaTable> | undefined;
-const administrators = ["system:masters", "system:authenticated"];
+const administrators = ["system:masters"];
 
 /** Starts one component of each kind. The clients of `clientOf` reconnect when the api-server restarts. */
 export async function startControlPlane(ports: ServerPorts): Promise<FaultyControlPlane> {
   let apiFaults: readonly ApiFaultRule[] = [];
+  const interceptors = new Map<Interceptor, (() => void) | undefined>();
+  const groupsOf = (user: string): readonly string[] => {
+    const namespace = ports.authorization === "RBAC" ? /^system:serviceaccount:([^:]+):/.exec(user)?.[1] : undefined;
+    return namespace === undefined ? administrators : ["system:serviceaccounts", `system:serviceaccounts:${namespace}`];
+  };
   const apiServer: Component<APIServer> = new Component("apiserver", ports.clock, async ({ clock }, killed) => {
     killed.addEventListener("abort", () => network.resetConnections());
     const server = await startAPIServer({ ...ports, clock, storage: readOnlyOnceKilled(ports.storage, killed) });
     server.faults.set(apiFaults);
+    for (const one of interceptors.keys()) interceptors.set(one, server.handlerContext.interceptors.add(one));
     return server;
   });
   const network = new Network(apiServer);
@@ -89,7 +111,7 @@ export async function startControlPlane(ports: ServerPorts): Promise<FaultyContr
   const clientOf = (user: string, host = outside, killed?: AbortSignal): ApiClient => {
     const clients = new WeakMap<APIServer, ApiClient>();
     const directClient = (server: APIServer): ApiClient => {
-      const client = clients.get(server) ?? clientFor(server, user);
+      const client = clients.get(server) ?? clientFor(server, user, groupsOf(user));
       clients.set(server, client);
       return client;
     };
@@ -120,6 +142,14 @@ export async function startControlPlane(ports: ServerPorts): Promise<FaultyContr
     network,
     outside,
     clientOf,
+    groupsOf,
+    intercept: (interceptor) => {
+      interceptors.set(interceptor, apiServer.running?.handlerContext.interceptors.add(interceptor));
+      return () => {
+        interceptors.get(interceptor)?.();
+        interceptors.delete(interceptor);
+      };
+    },
     setApiFaults: (rules) => {
       apiFaults = rules;
       apiServer.running?.faults.set(rules);
@@ -140,9 +170,8 @@ function readOnlyOnceKilled(storage: ServerPorts["storage"], killed: AbortSignal
   };
 }
 
-/** Every user is an administrator. */
-export function clientFor(server: APIServer, user: string): ApiClient {
-  return createInProcessClient(server, { name: user, groups: administrators });
+export function clientFor(server: APIServer, user: string, groups: readonly string[] = administrators): ApiClient {
+  return createInProcessClient(server, { name: user, groups });
 }
 
 export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
@@ -155,19 +184,7 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
       storage,
       keyRoot: "/registry/",
       storageMediaType: "application/json",
-      createAuth: async () => ({
-        authenticator: {
-          authenticate: ({ clientCertificate: shown }) =>
-            shown?.verified === true
-              ? { outcome: "authenticated", user: { username: shown.commonName, groups: [...shown.organizations, "system:authenticated"] } }
-              : { outcome: "none" },
-        },
-        authorizer: { authorize: () => ({ decision: "allow", reason: "" }) },
-        reviews: new Map([["authorization.k8s.io/subjectaccessreviews", ({ object }) => ({ ...object, status: { allowed: true } })]]),
-        documents: [],
-        hooks: [],
-        close: async () => {},
-      }),
+      createAuth: async ({ reader }) => (ports.authorization === "RBAC" ? createRBACAuth(reader, clock) : alwaysAllowAuth),
       admission: { enabled: [], disabled: [], tolerationSeconds: { notReady: 300, unreachable: 300 } },
       allowAnonymous: false,
       alwaysAllowPaths: [],
@@ -176,11 +193,14 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
       requestTimeoutMs: 60_000,
       advertiseAddress: address,
       build: { commit: "", buildDate: "1970-01-01T00:00:00Z", runtimeVersion: process.version, platform: "linux/amd64" },
-      kubelets: { preferredAddressTypes: [], cert: undefined, key: undefined, ca: undefined, connectTimeoutMs: 0 },
+      kubelets: { preferredAddressTypes: [], cert: undefined, key: undefined, ca: undefined, connectTimeoutMs: 0, exec: ports.exec },
       serviceRanges: [parseIPRange("10.96.0.0/16")],
       nodePortRange: parsePortRange("30000-32767"),
       kubernetesServiceNodePort: 0,
-      createWebhooks: (reader) => new WebhookClient(reader),
+      createWebhooks: (reader) => {
+        const direct = new WebhookClient(reader);
+        return ports.wrapWebhooks === undefined ? direct : { call: ports.wrapWebhooks(direct), close: () => direct.close() };
+      },
       compact: undefined,
       shutdownDelayMs: 0,
       eventTTLSeconds: 3_600,

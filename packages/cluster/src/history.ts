@@ -16,6 +16,8 @@ const keyRoot = "/registry";
 
 export class RecordedStorage extends MemoryStorage {
   readonly entries: HistoryEntry[] = [];
+  /** Called before the writer gets its response. The value of a deletion is empty. */
+  onWrite: ((entry: HistoryEntry, value: Uint8Array) => void) | undefined;
   readonly #hash = createHash("sha256");
   readonly #startMs: number;
 
@@ -44,7 +46,9 @@ export class RecordedStorage extends MemoryStorage {
   ): T {
     if (!outcome.done) return outcome;
     const atMs = this.clock.monotonicMs() - this.#startMs;
-    this.entries.push({ atMs, type, key: key.slice(keyRoot.length), revision: outcome.revision });
+    const entry = { atMs, type, key: key.slice(keyRoot.length), revision: outcome.revision };
+    this.entries.push(entry);
+    this.onWrite?.(entry, value);
     this.#hash.update(`${atMs} ${type} ${key} `).update(value);
     return outcome;
   }

@@ -8,6 +8,7 @@ export type { Endpoint } from "./drivers/endpoint.js";
 export type { PodBehaviour } from "./fake-node.js";
 export type { ComponentStatus } from "./faults/component.js";
 export type { HistoryEntry } from "./history.js";
+export type { Hook, HookedRequest, HookOptions, RequestFilter, RequestHandler } from "./hook-types.js";
 export type { NodeSettings } from "./nodes.js";
 export type { ClusterOptions } from "./options.js";
 export { startCluster } from "./start-cluster.js";

@@ -25,6 +25,14 @@ export interface ClusterOptions {
    * Helm hook pods complete after one second.
    */
   readonly behaviourOf?: (pod: corev1.Pod) => PodBehaviour;
+  /** Gives the result of each `kubectl exec` or other exec request. Default: exec fails, because fake pods have no processes. */
+  readonly exec?: (
+    pod: corev1.Pod,
+    command: readonly string[],
+    container: string,
+  ) => { stdout?: string; stderr?: string; exitCode?: number };
+  /** With "RBAC", the service accounts of `clientAs` and `kubeconfig` have only the permissions of their roles. Default "AlwaysAllow". */
+  readonly authorization?: "AlwaysAllow" | "RBAC";
   /** Receives the log lines of all components. Default: they are discarded. */
   readonly logger?: Logger;
 }

@@ -1,6 +1,7 @@
 // How time passes in a cluster.
 //
 // P1. Under virtual time, everything that can happen without time passing has happened before the next step.
+// P2. Virtual time stands still during a webhook call, which takes real time and has a real timeout.
 import type { Clock } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { settled } from "./simulation/drivers/settled.js";
@@ -17,13 +18,21 @@ export interface Pace {
 
 export class VirtualPace implements Pace {
   readonly clock: ManualClock;
+  readonly #calls = new Set<Promise<unknown>>();
 
   constructor(startMs?: number) {
     this.clock = new ManualClock(startMs);
   }
 
+  /** P2. */
+  standStillDuring<T>(call: Promise<T>): Promise<T> {
+    this.#calls.add(call);
+    return call.finally(() => this.#calls.delete(call));
+  }
+
   async step(endMs: number): Promise<boolean> {
     await settled();
+    while (this.#calls.size > 0) await Promise.allSettled(this.#calls).then(settled);
     const dueMs = this.clock.nextDueInMs();
     if (dueMs === undefined || this.clock.monotonicMs() + dueMs > endMs) return false;
     this.clock.advance(dueMs);

@@ -6,7 +6,9 @@ export interface WebhookTarget {
   readonly service?:
     | { readonly namespace: string; readonly name: string; readonly path?: string | undefined; readonly port?: number | undefined }
     | undefined;
-  /** PEM in base64. Default: the authorities that the machine trusts. */
+  /** Where to connect for `service`. Default: one of its ready endpoints. */
+  readonly endpoint?: { readonly host: string; readonly port: number } | undefined;
+  /** PEM in base64. Default: the CAs that the host trusts. */
   readonly caBundle?: string | undefined;
   /** What this server shows of itself, in PEM. */
   readonly clientCertificate?: { readonly cert: string; readonly key: string } | undefined;

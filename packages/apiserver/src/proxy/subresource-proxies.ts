@@ -15,6 +15,7 @@ import { connectOptions } from "./connect-options.js";
 import { execPath, hostOf, kubeletOf, logPath, portForwardPath } from "./kubelet-location.js";
 import { validateLogOptions } from "./log-options.js";
 import { type ProxiedPath, splitProxiedPath } from "./proxied-path.js";
+import { type ExecScript, serveScriptedExec } from "./scripted-exec.js";
 import { podOfService } from "./service-location.js";
 
 export interface KubeletAccess {
@@ -24,6 +25,8 @@ export interface KubeletAccess {
   /** Kubelets' certificates are not checked without it. */
   readonly ca: string | undefined;
   readonly connectTimeoutMs: number;
+  /** Serves exec in place of the kubelets. */
+  readonly exec?: ExecScript | undefined;
 }
 
 export type ProxyHandler = (request: ResourceRequest) => Promise<void>;
@@ -37,15 +40,17 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess): Re
     return { scheme: "https", host, port, path, tls: { cert, key, ca, isVerified: ca !== undefined }, connectTimeoutMs };
   };
   const ofPod =
-    (makePath: (pod: corev1.Pod, query: URLSearchParams) => string): ProxyHandler =>
+    (makePath: (pod: corev1.Pod, query: URLSearchParams) => string, script?: ExecScript): ProxyHandler =>
     async (resource) => {
       if (resource.exchange.upgrade === undefined) throw newBadRequest("Upgrade request required");
       const pod = await readPod(resource);
       const path = makePath(pod, resource.exchange.query);
-      await relay(resource, kubeletTarget(hostOf(pod), path));
+      const node = hostOf(pod);
+      if (script === undefined) await relay(resource, kubeletTarget(node, path));
+      else await serveScriptedExec(script, pod, resource.exchange.query, resource.exchange.upgrade);
     };
   return new Map<string, ProxyHandler>([
-    ["/pods/exec", ofPod((pod, query) => execPath(pod, "exec", query))],
+    ["/pods/exec", ofPod((pod, query) => execPath(pod, "exec", query), kubelets.exec)],
     ["/pods/attach", ofPod((pod, query) => execPath(pod, "attach", query))],
     ["/pods/portforward", ofPod(portForwardPath)],
     [

@@ -54,15 +54,18 @@ export const priorityClassesHook: PostStartHook = {
   },
 };
 
-export const rolesHook: PostStartHook = {
+export const createRolesHook = (isWanted: (object: { readonly name: string }) => boolean): PostStartHook => ({
   name: "rbac/bootstrap-roles",
   run: async (tools) => {
-    for (const role of clusterRoles) await ensureRole(tools, "clusterroles", "ClusterRole", role);
-    for (const binding of clusterRoleBindings) await ensureBinding(tools, "clusterrolebindings", "ClusterRoleBinding", binding);
-    for (const role of roles) await ensureRole(tools, "roles", "Role", role);
-    for (const binding of roleBindings) await ensureBinding(tools, "rolebindings", "RoleBinding", binding);
+    for (const role of clusterRoles.filter(isWanted)) await ensureRole(tools, "clusterroles", "ClusterRole", role);
+    for (const binding of clusterRoleBindings.filter(isWanted))
+      await ensureBinding(tools, "clusterrolebindings", "ClusterRoleBinding", binding);
+    for (const role of roles.filter(isWanted)) await ensureRole(tools, "roles", "Role", role);
+    for (const binding of roleBindings.filter(isWanted)) await ensureBinding(tools, "rolebindings", "RoleBinding", binding);
   },
-};
+});
+
+export const rolesHook: PostStartHook = createRolesHook(() => true);
 
 async function ensureRole(tools: Tools, resource: string, kind: string, role: BootstrapRole): Promise<void> {
   const object = {

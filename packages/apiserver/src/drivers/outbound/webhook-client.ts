@@ -83,11 +83,11 @@ export class WebhookClient implements WebhookCaller {
     this.#agent.destroy();
   }
 
-  #addressOf({ url, service }: WebhookTarget): Address {
+  #addressOf({ url, service, endpoint }: WebhookTarget): Address {
     if (service !== undefined && this.#reader !== undefined) {
       const { namespace, name, path = "", port = 443 } = service;
       const servername = `${name}.${namespace}.svc`;
-      const { host, port: number } = endpointOfService(this.#reader, namespace, name, String(port));
+      const { host, port: number } = endpoint ?? endpointOfService(this.#reader, namespace, name, String(port));
       const wanted = path === "" || path.startsWith("/") ? path || "/" : `/${path}`;
       return { host, port: number, path: wanted, servername, url: `https://${servername}:${port}${wanted}` };
     }

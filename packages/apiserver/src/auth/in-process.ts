@@ -1,0 +1,41 @@
+// Authentication and authorization of an api-server inside a test: client certificates only, and no files.
+import type { Clock } from "@lenj/base";
+import type { Authenticator, AuthModule, Authorizer, ObjectReader } from "./ports.js";
+import { RBACAuthorizer } from "./rbac/authorizer.js";
+import { createRolesHook, priorityClassesHook } from "./rbac/bootstrap.js";
+import { reviewHandlers } from "./reviews/handlers.js";
+
+const authenticator: Authenticator = {
+  authenticate: ({ clientCertificate: shown }) =>
+    shown?.verified === true
+      ? { outcome: "authenticated", user: { username: shown.commonName, groups: [...shown.organizations, "system:authenticated"] } }
+      : { outcome: "none" },
+};
+const allowed = { decision: "allow", reason: "" } as const;
+
+export const alwaysAllowAuth: AuthModule = {
+  authenticator,
+  authorizer: { authorize: () => allowed },
+  reviews: new Map([["authorization.k8s.io/subjectaccessreviews", ({ object }) => ({ ...object, status: { allowed: true } })]]),
+  documents: [],
+  hooks: [],
+  close: async () => {},
+};
+
+export function createRBACAuth(reader: ObjectReader, clock: Clock): AuthModule {
+  const rbac = new RBACAuthorizer(reader);
+  const authorizer: Authorizer = {
+    authorize: (attributes) => (attributes.user.groups.includes("system:masters") ? allowed : rbac.authorize(attributes)),
+    rulesFor: (user, namespace) => rbac.rulesFor(user, namespace),
+  };
+  const serviceAccounts = { check: async () => ({ outcome: "none" }) as const };
+  return {
+    authenticator,
+    authorizer,
+    reviews: reviewHandlers({ authenticator, serviceAccounts, authorizer, audiences: [], clock }),
+    documents: [],
+    // Components are administrators here, and their roles would only slow the start.
+    hooks: [priorityClassesHook, createRolesHook(({ name }) => !/^system:(controller:|kube-|node|certificates|:)/.test(name))],
+    close: async () => rbac.close(),
+  };
+}

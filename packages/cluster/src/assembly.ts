@@ -1,0 +1,75 @@
+// Assembles a cluster from its options.
+import type { WebhookTarget } from "@lenj/apiserver/assembly";
+import { SeededRandom, silentLogger } from "@lenj/base";
+import { resources } from "@lenj/client";
+import { parseNodeGroup } from "@lenj/node-autoscaler";
+import { Cluster } from "./cluster.js";
+import { type FaultyControlPlane, startControlPlane } from "./control-plane.js";
+import { DecisionLog } from "./decisions.js";
+import { RealPace } from "./drivers/real-pace.js";
+import { RecordedStorage } from "./history.js";
+import { Nodes } from "./nodes.js";
+import { type ClusterOptions, startMsOf } from "./options.js";
+import { VirtualPace } from "./pace.js";
+import { provideStandardClass, standardClass } from "./standard-class.js";
+
+const startTimeout = "1m";
+
+/** What only Lenj's own tools set. */
+export interface AssemblyOptions extends ClusterOptions {
+  /** The initial contents of the store: those of another cluster with a different seed. */
+  readonly records?: readonly { readonly key: string; readonly value: Uint8Array }[];
+  readonly redirectWebhook?: (target: WebhookTarget) => WebhookTarget;
+}
+
+export interface Assembly {
+  readonly cluster: Cluster;
+  readonly plane: FaultyControlPlane;
+  readonly storage: RecordedStorage;
+}
+
+export async function assembleCluster(options: AssemblyOptions): Promise<Assembly> {
+  const { authorization = "AlwaysAllow", exec, records = [], redirectWebhook } = options;
+  if (!["AlwaysAllow", "RBAC"].includes(authorization))
+    throw new Error(`Invalid authorization ${JSON.stringify(authorization)}: must be "AlwaysAllow" or "RBAC"`);
+  const groups = (options.nodeGroups ?? []).map(parseNodeGroup);
+  const real = groups.find(({ isReal }) => isReal);
+  if (real !== undefined) throw new Error(`Node group ${real.name} has kind=real, which needs a lab: this cluster has only fake nodes`);
+  if (options.clock === "real" && options.startTime !== undefined)
+    throw new Error('Cannot set startTime: with clock "real" the cluster has the host\'s time');
+  const { standardStorageClass = "on-demand" } = options;
+  if (!["on-demand", "at-start", "never"].includes(standardStorageClass))
+    throw new Error(`Invalid standardStorageClass ${JSON.stringify(standardStorageClass)}: must be "on-demand", "at-start" or "never"`);
+  const pace = options.clock === "real" ? new RealPace() : new VirtualPace(startMsOf(options));
+  const { clock } = pace;
+  const random = new SeededRandom(options.seed ?? 1);
+  const decisions = new DecisionLog(clock);
+  const logger = decisions.listen(options.logger ?? silentLogger);
+  const storage = new RecordedStorage(clock);
+  const ports = { clock, random, logger };
+  for (const { key, value } of records) await storage.create(key, value);
+  const plane = await startControlPlane({
+    ...ports,
+    storage,
+    authorization,
+    exec,
+    wrapWebhooks: (direct) => (target, body, limits) => {
+      const call = direct.call(redirectWebhook?.(target) ?? target, body, limits);
+      return pace instanceof VirtualPace ? pace.standStillDuring(call) : call;
+    },
+  });
+  const nodes = new Nodes(plane, ports, options.behaviourOf ?? (() => ({})));
+  const settings = typeof options.nodes === "object" ? options.nodes : Array.from({ length: options.nodes ?? 1 }, () => ({}));
+  const first = settings.map((one) => nodes.add(one));
+  if (groups.length > 0) nodes.startAutoscaler(groups);
+  const installer = plane.clientOf("cluster-installer");
+  const classProvider = standardStorageClass === "on-demand" ? provideStandardClass({ ...ports, client: installer }) : undefined;
+  const cluster = new Cluster({ pace, storage, decisions, plane, nodes, classProvider });
+  const started = Promise.all(first.map((node) => node.start()));
+  const isStarted = async (): Promise<unknown> =>
+    first.every(({ isReady }) => isReady) && cluster.client.get(resources.serviceAccounts, { namespace: "default", name: "default" });
+  await cluster.until("the cluster's start", isStarted, startTimeout);
+  await started;
+  if (standardStorageClass === "at-start") await pace.finish(installer.create(resources.storageClasses, standardClass(true)));
+  return { cluster, plane, storage };
+}
