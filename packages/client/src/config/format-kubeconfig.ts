@@ -2,6 +2,8 @@
 export interface KubeconfigParts {
   readonly cluster: string;
   readonly user: string;
+  /** The default namespace of the context. */
+  readonly namespace?: string;
   readonly server: string;
   /** host:port of lenj.api.v1; Lenj's clients then use gRPC. */
   readonly grpcServer?: string;
@@ -24,7 +26,7 @@ export function formatKubeconfig(parts: KubeconfigParts): string {
     kind: "Config",
     clusters: [{ name: parts.cluster, cluster }],
     users: [{ name: parts.user, user: { "client-certificate-data": base64(parts.cert), "client-key-data": base64(parts.key) } }],
-    contexts: [{ name: parts.cluster, context: { cluster: parts.cluster, user: parts.user } }],
+    contexts: [{ name: parts.cluster, context: { cluster: parts.cluster, user: parts.user, namespace: parts.namespace } }],
     "current-context": parts.cluster,
   };
   return `${JSON.stringify(document, null, 2)}\n`;

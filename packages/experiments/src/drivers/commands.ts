@@ -13,7 +13,8 @@ const quotedLengthMax = 500;
 const hasGroups = process.platform !== "win32";
 
 export interface Tools {
-  readonly lab: LabClient;
+  /** Only commands in a selected pod need it. */
+  readonly lab?: LabClient;
   /** For commands on the host. */
   readonly variables: NodeJS.ProcessEnv;
   /** These two return a path. */
@@ -62,7 +63,7 @@ export class Commands {
       return await this.#spawn(argv, { PATH, LENJ_NAMESPACE: namespace, ...variables }, signal);
     }
     const found =
-      typeof pod === "string" ? { namespace, name: pod } : parsePodTarget((await this.environment.lab.selectPods(pod))[0] ?? "");
+      typeof pod === "string" ? { namespace, name: pod } : parsePodTarget((await this.environment.lab?.selectPods(pod))?.[0] ?? "");
     const flags = [`--namespace=${found?.namespace}`, "--quiet", `--container=${container ?? ""}`, `--stdin=${variables !== undefined}`];
     return await this.#spawn([await this.environment.kubectl(), "exec", ...flags, found?.name ?? "", "--", ...argv], {}, signal);
   }

@@ -15,6 +15,7 @@ import { type ApplyOptions, applyManifests } from "./manifests.js";
 const inProcessNodes = 3;
 
 export interface Environment extends Tools {
+  readonly lab: LabClient;
   readonly client: ApiClient;
   /** What no run here can check. */
   readonly limits: readonly string[];

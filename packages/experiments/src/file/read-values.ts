@@ -19,7 +19,7 @@ export function isAddress(text: string): boolean {
 const isScalar = (value: unknown): boolean => typeof value !== "object";
 
 /** A string is a shell command. */
-function readArgv(reader: FieldReader, name: string): string[] | undefined {
+export function readArgv(reader: FieldReader, name: string): string[] | undefined {
   return reader.read(name, "a shell command, or a list of a program and its arguments", (value) => {
     if (typeof value === "string" && value !== "") return ["sh", "-c", value];
     return Array.isArray(value) && value.length > 0 && value[0] !== "" && value.every(isScalar) ? value.map(String) : undefined;

@@ -1,0 +1,47 @@
+import { writeFileSync } from "node:fs";
+import { temporaryDirectory } from "@lenj/base/testing";
+import type { Check } from "../../check.js";
+import { loadCheck } from "./load-check.js";
+
+function load(content: string | Buffer): Promise<Check> {
+  const directory = temporaryDirectory();
+  writeFileSync(`${directory}/a b.yaml`, "apiVersion: v1\nkind: Secret\nmetadata: { name: a }\n");
+  writeFileSync(`${directory}/check.yaml`, content);
+  return loadCheck(`${directory}/check.yaml`);
+}
+
+it("reports all mistakes at once, each with its line", async () => {
+  const lines = [
+    ['command: sh -c "x"', "command must be a list"],
+    ["setup: [missing.yaml]", "missing.yaml does not exist"],
+    ["quite: 1s", "quiet"],
+    ["pods: [{ exec: [{ match: ( }] }]", "match is invalid"],
+    ["invariants: [{ expression: 1 + 1 }]", "must evaluate to bool"],
+    ["steps:", undefined],
+    ["  - aply: a b.yaml", "Did you mean"],
+    ["  - apply: { apiVersion: v1, kind: Secret }", "has no metadata.name"],
+    ["  - { patch: a, merge: {} }", "must be KIND/NAME"],
+    ["  - { wait: secret/a, for: ready }", "for is invalid"],
+  ];
+  const problems = await load(lines.map(([line]) => line).join("\n")).catch((error: Error) => error.message.match(/check\.yaml:.*/g));
+  expect(problems).toEqual(lines.flatMap(([, problem], index) => (problem ? [expect.stringMatching(`:${index + 1}: .*${problem}`)] : [])));
+});
+
+it("reads a file as Windows saves it, with paths relative to the file", async () => {
+  const text = "\ufeffcommand: node operator.mjs\r\nenv: { WORKERS: 1 }\r\nsteps:\r\n- apply: .\\a b.yaml\r\n- delete: secret/a\r\n";
+  expect(await load(Buffer.from(text, "utf16le"))).toMatchObject({
+    command: ["node", "operator.mjs"],
+    env: { WORKERS: "1" },
+    steps: [
+      { objects: [{ kind: "Secret" }] },
+      { title: "delete secret/a", targets: [{ kind: "secret", namespace: "default", name: "a" }] },
+    ],
+  });
+});
+
+it.each([
+  ["", "must be a mapping"],
+  ["apiVersion: v1", "is a Kubernetes manifest"],
+  ["command: [a]", "at least one step"],
+  ["setup: [{ apiVersion: v1, kind: RoleBinding, metadata: { name: a }, subjects: 1 }]", "setup has a malformed"],
+])("refuses %j", (text, problem) => expect(load(text)).rejects.toThrow(problem));

@@ -1,0 +1,58 @@
+// What the in-process testbed and the lab testbed do alike.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { findProgram } from "@lenj/base/programs";
+import { type ClientConfig, formatKubeconfig, type KubeObject } from "@lenj/client";
+import { Commands } from "@lenj/experiments/drivers/commands";
+import { type Check, CheckError, type Step } from "../../check.js";
+import type { Testbed, Upstream } from "../../testbed.js";
+import type { Administrator, AdministratorPorts } from "../administrator.js";
+import { targetOf } from "../objects.js";
+import { preparePodFiles } from "./pod-files.js";
+import type { WebhookRelay } from "./webhook-relay.js";
+
+export function upstreamOf({
+  server,
+  caData = "",
+  clientCertificateData = "",
+  clientKeyData = "",
+}: ClientConfig): Required<Omit<Upstream, "token">> {
+  return { url: server, ca: caData, cert: clientCertificateData, key: clientKeyData };
+}
+
+export function setupError(check: Check, { kind, metadata }: KubeObject, cause: unknown): CheckError {
+  return new CheckError(`${check.file}: cannot apply ${kind}/${metadata?.name} of the setup: ${(cause as Error).message}`, { cause });
+}
+
+/** Runs the commands of steps with the credentials of `config`, in the step's namespace. */
+export function commandRunner(check: Check, directory: string, config: ClientConfig): NonNullable<AdministratorPorts["run"]> {
+  return (command, signal) => {
+    const path = join(directory, "admin.kubeconfig");
+    const parts = { ...upstreamOf(config), server: config.server, cluster: "lenj", user: "admin", namespace: command.namespace };
+    writeFileSync(path, formatKubeconfig(parts), { mode: 0o600 });
+    const kubectl = async (): Promise<string> => findProgram("kubectl") ?? Promise.reject(new Error("kubectl is not on the PATH"));
+    // Each run has another port, for which kubectl would keep another cache in the home directory.
+    const variables = { KUBECACHEDIR: join(directory, "kubectl-cache") };
+    return new Commands({ variables, kubeconfig: async () => path, kubectl }, check.directory).run(command, signal);
+  };
+}
+
+export function commonParts(
+  check: Check,
+  {
+    directory,
+    administrator,
+    relay,
+    nameserver,
+  }: { directory: string; administrator: Administrator; relay: WebhookRelay; nameserver?: string | undefined },
+): Pick<Testbed, "client" | "namespace" | "prepareReplica" | "executeStep" | "deleteLock"> {
+  const { namespace } = check.serviceAccount ?? check;
+  const commandPrefix = preparePodFiles(directory, { namespace, nameserver, webhookDirectory: check.webhooks && relay.directory });
+  return {
+    client: administrator.ports.client,
+    namespace,
+    prepareReplica: async () => ({ ...(await relay.addReplica()), commandPrefix }),
+    executeStep: (index, signal) => administrator.execute(check.steps[index] as Step, signal),
+    deleteLock: async (lock) => void (await administrator.delete(targetOf(lock, namespace))),
+  };
+}

@@ -1,0 +1,102 @@
+// A new in-process cluster for each run, under virtual time. The setup is applied once; each run starts from a copy of that store.
+import { createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
+import { type ClientConfig, type KubeObject, parseKubeconfig } from "@lenj/client";
+import { type Assembly, type AssemblyOptions, assembleCluster } from "@lenj/cluster/assembly";
+import type { Check } from "../../check.js";
+import type { Testbed, TestbedOptions } from "../../testbed.js";
+import { Administrator } from "../administrator.js";
+import { formatName, ofKind } from "../objects.js";
+import { scriptPods } from "../pod-scripts.js";
+import { commandRunner, commonParts, setupError, upstreamOf } from "./common.js";
+import { startWebhookRelay } from "./webhook-relay.js";
+
+type Records = NonNullable<AssemblyOptions["records"]>;
+
+const keyRoot = "/registry";
+/** The garbage collector discovers new kinds every 30 s. */
+const leadMs = 31_000;
+/** No run has this seed, so no run generates the UIDs of the setup again. */
+const setupSeed = 0x5e70b;
+const capacity = { cpu: "64", memory: "256Gi", pods: "250" };
+const setups = new WeakMap<Check, Records>();
+
+export async function startInProcessTestbed(check: Check, { seed, directory, onChange }: TestbedOptions): Promise<Testbed> {
+  const records = setups.get(check) ?? (await applySetup(check));
+  setups.set(check, records);
+  const relay = await startWebhookRelay(check.webhooks, directory);
+  const { cluster, plane, storage } = await assembleCluster({
+    seed,
+    records,
+    authorization: "RBAC",
+    standardStorageClass: "never",
+    startTime: new Date(Date.now() - leadMs),
+    nodes: Array.from({ length: check.nodeCount }, (_, index) => ({
+      capacity,
+      labels: { "topology.kubernetes.io/zone": `zone-${index + 1}` },
+    })),
+    ...scriptPods(check.pods),
+    redirectWebhook: (target) => {
+      // An operator may issue its own certificate, and inject its own CA.
+      const trusted = relay.ca + Buffer.from(target.caBundle ?? "", "base64").toString();
+      return { ...target, endpoint: relay.endpoint, caBundle: Buffer.from(trusted).toString("base64") };
+    },
+  });
+  await cluster.advance(leadMs);
+  const configOf = async (user: { as?: string }): Promise<ClientConfig> =>
+    parseKubeconfig(await cluster.kubeconfig(user), { folder: directory, origin: "the cluster" });
+  const config = await configOf({});
+  const discovery = createInProcessDiscovery(plane.server);
+  const administrator = new Administrator({
+    client: cluster.client,
+    discover: async () => (await discovery.discover()).resources,
+    run: commandRunner(check, directory, config),
+  });
+  await reportChanges(storage, onChange);
+  return {
+    ...commonParts(check, { directory, administrator, relay }),
+    upstream: upstreamOf(check.serviceAccount ? await configOf({ as: `serviceaccount/${formatName(check.serviceAccount)}` }) : config),
+    isVirtual: true,
+    advance: (durationMs) => cluster.advance(durationMs),
+    close: () => {
+      storage.onWrite = undefined;
+      relay.close();
+      return cluster.close();
+    },
+  };
+}
+
+async function applySetup(check: Check): Promise<Records> {
+  const hasOwnClass = ofKind(check.setup, "StorageClass").some(
+    ({ metadata }) => metadata?.name === "standard" || metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true",
+  );
+  const { cluster, storage } = await assembleCluster({
+    seed: setupSeed,
+    nodes: 0,
+    authorization: "RBAC",
+    standardStorageClass: hasOwnClass ? "never" : "at-start",
+    startTime: new Date(Date.now() - 2 * leadMs),
+  });
+  try {
+    for (const object of check.setup) await cluster.apply(object).catch((error) => Promise.reject(setupError(check, object, error)));
+    await cluster.advance("1s");
+    return (await storage.list({ prefix: keyRoot })).records;
+  } finally {
+    await cluster.close();
+  }
+}
+
+async function reportChanges(storage: Assembly["storage"], onChange: TestbedOptions["onChange"]): Promise<void> {
+  const { records } = await storage.list({ prefix: keyRoot });
+  const values = new Map(records.map(({ key, value }) => [key.slice(keyRoot.length), value]));
+  const decoder = new TextDecoder();
+  storage.onWrite = ({ type, key, revision }, value) => {
+    // The api-server's own records are not API objects.
+    if (/^\/(masterleases|ranges)\//.test(key)) return;
+    const before = values.get(key);
+    if (type === "put") values.set(key, value);
+    else values.delete(key);
+    const object = JSON.parse(decoder.decode(type === "put" ? value : before)) as KubeObject;
+    object.metadata = { ...object.metadata, resourceVersion: String(revision) };
+    onChange({ type: type === "delete" ? "DELETED" : before === undefined ? "ADDED" : "MODIFIED", revision, object });
+  };
+}

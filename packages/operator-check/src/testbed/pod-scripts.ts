@@ -1,0 +1,24 @@
+// What fake pods do, from the `pods` of a check file. For each setting, the first script that selects the pod and has it wins. Pure.
+import { parseLabelSelector } from "@lenj/apimachinery";
+import type { ClusterOptions, corev1 } from "@lenj/cluster";
+import { defined } from "@lenj/lab/api/messages";
+import type { PodScript } from "../check.js";
+
+/** Fixed, so that pods start in the same order in every run. */
+const startsAfterMs = 500;
+
+export function scriptPods(scripts: readonly PodScript[]): Pick<ClusterOptions, "behaviourOf" | "exec"> {
+  const scriptsOf = ({ metadata }: corev1.Pod): PodScript[] =>
+    scripts.filter(({ selector }) => parseLabelSelector(selector).matches(metadata?.labels ?? {}));
+  return {
+    behaviourOf: (pod) => {
+      const { readyAfterMs, exit }: Partial<PodScript> = Object.assign({}, ...scriptsOf(pod).reverse());
+      const containers = Object.fromEntries((pod.spec?.containers ?? []).map(({ name }) => [name, defined({ readyAfterMs, exit })]));
+      return { startsAfterMs, containers };
+    },
+    exec: (pod, command) =>
+      scriptsOf(pod)
+        .flatMap(({ exec }) => exec)
+        .find(({ match }) => new RegExp(match).test(command.join(" "))) ?? {},
+  };
+}

@@ -1,0 +1,2 @@
+namespace: site-system
+resources: [operator.yaml]
