@@ -23,10 +23,11 @@ export const starters: readonly string[] = inPackage("envtest", ["bin/etcd", "bi
 /** Commands of `lenj` that import hundreds of files. */
 export const heavyCommands: readonly string[] = inPackage("cli", ["actions/up", "actions/why"]);
 
-/** Those that only a lab starts. */
+/** Those that only a lab or a campaign starts. */
 export const labPrograms: readonly string[] = [
   ...inPackage("lab", ["bin/supervise", "bin/combined", "bin/balancer", "bin/host-helper", "bin/remote-hosts", "bin/stress", "deploy"]),
   ...inPackage("lab", ["bin/supervise-processes", "bin/process-agent", "bin/intercept", "bin/chaos-mesh"]),
   "packages/fake-nodes/dist/main.js",
   mainOf("node-autoscaler"),
+  ...inPackage("operator-check", ["bin/worker"]),
 ];

@@ -1,6 +1,7 @@
 // The command tree of `lenj`. Each command is defined in the file of its name, and loads its implementation from ../actions when it runs.
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
+import { addCheckOperator } from "./check-operator.js";
 import { addCompletion } from "./completion.js";
 import { ProgramContext } from "./context.js";
 import { addDashboard } from "./dashboard.js";
@@ -35,7 +36,7 @@ import { addWhy } from "./why.js";
 const groups: Readonly<Record<string, readonly ((program: Command, context: ProgramContext) => void)[]>> = {
   "Lab lifecycle:": [addUp, addDown, addDoctor, addList, addScale, addToken, addJoin],
   "Inspection:": [addStatus, addDashboard, addEvents, addLogs, addWhy, addPlace],
-  "Fault injection:": [addFaults, addExperiment],
+  "Fault injection:": [addFaults, addExperiment, addCheckOperator],
   "Snapshots:": [addSnapshot, addRewind, addFork, addRestore],
   "Cluster access:": [addKubectl, addKubeconfig, addEnv, addShell, addImage, addStore],
   "Other:": [addExamples, addEnvtest, addFixture, addCompletion],

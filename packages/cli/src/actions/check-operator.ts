@@ -1,0 +1,41 @@
+// `lenj check-operator`: a campaign from its file to its reports.
+import { type CampaignOptions, type Progress, runCampaign } from "@lenj/operator-check/drivers/campaign";
+import { loadCheck } from "@lenj/operator-check/file/drivers/load-check";
+import { prepareReports, publishReports, type ReportOptions } from "@lenj/operator-check/report/drivers/report-files";
+
+export interface CheckOptions extends ReportOptions, Pick<CampaignOptions, "jobs" | "faults" | "replay" | "lab"> {
+  /** In milliseconds. */
+  readonly budget?: number;
+  readonly list?: boolean;
+}
+
+const interruptions = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const barWidth = 20;
+const clearLine = "\r\x1b[K";
+
+/** A terminal gets a bar. A log gets a line for each tenth of the plans. */
+function showProgress({ phase, done, total, findings }: Progress): void {
+  if (total === 0) return;
+  const text = `${done}/${total} ${phase}${findings === 0 ? "" : `, ${findings} ${findings === 1 ? "finding" : "findings"}`}`;
+  const bar = "#".repeat(Math.floor((barWidth * done) / total)).padEnd(barWidth, "-");
+  if (process.stderr.isTTY) process.stderr.write(`${clearLine}[${bar}] ${text}`);
+  else if (done % Math.max(10, Math.ceil(total / 10)) === 0) process.stderr.write(`${text}\n`);
+}
+
+/** Resolves with the exit code. */
+export async function checkOperator(file: string, options: CheckOptions): Promise<number> {
+  prepareReports(options);
+  const check = await loadCheck(file);
+  const interrupted = new AbortController();
+  for (const name of interruptions) process.once(name, () => interrupted.abort());
+  const { budget: budgetMs, list: isDryRun } = options;
+  const campaign = runCampaign(check, { ...options, budgetMs, isDryRun, onProgress: showProgress, signal: interrupted.signal });
+  const result = await campaign.finally(() => process.stderr.isTTY && process.stderr.write(clearLine));
+  if (isDryRun) {
+    for (const { id, description } of result.plans) process.stdout.write(`${id}\t${description}\n`);
+    return 0;
+  }
+  const { text, exitCode } = publishReports(result, options);
+  process.stdout.write(`${text.trimEnd()}\n`);
+  return exitCode;
+}

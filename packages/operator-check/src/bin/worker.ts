@@ -1,0 +1,33 @@
+// A worker process of a campaign. It executes one run at a time, and exits when its channel to the campaign closes.
+import { rmSync } from "node:fs";
+import { PortConflictError } from "../drivers/operator.js";
+import { executeRun, type RunRequest } from "../drivers/run.js";
+import type { WorkerReply } from "../drivers/workers.js";
+
+/** The time for a run to clean up its cluster. */
+const closeMsMax = 120_000;
+const [directory = ""] = process.argv.slice(2);
+const stopped = new AbortController();
+/** Testbeds cache their setup by the identity of the check. */
+let check: RunRequest["check"] | undefined;
+let running: Promise<unknown> = Promise.resolve();
+
+function stop(): void {
+  stopped.abort();
+  setTimeout(() => process.exit(), closeMsMax);
+  void running.then(() => process.exit());
+}
+
+if (process.send === undefined) throw new Error("Only `lenj check-operator` starts this program.");
+process.on("message", (request: RunRequest) => {
+  check ??= request.check;
+  running = executeRun({ ...request, check }, directory, stopped.signal)
+    .then(
+      (trace): WorkerReply => ({ trace }),
+      (error: Error): WorkerReply => ({ error: error.message, isPortConflict: error instanceof PortConflictError }),
+    )
+    .then((reply) => process.send?.(reply, () => {}));
+});
+process.on("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 }));
+process.on("disconnect", stop).on("SIGTERM", stop);
+if (!process.connected) stop();

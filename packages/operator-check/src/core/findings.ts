@@ -1,0 +1,37 @@
+// Decides which symptoms repeat, and groups failed plans by cause.
+import type { Finding, PlanSummary, Symptom } from "../result.js";
+import { symptomKey } from "./reference.js";
+import type { Trace } from "./trace.js";
+
+export interface Failure extends Pick<Trace, "symptoms" | "story"> {
+  readonly plan: PlanSummary;
+  readonly fingerprint: string;
+}
+
+/** The symptoms, and their fields, that both runs have. */
+export function commonSymptoms(first: readonly Symptom[], second: readonly Symptom[]): Symptom[] {
+  return first.flatMap((symptom) => {
+    const other = second.find((one) => symptomKey(one) === symptomKey(symptom));
+    const fields = symptom.fields.filter(({ path }) => other?.fields.some((field) => field.path === path));
+    return other === undefined || (fields.length === 0 && symptom.fields.length > 0) ? [] : [{ ...symptom, fields }];
+  });
+}
+
+/** Plans have one cause if their most telling symptom is the same. The title of the step survives edits of the file, unlike its index. */
+export function fingerprintOf([symptom]: readonly Symptom[], stepTitle: string): string {
+  if (symptom === undefined) return "";
+  // One object is often deleted by several code paths, which only the step tells apart.
+  const detail = symptom.oracle === "extra-deletion" ? `(${stepTitle})` : symptom.fields[0]?.path;
+  return [symptomKey(symptom), detail].filter(Boolean).join(" ");
+}
+
+/** The first failure of each cause tells its story. */
+export function groupFailures(failures: readonly Failure[]): Finding[] {
+  const findings = new Map<string, Failure & { otherPlans: PlanSummary[] }>();
+  for (const failure of failures) {
+    const finding = findings.get(failure.fingerprint);
+    if (finding === undefined) findings.set(failure.fingerprint, { ...failure, otherPlans: [] });
+    else finding.otherPlans.push(failure.plan);
+  }
+  return [...findings.values()];
+}

@@ -1,0 +1,101 @@
+import type { KubeObject } from "@lenj/client";
+import { objectOf, traceOf } from "../testing/traces.js";
+import { commonSymptoms, fingerprintOf, groupFailures } from "./findings.js";
+import { compareState, inspectState, symptomOf } from "./oracles.js";
+import { noFault } from "./plans.js";
+import { learnReference, symptomKey } from "./reference.js";
+
+function judge(references: KubeObject[][], objects: KubeObject[], ignore: string[] = []): string[] {
+  const reference = learnReference(references.map((state) => traceOf([state])));
+  return compareState({ objects, deleted: [] }, { reference, step: 0, ignore, hasSkippedStep: false }).map((symptom) =>
+    [symptomKey(symptom), ...symptom.fields.map(({ path }) => path)].join(" "),
+  );
+}
+
+const secret = (data: object): KubeObject => objectOf("Secret", "a", { data });
+const terminating = objectOf("Database", "a", {}, { deletionTimestamp: "2025-01-01T00:00:00Z", finalizers: ["example.com/cleanup"] });
+
+describe("the comparison with the reference", () => {
+  it("accepts any value of a random field, but not its absence", () => {
+    const references = [[secret({ password: "x", user: "u" })], [secret({ password: "y", user: "u" })]];
+    expect(judge(references, [secret({ password: "z", user: "u" })])).toEqual([]);
+    expect(judge(references, [secret({ user: "v" })])).toEqual(["end-state Secret/default/a data.password data.user"]);
+  });
+
+  it("matches random names, also where other objects mention them, and counts duplicates", () => {
+    const run = (name: string): KubeObject[] => [objectOf("Job", name), secret({ job: name })];
+    const references = [run("backup-1f3a"), run("backup-9c07")];
+    expect(judge(references, run("backup-77aa"))).toEqual([]);
+    expect(judge(references, [...run("backup-77aa"), objectOf("Job", "backup-0b0b")])).toEqual(["duplicate Job/default/backup-*"]);
+  });
+
+  it("disregards times, the order of conditions and the generation, but not an outdated status", () => {
+    const database = (types: string[], generation: number, observedGeneration: number): KubeObject[] => {
+      const conditions = types.map((type) => ({ type, lastTransitionTime: `2025-01-0${generation}T00:00:00Z` }));
+      return [objectOf("Database", "a", { status: { conditions, observedGeneration } }, { generation })];
+    };
+    expect(judge([database(["A", "B"], 1, 1)], database(["B", "A"], 3, 3))).toEqual([]);
+    expect(judge([database(["A"], 1, 1)], database(["A"], 2, 1))).toEqual(["status Database/default/a status.observedGeneration"]);
+  });
+
+  it("tells missing objects, orphans and stuck finalizers apart", () => {
+    expect(judge([[secret({})]], [objectOf("ConfigMap", "a"), terminating])).toEqual([
+      "orphan ConfigMap/default/a",
+      "stuck-finalizer Database/default/a",
+      "end-state Secret/default/a",
+    ]);
+  });
+
+  it.each([
+    ["Secret", 0],
+    ["Secret/a", 0],
+    ["Secret/* data", 0],
+    ["Secret/default/a data.u*", 0],
+    ["Secret/* data.us", 1],
+    ["Secret/b", 1],
+  ])("with ignore: %s leaves %i symptoms", (pattern, count) => {
+    expect(judge([[secret({ user: "u" })]], [secret({ user: "v" })], [pattern])).toHaveLength(count);
+  });
+});
+
+describe("a state by itself", () => {
+  it("has a stuck finalizer only after the last step", () => {
+    expect(inspectState([terminating], false, [])).toEqual([]);
+    expect(inspectState([terminating], true, []).map(symptomKey)).toEqual(["stuck-finalizer Database/default/a"]);
+  });
+
+  it("must not report Ready without a ready pod", () => {
+    const database = objectOf("Database", "a", { status: { conditions: [{ type: "Ready", status: "True" }] } });
+    const inspect = (readyReplicas: number): string[] => {
+      const workload = objectOf("StatefulSet", "a", { status: { readyReplicas } }, { ownerReferences: [{ uid: database.metadata?.uid }] });
+      return inspectState([database, workload], true, []).map(symptomKey);
+    };
+    expect([inspect(0), inspect(1)]).toEqual([["status Database/default/a"], []]);
+  });
+});
+
+describe("findings", () => {
+  const differs = (...paths: string[]) => [
+    symptomOf(
+      "end-state",
+      "Secret/a",
+      "differs",
+      paths.map((path) => ({ path })),
+    ),
+  ];
+
+  it("keep only the fields that differ again", () => {
+    expect(commonSymptoms(differs("a", "b"), differs("b", "c"))).toEqual(differs("b"));
+    expect(commonSymptoms(differs("a"), differs("c"))).toEqual([]);
+  });
+
+  it("group the plans that do the same damage", () => {
+    const failures = [differs("a"), differs("b"), differs("a", "c")].map((symptoms, index) => ({
+      plan: { ...noFault, id: `${index}` },
+      symptoms,
+      story: [],
+      fingerprint: fingerprintOf(symptoms, `step ${index}`),
+    }));
+    expect(groupFailures(failures).map(({ plan, otherPlans }) => [plan, ...otherPlans].map(({ id }) => id))).toEqual([["0", "2"], ["1"]]);
+  });
+});

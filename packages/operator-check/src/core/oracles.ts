@@ -1,0 +1,116 @@
+// Judges a settled state: against the reference, and by itself.
+import type { KubeObject } from "@lenj/client";
+import type { Oracle, Symptom } from "../result.js";
+import { noNames } from "./names.js";
+import { countDeletions, keysOf, type Reference } from "./reference.js";
+import { compileIgnore, type Entry, fieldsOf, stateOf, subjectOf } from "./state.js";
+import type { Snapshot } from "./trace.js";
+
+export interface Comparison {
+  readonly reference: Reference;
+  readonly step: number;
+  readonly ignore: readonly string[];
+  /** The operator never saw the desired state of an earlier step. */
+  readonly hasSkippedStep: boolean;
+}
+
+/** Causes come before their usual consequences. */
+const order: readonly Oracle[] = [
+  "crash",
+  "hot-loop",
+  "invariant",
+  "stuck-finalizer",
+  "extra-deletion",
+  "duplicate",
+  "orphan",
+  "end-state",
+  "status",
+  "step-failed",
+];
+
+export const sortSymptoms = (symptoms: readonly Symptom[]): Symptom[] =>
+  symptoms.toSorted((a, b) => order.indexOf(a.oracle) - order.indexOf(b.oracle));
+
+export const symptomOf = (oracle: Oracle, subject: string, predicate: string, fields: Symptom["fields"] = []): Symptom => ({
+  oracle,
+  subject,
+  message: `${subject} ${predicate}`,
+  fields,
+});
+
+const times = (count: number): string => ["never", "once", "twice"][count] ?? `${count} times`;
+const isTerminating = (entry: Entry | undefined): boolean => entry?.fields["metadata.deletionTimestamp"] !== undefined;
+const stuck = (subject: string, finalizers: string): Symptom =>
+  symptomOf("stuck-finalizer", subject, `is still terminating, held by the finalizer ${finalizers}`);
+
+function compareExistence(subject: string, expected: Entry | undefined, actual: Entry | undefined): Symptom | undefined {
+  if (actual === undefined) return symptomOf("end-state", subject, "is missing");
+  const finalizers = actual.fields["metadata.finalizers"];
+  if (isTerminating(actual) && !isTerminating(expected) && finalizers !== undefined) return stuck(subject, finalizers);
+  if (expected === undefined)
+    return actual.hasOwner
+      ? symptomOf("end-state", subject, "exists, but does not without the fault")
+      : symptomOf("orphan", subject, "is left behind without an owner");
+  if (actual.count === expected.count) return undefined;
+  const oracle = actual.count > expected.count && !actual.isDerived ? "duplicate" : "end-state";
+  return symptomOf(oracle, subject, `exists ${times(actual.count)}, but ${times(expected.count)} without the fault`);
+}
+
+export function compareState({ objects }: Snapshot, { reference, step, ignore, hasSkippedStep }: Comparison): Symptom[] {
+  const wanted = reference.stages.find((stage) => stage.step === step)?.state ?? {};
+  const state = stateOf(objects, reference.names);
+  const isIgnored = compileIgnore(ignore);
+  const rank = (subject: string): number => Number((state[subject] ?? wanted[subject])?.isDerived);
+  const subjects = keysOf(wanted, state).filter((subject) => !isIgnored(subject) && !reference.unstableFields.includes(subject));
+  // A StatefulSet keeps the PVCs of replicas that it once had, so they record history in every correct operator.
+  const isRetainedClaim = (subject: string): boolean => /^PersistentVolumeClaim\/.*-\d+$/.test(subject);
+  return subjects
+    .sort((a, b) => rank(a) - rank(b))
+    .flatMap((subject) => {
+      if (hasSkippedStep && state[subject] === undefined && isRetainedClaim(subject)) return [];
+      const symptom = compareExistence(subject, wanted[subject], state[subject]);
+      if (symptom !== undefined) return [symptom];
+      const [before, after] = [wanted[subject]?.fields ?? {}, state[subject]?.fields ?? {}];
+      const fields = keysOf(before, after)
+        .map((path) => ({ path, expected: before[path], actual: after[path] }))
+        .filter(({ path, expected, actual }) => {
+          if (expected === actual || isIgnored(subject, path) || reference.unstableFields.includes(`${subject} ${path}`)) return false;
+          return expected === undefined || actual === undefined || !reference.randomFields.includes(`${subject} ${path}`);
+        });
+      if (fields.length === 0) return [];
+      return fields.every(({ path }) => path.startsWith("status."))
+        ? [symptomOf("status", subject, "reports a different status than without the fault", fields)]
+        : [symptomOf("end-state", subject, "ends in a different state than without the fault", fields)];
+    });
+}
+
+export function compareDeletions(snapshot: Snapshot, { reference, step, ignore }: Comparison): Symptom[] {
+  const expected = reference.stages.find((stage) => stage.step === step)?.deletions ?? {};
+  const counts = countDeletions(snapshot, reference.names);
+  const isIgnored = compileIgnore(ignore);
+  return keysOf(counts).flatMap((subject) => {
+    const [count, allowed] = [counts[subject] ?? 0, expected[subject] ?? 0];
+    if (count <= allowed || isIgnored(subject) || reference.unstableFields.includes(subject)) return [];
+    return [symptomOf("extra-deletion", subject, `was deleted ${times(count)}, but ${times(allowed)} without the fault`)];
+  });
+}
+
+/** What is wrong with a settled state even if every run has it. A finalizer may rightly wait for a later step, so only the last counts. */
+export function inspectState(objects: readonly KubeObject[], isLast: boolean, ignore: readonly string[]): Symptom[] {
+  const isIgnored = compileIgnore(ignore);
+  const unready = objects.filter((object) => {
+    const { kind, spec, status } = object as KubeObject & { spec?: { replicas?: number }; status?: { readyReplicas?: number } };
+    return (kind === "Deployment" || kind === "StatefulSet") && spec?.replicas !== 0 && !status?.readyReplicas;
+  });
+  return objects.flatMap((object) => {
+    const subject = subjectOf(object, noNames);
+    if (isIgnored(subject)) return [];
+    const { deletionTimestamp, finalizers = [], uid } = object.metadata ?? {};
+    const custom = finalizers.filter((name) => !/^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name));
+    if (deletionTimestamp) return isLast && custom.length > 0 ? [stuck(subject, custom.join(", "))] : [];
+    const workload = unready.find(({ metadata }) => metadata?.ownerReferences?.some((owner) => owner.uid === uid));
+    const path = "status.conditions[Ready].status";
+    if (workload === undefined || fieldsOf(object)[path] !== "True" || isIgnored(subject, path)) return [];
+    return [symptomOf("status", subject, `reports Ready, but its ${subjectOf(workload, noNames)} has no ready pod`)];
+  });
+}

@@ -1,0 +1,68 @@
+import { injectableFaults } from "../result.js";
+import { objectOf, traceOf } from "../testing/traces.js";
+import { noNames } from "./names.js";
+import { type Candidate, derivePlans, selectPlans } from "./plans.js";
+import { stagesOf, type Trace, type Write } from "./trace.js";
+
+const write = (verb: string, resource: string, revision: number): Write => ({
+  step: Math.floor(revision / 10),
+  verb,
+  resource,
+  subresource: "",
+  name: "a",
+  isConditional: verb === "update",
+  revisionBefore: revision - 1,
+  revisionAfter: revision,
+});
+
+/** Create, delete, and create again. */
+function plan(parts: Partial<Trace> = {}, second: "delete" | "run" = "delete"): Candidate[] {
+  const creation = (start: number): Write[] => [write("update", "pots", start + 2), write("create", "secrets", start + 3)];
+  const state = [objectOf("Pot", "a")];
+  const trace = traceOf([state, [], state], {
+    writes: [...creation(0), write("delete", "secrets", 12), ...creation(20)],
+    events: [1, 2, 11, 13, 21, 22].map((revision) => ({ resource: "pots", name: "a", revision })),
+    staleReadable: ["pots"],
+    hasLeaderElection: true,
+    ...parts,
+  });
+  return selectPlans(derivePlans(trace, noNames, [{ type: "apply" }, { type: second }, { type: "apply" }]));
+}
+
+const idsOf = (plans: Candidate[], kind: string): string[] => plans.flatMap((one) => (one.kind === kind ? [one.id] : [])).sort();
+
+describe("plans", () => {
+  it("cover every kind of fault, with distinct IDs that need no quoting", () => {
+    const plans = plan();
+    expect(new Set(plans.map(({ kind }) => kind))).toEqual(new Set(injectableFaults));
+    expect(new Set(plans.map(({ id }) => id).filter((id) => /^[\w:./-]+$/.test(id))).size).toBe(plans.length);
+  });
+
+  it("have only faults that a real cluster can produce", () => {
+    expect(idsOf(plan({ staleReadable: [] }), "stale-restart")).toEqual([]);
+    expect(idsOf(plan({ hasLeaderElection: false }), "two-leaders")).toEqual([]);
+    expect(idsOf(plan(), "conflict")).toEqual(["conflict:1:update:pots/a:1"]);
+  });
+
+  it("leave out a repeated step and a crash between adjacent writes, unless a command could tell the difference", () => {
+    expect(idsOf(plan(), "crash-before")).toEqual(["crash-before:1:update:pots/a:1", "crash-before:2:delete:secrets/a:1"]);
+    expect(idsOf(plan({}, "run"), "crash-before")).toHaveLength(5);
+  });
+
+  it("begin with deletions, and show a deleted object again after it was recreated", () => {
+    expect(
+      plan()
+        .slice(0, 4)
+        .map(({ id }) => id),
+    ).toEqual(expect.arrayContaining(["stale-restart:2:delete:secrets/a:1:pots:3", "crash-after:2:delete:secrets/a:1"]));
+  });
+
+  it("follow one run of each kind and stage to the last step", () => {
+    const crashes = plan().filter(({ kind, step }) => kind === "crash-after" && step === 0);
+    expect(crashes.map(({ endsEarly }) => endsEarly)).toEqual([false, true]);
+  });
+
+  it("treat a wait as part of the step before it", () => {
+    expect(stagesOf((["wait", "apply", "wait", "wait", "delete"] as const).map((type) => ({ type })))).toEqual([[0], [1, 2, 3], [4]]);
+  });
+});

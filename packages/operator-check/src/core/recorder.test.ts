@@ -1,0 +1,65 @@
+import type { KubeObject } from "@lenj/client";
+import { objectOf, traceOf } from "../testing/traces.js";
+import { LoopDetector } from "./loop-detector.js";
+import { compareDeletions } from "./oracles.js";
+import { Recorder } from "./recorder.js";
+import { learnReference, symptomKey } from "./reference.js";
+
+function record(expression = "true") {
+  const recorder = new Recorder({ ignore: [], invariants: [{ name: "rule", expression }] });
+  const on = (type: "MODIFIED" | "DELETED") => (object: KubeObject) => recorder.onChange({ type, object, revision: recorder.revision + 1 });
+  return { recorder, put: on("MODIFIED"), remove: on("DELETED") };
+}
+
+const [a, b] = [objectOf("Secret", "a"), objectOf("Secret", "b")];
+
+describe("the recorder", () => {
+  it("reports an invariant that is violated for only one write", () => {
+    const { recorder, put, remove } = record("size(objects) <= 1");
+    put(a);
+    expect(recorder.symptoms.size).toBe(0);
+    put(b);
+    remove(a);
+    expect([[...recorder.symptoms.keys()], recorder.invariantError]).toEqual([["invariant rule"], undefined]);
+  });
+
+  it("tells an invariant that cannot be evaluated from one that is false", () => {
+    const { recorder, put } = record("objects.all(o, o.spec.size > 0)");
+    put(a);
+    expect(recorder.invariantError).toMatch(/Cannot evaluate the invariant "rule".*spec/);
+  });
+
+  it("counts only the deletions of settled objects", () => {
+    const { recorder, put, remove } = record();
+    put(a);
+    recorder.markSettled();
+    put(b);
+    [a, b].forEach(remove);
+    const comparison = { reference: learnReference([traceOf([[a]])]), step: 0, ignore: [], hasSkippedStep: false };
+    expect(compareDeletions(recorder.snapshot(), comparison).map(symptomKey)).toEqual(["extra-deletion Secret/default/a"]);
+  });
+
+  it("does not take heartbeats for progress", () => {
+    const { recorder, put } = record();
+    for (const day of [1, 2]) put(objectOf("Database", "a", { status: { checked: `2025-01-0${day}T00:00:00Z` } }));
+    put(objectOf("Lease", "a"));
+    expect(recorder.progress).toBe(1);
+  });
+});
+
+describe("the loop detector", () => {
+  it.each([
+    ["requests without a pause", false, undefined, "x"],
+    ["polling", true, undefined, undefined],
+    ["20 writes a second", true, 50, "x"],
+    ["a write each second", true, 1_000, undefined],
+  ])("judges %s", (_, sleeps, writeIntervalMs, found) => {
+    const loops = new LoopDetector();
+    for (let turn = 0; turn < 500; turn++) {
+      loops.onRequest("x");
+      if (writeIntervalMs !== undefined) loops.onWrite("x", turn * writeIntervalMs);
+      if (sleeps) loops.onIdle();
+    }
+    expect(loops.found).toBe(found);
+  });
+});

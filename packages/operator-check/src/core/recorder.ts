@@ -1,0 +1,102 @@
+// Follows the cluster's objects during one run, checks the invariants after every write, and keeps the story.
+import type { KubeObject } from "@lenj/client";
+import { compileCondition } from "@lenj/experiments/conditions";
+import type { Check } from "../check.js";
+import type { StoryEntry, Symptom } from "../result.js";
+import type { Change } from "../testbed.js";
+import { noNames } from "./names.js";
+import { keysOf, symptomKey } from "./reference.js";
+import { compileIgnore, type Fields, fieldsOf, isBookkeeping, isDerived, isNoise, subjectOf } from "./state.js";
+import type { Snapshot, Write } from "./trace.js";
+
+/** Beyond this, the oldest log line makes way for each new entry. */
+const storyLengthMax = 5_000;
+const lineLengthMax = 500;
+
+export class Recorder {
+  readonly story: StoryEntry[] = [];
+  readonly writes: Write[] = [];
+  /** By the revision of an update. */
+  readonly changedFields = new Map<number, readonly string[]>();
+  readonly symptoms = new Map<string, Symptom>();
+  /** Of the latest change, and of the state before the first. Both are 0 until then. */
+  revision = 0;
+  initialRevision = 0;
+  /** Grows whenever the run gets further. Heartbeats and polling do not count. */
+  progress = 0;
+  lastChanged = "";
+  /** Why an invariant could not be evaluated. */
+  invariantError: string | undefined;
+  readonly #objects = new Map<string, { readonly object: KubeObject; readonly fields: Fields }>();
+  readonly #settled = new Set<string>();
+  readonly #deleted: KubeObject[] = [];
+  readonly #isIgnored: ReturnType<typeof compileIgnore>;
+  readonly #invariants: readonly { readonly name: string; readonly expression: string; readonly assert: (objects: unknown) => void }[];
+
+  constructor({ invariants, ignore }: Pick<Check, "invariants" | "ignore">) {
+    this.#isIgnored = compileIgnore(ignore);
+    this.#invariants = invariants.map((invariant) => ({ ...invariant, assert: compileCondition(invariant.expression, "objects") }));
+  }
+
+  get objects(): KubeObject[] {
+    return [...this.#objects.values()].map(({ object }) => object);
+  }
+
+  tell(type: StoryEntry["type"], text: string): void {
+    const oldest = this.story.length < storyLengthMax ? -1 : this.story.findIndex((entry) => entry.type === "log");
+    if (oldest >= 0) this.story.splice(oldest, 1);
+    this.story.push({ type, text: text.slice(0, lineLengthMax) });
+  }
+
+  report(symptom: Symptom): void {
+    if (!this.symptoms.has(symptomKey(symptom))) this.symptoms.set(symptomKey(symptom), symptom);
+  }
+
+  onChange({ type, revision, object }: Change): void {
+    this.initialRevision ||= revision - 1;
+    if (isNoise(object)) return;
+    this.revision = Math.max(this.revision, revision);
+    const uid = object.metadata?.uid ?? "";
+    const subject = subjectOf(object, noNames);
+    const [before, fields] = [this.#objects.get(uid)?.fields ?? {}, fieldsOf(object)];
+    const changed = keysOf(before, fields).filter((path) => before[path] !== fields[path] && !this.#isIgnored(subject, path));
+    if (type === "MODIFIED") this.changedFields.set(revision, changed);
+    if (!this.#isIgnored(subject) && (type === "DELETED" || changed.length > 0)) {
+      this.progress++;
+      this.lastChanged = subject;
+    }
+    if (type === "DELETED") this.#objects.delete(uid);
+    else this.#objects.set(uid, { object, fields });
+    if (type === "DELETED" && this.#settled.has(uid) && !isBookkeeping(object)) this.#deleted.push(object);
+    this.#checkInvariants(`${subject} was ${type.toLowerCase()}`);
+  }
+
+  /** From now on, the deletion of any current object counts. An operator may freely delete what it has only just created. */
+  markSettled(): void {
+    for (const uid of this.#objects.keys()) this.#settled.add(uid);
+  }
+
+  snapshot(): Snapshot {
+    // Workload controllers replace pods in any rollout.
+    const isByOperator = ({ metadata }: KubeObject): boolean =>
+      this.writes.some(({ verb, name }) => verb === "delete" && name === metadata?.name);
+    return { objects: this.objects, deleted: this.#deleted.filter((object) => !isDerived(object) || isByOperator(object)) };
+  }
+
+  #checkInvariants(cause: string): void {
+    for (const { name, expression, assert } of this.#invariants) {
+      try {
+        assert(this.objects);
+      } catch (error) {
+        const reason = (error as Error).message;
+        if (!reason.startsWith(expression)) this.invariantError ??= `Cannot evaluate the invariant "${name}" after ${cause}: ${reason}`;
+        this.report({
+          oracle: "invariant",
+          subject: name,
+          message: `The invariant "${name}" is violated after ${cause}: ${reason}`,
+          fields: [],
+        });
+      }
+    }
+  }
+}

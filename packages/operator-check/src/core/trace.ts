@@ -1,0 +1,97 @@
+// What one run records. A stage is a step together with the wait steps that follow it; it has the index of its first step.
+import type { KubeObject } from "@lenj/client";
+import type { Step } from "../check.js";
+import type { StoryEntry, Symptom } from "../result.js";
+import type { Access } from "../testbed.js";
+
+/** A request of the operator that changed something, or ran a command in a pod. */
+export interface Write {
+  readonly step: number;
+  readonly verb: string;
+  /** With its group: "statefulsets.apps". */
+  readonly resource: string;
+  readonly subresource: string;
+  readonly name: string;
+  /** It may carry a resourceVersion, so it can conflict. */
+  readonly isConditional: boolean;
+  /** The paths that it changed, where they are known. */
+  readonly fields?: string | undefined;
+  readonly revisionBefore: number;
+  readonly revisionAfter: number;
+}
+
+export interface WatchEvent {
+  readonly resource: string;
+  readonly name: string;
+  readonly revision: number;
+}
+
+export interface Snapshot {
+  readonly objects: readonly KubeObject[];
+  /** Objects that were part of a settled state and were deleted later, since the start of the run. */
+  readonly deleted: readonly KubeObject[];
+}
+
+export interface Stage extends Snapshot {
+  readonly step: number;
+  readonly revisionBefore: number;
+  readonly revisionAfter: number;
+  /** The longest silence after which something still happened. */
+  readonly silenceMsMax: number;
+}
+
+export interface Trace {
+  readonly stages: readonly Stage[];
+  readonly writes: readonly Write[];
+  readonly events: readonly WatchEvent[];
+  /** Resources that the operator watches before the first step. */
+  readonly initialWatches: readonly string[];
+  /** Resources that it reads with resourceVersion=0, which allows a stale response. */
+  readonly staleReadable: readonly string[];
+  readonly hasLeaderElection: boolean;
+  readonly accesses: readonly Access[];
+  readonly isTriggered: boolean;
+  readonly symptoms: readonly Symptom[];
+  /** Fields that differed from the reference before the fault. */
+  readonly unstableFields: readonly string[];
+  /** The stage in which the run ended. */
+  readonly lastStep: number;
+  readonly story: readonly StoryEntry[];
+}
+
+/** The step indexes of each stage. */
+export function stagesOf(steps: readonly Pick<Step, "type">[]): [number, ...number[]][] {
+  const stages: [number, ...number[]][] = [];
+  for (const [index, { type }] of steps.entries()) {
+    if (type === "wait" && index > 0) stages.at(-1)?.push(index);
+    else stages.push([index]);
+  }
+  return stages;
+}
+
+export const formatRequest = ({ verb, resource, name, subresource }: Pick<Write, "verb" | "resource" | "name" | "subresource">): string =>
+  `${verb} ${[resource, name, subresource].filter(Boolean).join("/")}`;
+
+const entriesBefore = 6;
+const entriesAfter = { write: 14, log: 8 };
+
+/** Keeps steps, faults and process events, and the writes and log lines around each fault, each exit and the end. */
+export function abridgeStory(story: readonly StoryEntry[]): StoryEntry[] {
+  const kept = new Set<StoryEntry>(story.slice(-entriesBefore));
+  for (const [index, entry] of story.entries()) {
+    if (entry.type === "write" || entry.type === "log") continue;
+    kept.add(entry);
+    if (entry.type === "step") continue;
+    const following = (["write", "log"] as const).flatMap((type) =>
+      story.filter((other, at) => at > index && other.type === type).slice(0, entriesAfter[type]),
+    );
+    for (const near of [...story.slice(Math.max(0, index - entriesBefore), index), ...following]) kept.add(near);
+  }
+  let skipped = 0;
+  return story.flatMap((entry): StoryEntry[] => {
+    const count = skipped;
+    skipped = kept.has(entry) ? 0 : skipped + 1;
+    if (skipped > 0) return [];
+    return count === 0 ? [entry] : [{ type: "gap", text: `${count} more ${count === 1 ? "line" : "lines"}` }, entry];
+  });
+}

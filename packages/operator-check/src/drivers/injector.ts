@@ -1,0 +1,190 @@
+// Carries out one plan during a run.
+//
+// J1. A plan injects its fault at most once, and the fault is over before a state is judged.
+import { type Plan, writeID } from "../core/plans.js";
+import type { Reference } from "../core/reference.js";
+import type { Write } from "../core/trace.js";
+import type { Operator, Replica, WriteDecision } from "./operator.js";
+import type { Call } from "./proxy.js";
+import { type Quiescence, UnsettledError } from "./quiescence.js";
+
+/** The silence that shows that an operator has reacted. client-go polls for synced caches every 100 ms. */
+const reactionMs = 300;
+/** client-go waits up to 1.6 s before it lists again. */
+const reconnectMsMin = 2_000;
+
+export class Injector {
+  isTriggered = false;
+  /** Ends a fault that lasts. */
+  #undo: (() => void | Promise<void>) | undefined;
+  #staleRevision: number | undefined;
+  #hasStepBegun = false;
+
+  constructor(
+    readonly plan: Plan,
+    readonly reference: Reference,
+    readonly operator: Operator,
+    readonly quiescence: Quiescence,
+  ) {
+    operator.onWrite = (write, call, replica) => this.#onWrite(write, call, replica);
+  }
+
+  get isActive(): boolean {
+    return this.#undo !== undefined;
+  }
+
+  /** The planned write is due in this stage, and may come after the state already matches. */
+  get awaitsWrite(): boolean {
+    return this.#hasStepBegun && this.plan.write !== undefined && !this.isTriggered && this.#staleRevision === undefined;
+  }
+
+  async beforeStep(step: number): Promise<void> {
+    const { plan, operator, quiescence } = this;
+    this.#hasStepBegun = step === plan.step;
+    if (step !== plan.step) return;
+    if (plan.kind === "stale-restart" && plan.write === undefined) this.#staleRevision = operator.recorder.revision;
+    if (plan.kind === "expired-watch" && plan.resource === undefined) this.#holdWatches();
+    if (plan.kind !== "missed-states") return;
+    // An operator that watches stays up without events, because the steps may need its webhooks.
+    operator.leader?.proxy.watches.hold();
+    quiescence.isDown = true;
+    if (this.reference.initialWatches.length === 0) await operator.kill();
+    this.#trigger(async () => {
+      await operator.kill();
+      quiescence.isDown = false;
+    });
+  }
+
+  /** Called when a stage has settled. Returns whether the stage must settle again. */
+  async afterStage(step: number): Promise<boolean> {
+    const { plan, operator } = this;
+    if (step !== plan.lastStep || this.#staleRevision === undefined) return false;
+    await operator.kill();
+    await this.quiescence.start((proxy) => {
+      proxy.staleRevision = this.#staleRevision || operator.recorder.initialRevision;
+      proxy.watches.hold(plan.resource);
+      this.#trigger(() => {
+        operator.recorder.tell("fault", "The cache catches up");
+        proxy.watches.release();
+      });
+    });
+    return true;
+  }
+
+  /** Lets the fault have its effect. An operator may loop for as long as its cache is wrong. */
+  async endure(): Promise<void> {
+    try {
+      await this.awaitReaction();
+      await this.quiescence.settle({ quietMs: 0 });
+    } catch (error) {
+      if (!(error instanceof UnsettledError)) throw error;
+    }
+  }
+
+  async end(): Promise<void> {
+    const undo = this.#undo;
+    this.#undo = undefined;
+    await undo?.();
+  }
+
+  /** Waits until the operator has its watches, and has been silent for a moment. */
+  async awaitReaction(resources: readonly string[] = this.reference.initialWatches, silenceMsMin: number = reactionMs): Promise<void> {
+    const { operator } = this;
+    await this.quiescence.settle({
+      quietMs: Math.max(operator.check.quietMs, reconnectMsMin),
+      isBrief: true,
+      isDone: (silenceMs) =>
+        silenceMs >= Math.min(silenceMsMin, operator.check.quietMs) &&
+        resources.every((resource) => operator.leader?.proxy.watches.resources.includes(resource) ?? true),
+    });
+  }
+
+  #trigger(undo?: () => void | Promise<void>): void {
+    this.isTriggered = true;
+    this.#undo = undo;
+    this.operator.recorder.progress++;
+    this.operator.recorder.tell("fault", this.plan.description);
+  }
+
+  #holdWatches(): void {
+    const { plan, operator } = this;
+    const watches = operator.leader?.proxy.watches;
+    if (watches === undefined) return;
+    watches.hold(plan.resource);
+    this.#trigger(async () => {
+      operator.recorder.tell("fault", plan.kind === "lagging-watch" ? "The watch catches up" : "The watch expires");
+      if (plan.kind === "lagging-watch") return watches.release();
+      const { resources } = watches;
+      watches.expire();
+      await this.awaitReaction(resources, 0);
+    });
+  }
+
+  async #onWrite(write: Write, call: Call, replica: Replica): Promise<WriteDecision> {
+    const { plan, operator } = this;
+    if (this.isTriggered) return undefined;
+    if (this.#hasStepBegun && (plan.kind === "lagging-watch" || plan.kind === "expired-watch")) this.#holdWatches();
+    const isPlanned = (earlier: readonly Write[]): boolean =>
+      !this.isTriggered && writeID(write, earlier, this.reference.names) === plan.write;
+    if (plan.kind === "crash-after" || plan.kind === "lost-response")
+      return (_, isEffective) => (isEffective && isPlanned(operator.recorder.writes.slice(0, -1)) ? this.#drop() : "send");
+    if (!isPlanned(operator.recorder.writes)) return undefined;
+    switch (plan.kind) {
+      case "crash-before":
+        return this.#drop();
+      case "throttle":
+      case "server-error":
+        this.#trigger();
+        return plan.kind === "throttle" ? 429 : 500;
+      case "conflict":
+        return void (await this.#touch(call));
+      case "two-leaders":
+        return void (await this.#depose(replica));
+      default:
+        this.#staleRevision = write.revisionBefore;
+        return undefined;
+    }
+  }
+
+  #drop(): "drop" {
+    this.#trigger();
+    if (this.plan.kind !== "lost-response") void this.operator.kill();
+    return "drop";
+  }
+
+  /** Gives the object a new resourceVersion and a watch event. It changes managedFields, because operators copy labels and annotations. */
+  async #touch({ info }: Call): Promise<void> {
+    const { apiGroup: group, apiVersion: version, resource, namespace, name } = info;
+    const value = {
+      manager: "lenj-check",
+      operation: "Update",
+      apiVersion: [group, version].filter(Boolean).join("/"),
+      fieldsType: "FieldsV1",
+      fieldsV1: { "f:metadata": { "f:annotations": { "f:lenj.dev/conflict": {} } } },
+    };
+    const key = namespace === "" || resource === "namespaces" ? { name } : { namespace, name };
+    const body = [{ op: "add", path: "/metadata/managedFields/-", value }];
+    await this.operator.testbed.client.patch({ group, version, resource }, key, { type: "json", body }).then(
+      () => this.#trigger(),
+      () => {}, // The object is gone, or admission refuses. The plan is reported as not triggered.
+    );
+  }
+
+  #depose(replica: Replica): Promise<void> {
+    const { operator } = this;
+    operator.leader = undefined;
+    replica.proxy.watches.hold();
+    replica.stall = new Promise((resume) =>
+      this.#trigger(async () => {
+        operator.recorder.markSettled();
+        operator.recorder.tell("fault", "The former leader resumes");
+        resume();
+        replica.proxy.watches.release();
+        await this.endure();
+        operator.recorder.tell("process", "The former leader stops");
+        await operator.kill(replica);
+      }),
+    );
+    return replica.stall;
+  }
+}
