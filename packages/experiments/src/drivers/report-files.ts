@@ -8,11 +8,13 @@ import { type ReportForm, reportForms } from "../report/report-forms.js";
 /** A larger file is not read, and does not count as a report. */
 const reportBytesMax = 64 * 2 ** 20;
 
+export const checkReportFile = (file: string): ReportForm => chooseReportForm(file, reportForms);
+
 /** Returns the form that the file's extension asks for. Throws Error if a report must not or cannot be written there. */
-export function checkReportFile(file: string): ReportForm {
+export function chooseReportForm<Form extends Pick<ReportForm, "isReport">>(file: string, forms: ReadonlyMap<string, Form>): Form {
   const refusal = (reason: string): Error => new Error(`Cannot write the report ${file}: ${reason}`);
-  const form = reportForms.get(extname(file));
-  if (form === undefined) throw refusal(`its name must end in one of ${[...reportForms.keys()].join(", ")}`);
+  const form = forms.get(extname(file));
+  if (form === undefined) throw refusal(`its name must end in one of ${[...forms.keys()].join(", ")}`);
   if (statSync(dirname(file), { throwIfNoEntry: false })?.isDirectory() !== true) throw refusal(`there is no directory ${dirname(file)}`);
   const found = statSync(file, { throwIfNoEntry: false });
   if (found?.isDirectory()) throw refusal("it is a directory");
@@ -31,14 +33,17 @@ export function writeReportFile(file: string, outcome: Outcome): void {
   writeFileSync(file, checkReportFile(file).format(outcome, readPageAssets));
 }
 
+const read = (path: string): string => readFileSync(new URL(path, import.meta.url), "utf8");
+
+export const readPageStyle = (): string => read("../../src/report/page.css");
+
 export function readPageAssets(): PageAssets {
-  const read = (path: string): string => readFileSync(new URL(path, import.meta.url), "utf8");
   // Where the installed package has it, and where a checkout has it.
   const library = existsSync(new URL("../../../vendor/uplot", import.meta.url))
     ? "../../../vendor/uplot"
     : "../../../../node_modules/uplot";
   return {
-    style: read("../../src/report/page.css") + read(`${library}/dist/uPlot.min.css`),
+    style: readPageStyle() + read(`${library}/dist/uPlot.min.css`),
     library: `/* ${read(`${library}/LICENSE`)} */\n${read(`${library}/dist/uPlot.iife.min.js`)}`,
     script: read("../report/plots.js").replace(/^\/\/# sourceMappingURL.*/m, ""),
   };

@@ -1,0 +1,87 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import type { CampaignResult, Finding, PlanSummary } from "../../result.js";
+import { prepareReports, publishReports } from "./report-files.js";
+
+const markup = '<img src="x"> & `more`';
+const plan: PlanSummary = { id: "crash-after:1", kind: "crash-after", step: 0, description: `A crash ${markup}` };
+const finding: Finding = {
+  fingerprint: "f1",
+  plan,
+  otherPlans: [{ ...plan, id: "conflict:1", kind: "conflict" }],
+  symptoms: [{ oracle: "duplicate", subject: markup, message: markup, fields: [{ path: markup, expected: markup }] }],
+  story: [{ type: "log", text: `\x1b[31mred\x1b[0m\x07${markup}` }],
+};
+const failed: CampaignResult = {
+  file: markup,
+  replayCommand: ["lenj", "check-operator", "my check.yaml", "--replay"],
+  steps: [markup],
+  findings: [finding],
+  plans: [
+    { ...plan, outcome: "failed", durationMs: 1 },
+    { ...plan, id: "throttle:1", kind: "throttle", outcome: "left-out", reason: "over budget", durationMs: 0 },
+  ],
+  prunedCount: 0,
+  runCount: 4,
+  learnedFields: [markup],
+  permissions: { missing: ["create secrets"], unused: [markup] },
+  notes: [markup],
+  durationMs: 1_000,
+};
+
+let directory: string;
+beforeEach(() => {
+  directory = mkdtempSync(`${tmpdir()}/lenj-report-`);
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+it("tells a finding's story, and what was left out", () => {
+  const { text, exitCode } = publishReports(failed, {});
+  expect(exitCode).toBe(1);
+  expect(text).toContain(`log     red ${markup}`);
+  expect(text).toContain(`not set (expected: ${markup})`);
+  expect(text).toContain("1 more plan: 1 conflict");
+  expect(text).toContain("lenj check-operator 'my check.yaml' --replay crash-after:1");
+  expect(text).toContain("Missing RBAC permissions:\n  create secrets");
+  expect(text).toContain("Left out (over budget): 1 throttle.");
+});
+
+it.each(["html", "xml"])("keeps the user's text as text in %s", (extension) => {
+  const file = `${directory}/report.${extension}`;
+  publishReports(failed, { report: [file] });
+  expect(readFileSync(file, "utf8")).toContain("&lt;img src=&quot;x&quot;&gt; &amp; `more`");
+  expect(readFileSync(file, "utf8")).not.toMatch(/<img|[\x07\x1b]/);
+});
+
+it.each(["html", "xml", "json", "txt"])("overwrites only its own %s report", (extension) => {
+  const file = `${directory}/report.${extension}`;
+  publishReports(failed, { report: [file] });
+  publishReports({ ...failed, file: "second.yaml" }, { report: [file] });
+  expect(readFileSync(file, "utf8")).toContain("second.yaml");
+  writeFileSync(file, "{}");
+  expect(() => prepareReports({ report: [file] })).toThrow("is not a Lenj report");
+  expect(() => publishReports(failed, { report: [file] })).toThrow("is not a Lenj report");
+  expect(() => publishReports(failed, { baseline: file, updateBaseline: true })).toThrow("as a baseline");
+  expect(readFileSync(file, "utf8")).toBe("{}");
+});
+
+it("fails only for findings that are not in the baseline", () => {
+  const baseline = `${directory}/baseline.json`;
+  expect(() => prepareReports({ baseline })).toThrow("Create it with --update-baseline");
+  expect(() => prepareReports({ updateBaseline: true })).toThrow("needs --baseline");
+  expect(() => prepareReports({ baseline, updateBaseline: true, report: [baseline] })).toThrow("also the baseline");
+  publishReports(failed, { baseline, updateBaseline: true });
+  expect(publishReports(failed, { baseline }).exitCode).toBe(0);
+  const worse = publishReports({ ...failed, findings: [finding, { ...finding, fingerprint: "f2" }] }, { baseline });
+  expect(worse).toEqual({ exitCode: 1, text: expect.stringContaining("FAILED: 1 new finding, 1 in the baseline") });
+});
+
+it.each([
+  ["passed", 1],
+  ["left-out", 0],
+] as const)("removes a baseline entry only if its plan passed: %s", (outcome, exitCode) => {
+  const baseline = `${directory}/baseline.json`;
+  publishReports(failed, { baseline, updateBaseline: true });
+  publishReports({ ...failed, findings: [], plans: [{ ...plan, outcome, durationMs: 1 }] }, { baseline, updateBaseline: true });
+  expect(publishReports(failed, { baseline }).exitCode).toBe(exitCode);
+});

@@ -1,0 +1,58 @@
+// A report for the terminal. Pure.
+import type { Symptom } from "../result.js";
+import { counted, describeCoverage, describeStep, describeVerdict, listsOf, type Report, type ReportedFinding, tally } from "./report.js";
+
+/** Longer lists and log lines are cut. The HTML and JSON reports have them whole. */
+const itemsMax = 6;
+const storyLineLengthMax = 200;
+
+export function formatText(report: Report): string {
+  const findings = report.findings.map((finding, index) =>
+    finding.known
+      ? printable([`In the baseline: ${finding.title} (${finding.fingerprint})`])
+      : `${printable([`Finding ${index + 1}: ${finding.title}`])}\n${formatFinding(report, finding)}`,
+  );
+  return `${[
+    printable([`Lenj operator check of ${report.file}`]),
+    ...findings,
+    ...listsOf(report).map(([title, items]) => printable([`${title}:`, ...firstOf(items, (item) => [item]).map(indent)])),
+    printable(describeCoverage(report)),
+    `${report.passed ? "PASSED" : "FAILED"}: ${describeVerdict(report)}`,
+  ].join("\n\n")}\n`;
+}
+
+export function formatFinding(report: Report, finding: ReportedFinding): string {
+  const { plan, otherPlans, story, symptoms, remedy, replay } = finding;
+  const sections = {
+    Step: [describeStep(report, finding)],
+    Fault: [plan.description],
+    Story: story.map(({ type, text }) => `${(type === "gap" ? "..." : type).padEnd(8)}${cut(text)}`),
+    Result: firstOf(symptoms, formatSymptom),
+    Also: otherPlans.length === 0 ? [] : [`${counted(otherPlans.length, "more plan")}: ${tally(otherPlans.map(({ kind }) => kind))}`],
+    Remedy: remedy.split(/(?<=\.) /),
+    Replay: [replay],
+  };
+  return printable(
+    Object.entries(sections).flatMap(([label, lines]) => lines.map((line, index) => indent((index === 0 ? label : "").padEnd(8) + line))),
+  );
+}
+
+const formatSymptom = ({ message, fields }: Symptom): string[] => [
+  message,
+  ...firstOf(fields, ({ path, expected = "not set", actual = "not set" }) => [`${path}: ${cut(actual)} (expected: ${cut(expected)})`]).map(
+    indent,
+  ),
+];
+
+const firstOf = <T>(items: readonly T[], format: (item: T) => string[]): string[] => [
+  ...items.slice(0, itemsMax).flatMap(format),
+  ...(items.length > itemsMax ? [`and ${items.length - itemsMax} more (see --report)`] : []),
+];
+
+const indent = (line: string): string => `  ${line}`;
+const cut = (text: string): string => (text.length > storyLineLengthMax ? `${text.slice(0, storyLineLengthMax)}...` : text);
+
+export const withoutColors = (text: string): string => text.replace(/\x1b\[[\d;]*m/g, "");
+
+/** An operator's log must not control the terminal. */
+const printable = (lines: readonly string[]): string => lines.map((line) => withoutColors(line).replace(/\p{Cc}/gu, " ")).join("\n");
