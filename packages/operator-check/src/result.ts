@@ -70,6 +70,8 @@ export interface PlanResult extends PlanSummary {
   /** "unconfirmed": symptoms did not repeat. "not-triggered": the fault's moment never came. "left-out": see `reason`. */
   readonly outcome: "passed" | "failed" | "unconfirmed" | "not-triggered" | "left-out";
   readonly reason?: string;
+  /** It was left out because its run failed, so the campaign cannot pass. */
+  readonly isBroken?: boolean;
   /** That of the finding, if the plan failed. */
   readonly fingerprint?: string;
   readonly durationMs: number;

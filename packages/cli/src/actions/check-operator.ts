@@ -37,5 +37,7 @@ export async function checkOperator(file: string, options: CheckOptions): Promis
   }
   const { text, exitCode } = publishReports(result, options);
   process.stdout.write(`${text.trimEnd()}\n`);
+  const broken = result.plans.find(({ isBroken }) => isBroken);
+  if (exitCode === 0 && broken !== undefined) throw new Error(`The check is incomplete. For the plan ${broken.id}, ${broken.reason}`);
   return exitCode;
 }

@@ -20,7 +20,7 @@ export function commonSymptoms(first: readonly Symptom[], second: readonly Sympt
 /** Plans have one cause if their most telling symptom is the same. The title of the step survives edits of the file, unlike its index. */
 export function fingerprintOf([symptom]: readonly Symptom[], stepTitle: string): string {
   if (symptom === undefined) return "";
-  // One object is often deleted by several code paths, which only the step tells apart.
+  // One object is often deleted by several code paths, which only the step of the fault tells apart.
   const detail = symptom.oracle === "extra-deletion" ? `(${stepTitle})` : symptom.fields[0]?.path;
   return [symptomKey(symptom), detail].filter(Boolean).join(" ");
 }

@@ -54,8 +54,6 @@ export interface Trace {
   readonly symptoms: readonly Symptom[];
   /** Fields that differed from the reference before the fault. */
   readonly unstableFields: readonly string[];
-  /** The stage in which the run ended. */
-  readonly lastStep: number;
   readonly story: readonly StoryEntry[];
 }
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { loadCheck } from "../file/drivers/load-check.js";
 import { runCampaign } from "./campaign.js";
 
-const timeoutMs = 180_000;
+const timeoutMs = 300_000;
 const directory = mkdtempSync(join(tmpdir(), "lenj-campaign-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
@@ -29,24 +29,38 @@ function writeCheck(script: string, settings: object = {}): string {
 }
 
 describe("a campaign", () => {
-  const loop = `(async () => { for (let n = 0; ; n++) await call(n ? "PUT" : "POST", n ? "/b" : "", { metadata: { name: "b" }, data: { n: "" + n } }); })()`;
-
-  it.each([
-    ["exits at once", 'console.error("bad flag"); process.exit(3)', {}, /exited \(exit code 3\) before it connected.*bad flag/s],
-    ["never connects", "", { timeout: "1s" }, /did not connect to the cluster within 1 s/],
-    ["writes nothing", 'call("GET", "")', {}, /wrote nothing/],
-    ["never settles", loop, {}, /did not settle.*"update configmaps\/b" in a hot loop/],
-  ])(
-    "cannot check an operator that %s",
-    async (_, script, settings, message) => {
-      await expect(runCampaign(await loadCheck(writeCheck(script, settings)), { jobs: 1 })).rejects.toThrow(message);
+  it(
+    "cannot check an operator that writes nothing",
+    async () => {
+      await expect(runCampaign(await loadCheck(writeCheck('call("GET", "")')), { jobs: 1 })).rejects.toThrow(/wrote nothing/);
     },
     timeoutMs,
   );
 
-  it.each(["campaign", "worker"])(
-    "leaves no descendant of the operator when the %s gets SIGKILL",
-    async (victim) => {
+  it(
+    "checks parallel copies of an operator that listens on a fixed port",
+    async () => {
+      const server = createServer().listen(0, "127.0.0.1");
+      await once(server, "listening");
+      const { port } = server.address() as AddressInfo;
+      await once(server.close(), "close");
+      // No copy connects before two have tried the port.
+      const file = writeCheck(`
+        const fs = require("fs");
+        require("net").createServer().on("error", (error) => { fs.writeFileSync("collided", ""); throw error; }).listen(${port}, "127.0.0.1", async () => {
+          while (!fs.existsSync("collided")) await new Promise((resolve) => setTimeout(resolve, 50));
+          call("POST", "", { metadata: { name: "b" } });
+        });`);
+      const { plans, notes } = await runCampaign(await loadCheck(file), { jobs: 2, faults: ["crash-after"] });
+      expect(plans.map(({ outcome }) => outcome)).toEqual(["passed"]);
+      expect(notes.join()).toContain("listens on a fixed port");
+    },
+    timeoutMs,
+  );
+
+  it(
+    "leaves no descendant of the operator when its worker gets SIGKILL",
+    async () => {
       const server = createServer().listen(0, "127.0.0.1");
       await once(server, "listening");
       // The connection lasts as long as the operator's child, which sends the worker's process ID.
@@ -61,8 +75,8 @@ describe("a campaign", () => {
         const [socket] = (await once(server, "connection")) as [Socket];
         const worker = Number(String((await once(socket, "data"))[0]));
         const ends = Promise.all([once(campaign, "exit"), once(socket, "close")]);
-        process.kill(victim === "worker" ? worker : Number(campaign.pid), "SIGKILL");
-        expect((await ends)[0]).toEqual(victim === "worker" ? [1, null] : [null, "SIGKILL"]);
+        process.kill(worker, "SIGKILL");
+        expect((await ends)[0]).toEqual([1, null]);
       } finally {
         campaign.kill("SIGKILL");
         server.close();

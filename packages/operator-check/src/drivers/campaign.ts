@@ -37,7 +37,7 @@ export interface CampaignOptions {
   readonly signal?: AbortSignal;
 }
 
-type Verdict = Pick<PlanResult, "outcome" | "reason" | "fingerprint">;
+type Verdict = Pick<PlanResult, "outcome" | "reason" | "isBroken" | "fingerprint">;
 
 /** NODE_DEBUG=lenj-check prints the outcome of each run. */
 const debug = debuglog("lenj-check");
@@ -204,7 +204,7 @@ class Campaign {
     if (!needsTwo || !reply.isPortConflict) {
       // Findings are worth reporting even if the campaign is incomplete.
       if (this.#failures.length === 0) throw new CheckError(`Cannot run the plan ${fault.plan.id}. ${reply.error}`);
-      return { outcome: "left-out", reason: `the run failed: ${reply.error.split("\n")[0]}` };
+      return { outcome: "left-out", isBroken: true, reason: `the run failed: ${reply.error.split("\n")[0]}` };
     }
     this.#hasFixedPort = true;
     return { outcome: "left-out", reason: fixedPort };
@@ -215,7 +215,7 @@ class Campaign {
     if ("outcome" in first) return first;
     let { symptoms } = first;
     if (symptoms.length === 0) return { outcome: "passed" };
-    const identify = (): string => fingerprintOf(symptoms, this.check.steps[first.lastStep]?.title ?? "");
+    const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "");
     const repeat = async (patience: number): Promise<Trace["symptoms"]> => {
       const again = await this.#attempt({ plan, reference, patience });
       return "outcome" in again ? [] : commonSymptoms(symptoms, again.symptoms);

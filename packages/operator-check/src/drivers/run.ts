@@ -89,7 +89,7 @@ abstract class Run {
   }
 
   protected trace(parts: Partial<Trace>): Trace {
-    const { recorder, events, staleReadable, locks, accesses, step } = this.operator;
+    const { recorder, events, staleReadable, locks, accesses } = this.operator;
     return {
       stages: [],
       writes: recorder.writes,
@@ -101,7 +101,6 @@ abstract class Run {
       isTriggered: false,
       symptoms: sortSymptoms([...recorder.symptoms.values()]),
       unstableFields: [],
-      lastStep: step,
       story: abridgeStory(recorder.story),
       ...parts,
     };

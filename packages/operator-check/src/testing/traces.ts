@@ -27,7 +27,6 @@ export const traceOf = (states: readonly (readonly KubeObject[])[], parts: Parti
   isTriggered: false,
   symptoms: [],
   unstableFields: [],
-  lastStep: 0,
   story: [],
   ...parts,
 });
