@@ -1,10 +1,10 @@
 // From the text of a check file to a Check. Pure: `Sources` reads the files that it names.
-import { parseLabelSelector } from "@lenj/apimachinery";
+import { isJSONObject, parseLabelSelector } from "@lenj/apimachinery";
 import { parseYAMLDocuments, type YAMLDocument } from "@lenj/apimachinery/yaml";
 import { compileCondition } from "@lenj/experiments/conditions";
 import { FieldReader } from "@lenj/experiments/file/field-reader";
 import { type FileProblem, refuseProblems } from "@lenj/experiments/file/file-problems";
-import { readNamespace, readPairs } from "@lenj/experiments/file/read-values";
+import { readNamespace } from "@lenj/experiments/file/read-values";
 import { defined } from "@lenj/lab/api/messages";
 import { type Check, CheckError, type Invariant, type PodScript } from "../check.js";
 import type { Sources } from "./read-objects.js";
@@ -19,7 +19,7 @@ export function parseCheck(file: string, text: string, sources: Sources): Check 
   const problems: FileProblem[] = [];
   const reader = new FieldReader(readDocument(file, text), [], problems);
   const command = reader.required("command", readCommand(reader)) ?? [];
-  const env = readPairs(reader, "env", "variable names to values", (name) => /^[^=\0]+$/.test(name)) ?? {};
+  const env = readEnv(reader);
   const namespace = readNamespace(reader) ?? "default";
   const steps = reader.mappings("steps", listLengthMax, (step) => readStep(step, namespace, sources));
   if (steps.length === 0) reader.report(["steps"], "must list at least one step, such as `- apply: sample.yaml`");
@@ -69,6 +69,14 @@ function readCommand(reader: FieldReader): string[] | undefined {
     const words: unknown = typeof value === "string" && !/["'|&;<>]/.test(value) ? value.trim().split(/\s+/) : value;
     return Array.isArray(words) && words[0] && words.every((word) => typeof word !== "object") ? words.map(String) : undefined;
   });
+}
+
+/** A variable without a value is empty, as `WATCH_NAMESPACE` often is. */
+function readEnv(reader: FieldReader): Record<string, string> {
+  const given = reader.read("env", "a mapping of variable names to values", (value) => (isJSONObject(value) ? value : undefined));
+  const entries = Object.entries(given ?? {}).map(([name, value]) => [name, value ?? ""] as const);
+  for (const [name, value] of entries) if (typeof value === "object") reader.report(["env", name], "must be a string; put it in quotes");
+  return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
 }
 
 function readInvariant(reader: FieldReader): Invariant {

@@ -3,7 +3,7 @@
 // Owns:  a watch of every resource, and a session with which the lab cleans up if this process is killed; close() ends them.
 import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock, SystemRandom } from "@lenj/base";
-import { apiVersionOf, InformerFactory, isConflict, type KubeObject, type ServedResource } from "@lenj/client";
+import { apiVersionOf, InformerFactory, isConflict, type KubeObject, qualifiedResource, type ServedResource } from "@lenj/client";
 import { deleteWithSession } from "@lenj/experiments/drivers/manifests";
 import type { LabSession } from "@lenj/lab/api/lab-client";
 import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
@@ -21,11 +21,13 @@ const quietMs = { idle: 300, busy: 60_000 };
 
 export class LabRun {
   readonly ownership: Ownership;
-  /** Receives the changes of all objects that are newer than the run. */
+  /** Receives the changes of new objects, except those of others in namespaces that the check does not use. */
   onChange: ((change: Change) => void) | undefined;
   served: readonly ServedResource[] = [];
   readonly #informers: InformerFactory;
   readonly #older = new Set<string>();
+  /** By UID. The operator may yet turn out to have created the object. */
+  readonly #withheld = new Map<string, KubeObject>();
   readonly #handovers: Promise<unknown>[] = [];
   #changedAtMs = 0;
 
@@ -57,7 +59,13 @@ export class LabRun {
       });
     }
     this.#informers.start();
-    await this.#informers.waitForSync(AbortSignal.timeout(this.check.timeoutMs));
+    await persist(this.check, async () => {
+      const pending = this.served.filter((resource) => this.#informers.existing(resource)?.hasSynced === false).map(qualifiedResource);
+      // Somebody else's CRD may have been deleted meanwhile.
+      const current = pending.length === 0 ? [] : await discoverResources(this.installation.config);
+      const late = current.map(qualifiedResource).filter((name) => pending.includes(name));
+      if (late.length > 0) throw new CheckError(`Cannot list ${late.join(", ")} in the lab. Check it with \`lenj status\`.`);
+    });
   }
 
   /** Marks an object as created by this run. */
@@ -65,6 +73,8 @@ export class LabRun {
     const resource = resourceOf(this.served, object);
     if (resource === undefined || resource.kind === "Event" || uidOf(object) === "") return;
     this.ownership.claim(object);
+    const withheld = this.#withheld.get(uidOf(object));
+    if (withheld !== undefined) this.#report("ADDED", withheld);
     this.#handovers.push(Promise.allSettled([deleteWithSession(this.session, resource, object)]));
   };
 
@@ -101,6 +111,11 @@ export class LabRun {
   #report(type: Change["type"], object: KubeObject): void {
     if (this.#older.has(uidOf(object)) || object.metadata?.ownerReferences?.some(({ uid = "" }) => this.#older.has(uid))) return;
     this.ownership.observe(object, type === "DELETED");
+    const { namespace } = nameOf(object);
+    const isUsed = namespace === "" || ofKind(this.check.setup, "Namespace").some((one) => nameOf(one).name === namespace);
+    this.#withheld.delete(uidOf(object));
+    if (!isUsed && !this.ownership.isOwn(object) && !this.ownership.remaining.includes(object))
+      return void (type === "DELETED" || this.#withheld.set(uidOf(object), object));
     if (object.kind !== "Lease") this.#changedAtMs = performance.now();
     this.onChange?.({ type, revision: Number(object.metadata?.resourceVersion), object });
   }

@@ -54,7 +54,8 @@ export async function startLabTestbed(check: Check, state: string, { directory, 
         check.namespace,
       ),
     );
-    await Promise.all(applied).finally(() => run.close());
+    await Promise.allSettled(applied);
+    await run.close();
   };
   try {
     await run.start();
