@@ -6,23 +6,27 @@ import { formatFinding } from "./text.js";
 export const junitStart = `<?xml version="1.0" encoding="UTF-8"?>\n<testsuite name="lenj check-operator" `;
 
 export function formatJUnit(report: Report): string {
-  const skipped = (message: string): string => `<skipped message="${escapeXML(message)}"/>`;
+  const element = (tag: string, message: string): string => `<${tag} message="${escapeXML(message)}"/>`;
   const cases = [
     ...report.findings.map((finding) => ({
       id: `${finding.plan.id} (${finding.fingerprint})`,
       durationMs: report.plans.find(({ id }) => id === finding.plan.id)?.durationMs ?? 0,
       body: finding.known
-        ? skipped(`In the baseline: ${finding.title}`)
+        ? element("skipped", `In the baseline: ${finding.title}`)
         : `<failure type="${finding.symptoms[0]?.oracle}" message="${escapeXML(finding.title)}">${escapeXML(formatFinding(report, finding))}</failure>`,
     })),
     ...report.plans
       .filter(({ outcome }) => outcome !== "failed")
-      .map(({ id, durationMs, outcome, reason }) => ({ id, durationMs, body: outcome === "passed" ? "" : skipped(reason ?? outcome) })),
+      .map(({ id, durationMs, outcome, reason, isBroken }) => ({
+        id,
+        durationMs,
+        body: outcome === "passed" ? "" : element(isBroken ? "error" : "skipped", reason ?? outcome),
+      })),
   ];
   const count = (tag: string): number => cases.filter(({ body }) => body.startsWith(`<${tag}`)).length;
   const seconds = (durationMs: number): string => (durationMs / 1_000).toFixed(3);
   return [
-    `${junitStart}tests="${cases.length}" failures="${count("failure")}" errors="0" skipped="${count("skipped")}" time="${seconds(report.durationMs)}">`,
+    `${junitStart}tests="${cases.length}" failures="${count("failure")}" errors="${count("error")}" skipped="${count("skipped")}" time="${seconds(report.durationMs)}">`,
     ...cases.map(
       ({ id, durationMs, body }) =>
         `  <testcase classname="${escapeXML(report.file)}" name="${escapeXML(id)}" time="${seconds(durationMs)}">${body}</testcase>`,

@@ -7,7 +7,7 @@ import { withoutColors } from "./text.js";
 export const pageStart = `<!doctype html>\n<html lang="en">\n<meta charset="utf-8">\n<meta name="generator" content="lenj check-operator">\n`;
 
 export function formatPage(report: Report, style: string): string {
-  const verdict = report.passed ? "passed" : "failed";
+  const { verdict } = report;
   const links = report.findings.map((finding, index) => `<li><a href="#finding-${index + 1}">${titleOf(finding)}</a></li>`);
   const plans = report.plans.map(({ outcome, id, description, reason = "" }) => row(outcome, outcome, id, description, reason));
   return `${pageStart}<meta name="viewport" content="width=device-width">

@@ -35,5 +35,8 @@ const byOracle: Readonly<Partial<Record<Oracle, string>>> = {
   status: "Compute the status from the existing objects in every reconcile.",
 };
 
-export const remedyOf = ({ plan, symptoms: [symptom] }: Finding): string =>
-  [symptom && byOracle[symptom.oracle], byFault[plan.kind]].filter(Boolean).join(" ");
+export function remedyOf({ plan, symptoms: [symptom] }: Finding): string {
+  // Kubernetes' own finalizer protects an object that is in use, so the mistake is the deletion.
+  const isProtected = symptom?.oracle === "stuck-finalizer" && symptom.message.includes(" kubernetes.io/");
+  return [symptom && byOracle[isProtected ? "extra-deletion" : symptom.oracle], byFault[plan.kind]].filter(Boolean).join(" ");
+}

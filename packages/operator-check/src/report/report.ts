@@ -16,7 +16,8 @@ export interface ReportedFinding extends Finding {
 /** Also the JSON report. */
 export interface Report extends CampaignResult {
   readonly kind: "OperatorCheckReport";
-  readonly passed: boolean;
+  /** "inconclusive": nothing new was found, but a plan could not be run. */
+  readonly verdict: "passed" | "failed" | "inconclusive";
   /** New findings come first. */
   readonly findings: readonly ReportedFinding[];
 }
@@ -38,7 +39,7 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
     .map(({ fingerprint }) => `The baseline's finding ${fingerprint} no longer occurs. Remove it with --update-baseline.`);
   return {
     kind: "OperatorCheckReport",
-    passed: findings.every(({ known }) => known),
+    verdict: findings.some(({ known }) => !known) ? "failed" : result.plans.some(({ isBroken }) => isBroken) ? "inconclusive" : "passed",
     ...result,
     findings,
     notes: [...result.notes, ...fixed],

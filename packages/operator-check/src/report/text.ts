@@ -1,5 +1,5 @@
 // A report for the terminal. Pure.
-import type { Symptom } from "../result.js";
+import type { StoryEntry, Symptom } from "../result.js";
 import { counted, describeCoverage, describeStep, describeVerdict, listsOf, type Report, type ReportedFinding, tally } from "./report.js";
 
 /** Longer lists and log lines are cut. The HTML and JSON reports have them whole. */
@@ -17,7 +17,7 @@ export function formatText(report: Report): string {
     ...findings,
     ...listsOf(report).map(([title, items]) => printable([`${title}:`, ...firstOf(items, (item) => [item]).map(indent)])),
     printable(describeCoverage(report)),
-    `${report.passed ? "PASSED" : "FAILED"}: ${describeVerdict(report)}`,
+    `${report.verdict.toUpperCase()}: ${describeVerdict(report)}`,
   ].join("\n\n")}\n`;
 }
 
@@ -26,7 +26,7 @@ export function formatFinding(report: Report, finding: ReportedFinding): string 
   const sections = {
     Step: [describeStep(report, finding)],
     Fault: [plan.description],
-    Story: story.map(({ type, text }) => `${(type === "gap" ? "..." : type).padEnd(8)}${cut(text)}`),
+    Story: formatStory(story),
     Result: firstOf(symptoms, formatSymptom),
     Also: otherPlans.length === 0 ? [] : [`${counted(otherPlans.length, "more plan")}: ${tally(otherPlans.map(({ kind }) => kind))}`],
     Remedy: remedy.split(/(?<=\.) /),
@@ -35,6 +35,17 @@ export function formatFinding(report: Report, finding: ReportedFinding): string 
   return printable(
     Object.entries(sections).flatMap(([label, lines]) => lines.map((line, index) => indent((index === 0 ? label : "").padEnd(8) + line))),
   );
+}
+
+/** Of a long log, only errors and the lines that lead to a write or an exit remain. */
+function formatStory(story: readonly StoryEntry[]): string[] {
+  const isLong = story.filter(({ type }) => type === "log").length > itemsMax;
+  return story
+    .map(({ type, text }, index) => {
+      const isTelling = /error|panic|fail|cannot/i.test(text) || /^(write|process)$/.test(story[index + 1]?.type ?? "");
+      return type === "gap" || (type === "log" && isLong && !isTelling) ? "..." : type.padEnd(8) + cut(text);
+    })
+    .filter((line, index, lines) => line !== "..." || lines[index - 1] !== line);
 }
 
 const formatSymptom = ({ message, fields }: Symptom): string[] => [

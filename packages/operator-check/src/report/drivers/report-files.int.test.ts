@@ -46,6 +46,27 @@ it("tells a finding's story, and what was left out", () => {
   expect(text).toContain("Left out (over budget): 1 throttle.");
 });
 
+it("shortens a long log to its errors and the lines before writes", () => {
+  const log = ["a", "b", "an error", "c", "d", "e", "deleting"].map((text) => ({ type: "log" as const, text }));
+  const { text } = publishReports({ ...failed, findings: [{ ...finding, story: [...log, { type: "write", text: "delete" }] }] }, {});
+  expect(text.replace(/\s+/g, " ")).toContain("Story ... log an error ... log deleting write delete Result");
+});
+
+it.each([
+  ["example.com/settings", "Remove the finalizer"],
+  ["kubernetes.io/pvc-protection", "before a deletion"],
+])("has a remedy for an object that %s holds", (finalizer, remedy) => {
+  const symptom = { oracle: "stuck-finalizer" as const, subject: "", message: `held by the finalizer ${finalizer}`, fields: [] };
+  expect(publishReports({ ...failed, findings: [{ ...finding, symptoms: [symptom] }] }, {}).text).toContain(remedy);
+});
+
+it("is inconclusive if a plan could not be run", () => {
+  const plans = [{ ...plan, outcome: "left-out" as const, isBroken: true, durationMs: 1 }];
+  const file = `${directory}/junit.xml`;
+  expect(publishReports({ ...failed, findings: [], plans }, { report: [file] }).text).toContain("INCONCLUSIVE: 0 findings");
+  expect(readFileSync(file, "utf8")).toContain('tests="1" failures="0" errors="1" skipped="0"');
+});
+
 it.each(["html", "xml"])("keeps the user's text as text in %s", (extension) => {
   const file = `${directory}/report.${extension}`;
   publishReports(failed, { report: [file] });

@@ -49,7 +49,7 @@ export function publishReports(result: CampaignResult, options: ReportOptions): 
   }
   const report = buildReport(result, entries);
   for (const file of options.report ?? []) writeFileSync(file, chooseReportForm(file, forms).format(report));
-  return { text: formatText(report), exitCode: report.passed ? 0 : 1 };
+  return { text: formatText(report), exitCode: report.verdict === "failed" ? 1 : 0 };
 }
 
 function readBaseline({ baseline: file, updateBaseline = false }: ReportOptions): BaselineEntry[] {
