@@ -13,6 +13,8 @@ const waitMsMax = 60_000;
 
 export class Reader {
   readonly folder = mkdtempSync(`${tmpdir()}/lenj-reader-`);
+  /** A command that takes longer is killed. */
+  timeoutMs = 180_000;
   /** Each shell begins with them. */
   readonly #settings: string[] = [];
 
@@ -31,7 +33,7 @@ export class Reader {
   /** Types a command, and `then` others in the same shell; returns what they said. Throws Error unless they end well. */
   async type(command: string, given: Given = {}, then = ""): Promise<string> {
     const typed = `${fill(command, given)}\n${then}`;
-    const { code, stdout, stderr } = await run("bash", ["-ec", this.#script(typed)], { ...this.#place, timeoutMs: 180_000 });
+    const { code, stdout, stderr } = await run("bash", ["-ec", this.#script(typed)], { ...this.#place, timeoutMs: this.timeoutMs });
     if (code !== 0) throw new Error(`${typed} ended with ${code}:\n${stdout}${stderr}`);
     if (command.startsWith("export ")) this.#settings.push(typed);
     return stdout + stderr;

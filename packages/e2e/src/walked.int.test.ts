@@ -13,6 +13,7 @@ const pages = [
   "docs/how-to/api-faults.md",
   "docs/concepts/differences.md",
   "docs/concepts/labs.md",
+  "docs/how-to/check-operator.md",
   ...["install", "labs", "configure", "nodes", "faults", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map(
     (name) => `docs/how-to/${name}.md`,
   ),

@@ -1,0 +1,5 @@
+command: [env/bin/kopf, run, --standalone, --quiet, --all-namespaces, database_operator.py]
+setup: [../crd.yaml]
+steps:
+  - apply: ../database.yaml
+quiet: 1s
