@@ -18,6 +18,7 @@ const startOrder = [
   /\/(install|grpc-clients|experiments|examples|state-directory)\.e2e\./,
   /\/(failures|pod-faults|chaos-mesh|rootless|configure|process-backend|workloads|manual|leaders|hardships|faults|two-machines|node-groups|compact)\.e2e\./,
   /\.e2e\./,
+  /\/check-operator\.int\./,
   /\/(campaign|etcdctl|chaos|flood|cri-contract|snapshot-resume)\.int\./,
   /\/(pod-fields|server|termination|store-failure|membership|data-directory|streams|store-cluster)\.int\./,
   /\/packages\/simulator\/src\/.*simulation\.test\./,
