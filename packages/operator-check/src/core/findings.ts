@@ -1,7 +1,7 @@
 // Decides which symptoms repeat, and groups failed plans by cause.
 import type { Finding, PlanSummary, Symptom } from "../result.js";
 import { symptomKey } from "./reference.js";
-import type { Trace } from "./trace.js";
+import type { Trace, Write } from "./trace.js";
 
 export interface Failure extends Pick<Trace, "symptoms" | "story"> {
   readonly plan: PlanSummary;
@@ -18,10 +18,11 @@ export function commonSymptoms(first: readonly Symptom[], second: readonly Sympt
 }
 
 /** Plans have one cause if their most telling symptom is the same. The title of the step survives edits of the file, unlike its index. */
-export function fingerprintOf([symptom]: readonly Symptom[], stepTitle: string): string {
+export function fingerprintOf([symptom]: readonly Symptom[], stepTitle: string, writes: readonly Pick<Write, "verb" | "name">[]): string {
   if (symptom === undefined) return "";
   // One object is often deleted by several code paths, which only the step of the fault tells apart.
-  const detail = symptom.oracle === "extra-deletion" ? `(${stepTitle})` : symptom.fields[0]?.path;
+  const isByOperator = writes.some(({ verb, name }) => verb === "delete" && symptom.subject.endsWith(`/${name}`));
+  const detail = symptom.oracle === "extra-deletion" && isByOperator ? `(${stepTitle})` : symptom.fields[0]?.path;
   return [symptomKey(symptom), detail].filter(Boolean).join(" ");
 }
 

@@ -38,6 +38,14 @@ describe("the comparison with the reference", () => {
     expect(judge([database(["A"], 1, 1)], database(["A"], 2, 1))).toEqual(["status Database/default/a status.observedGeneration"]);
   });
 
+  it("takes an absent condition for a false one", () => {
+    const job = (...statuses: string[]): KubeObject[] => [
+      objectOf("JobSet", "a", { status: { conditions: statuses.map((status) => ({ type: "Suspended", status })) } }),
+    ];
+    expect([judge([job("False")], job()), judge([job()], job("False"))]).toEqual([[], []]);
+    expect(judge([job("True")], job())).toHaveLength(1);
+  });
+
   it("tells missing objects, orphans and stuck finalizers apart", () => {
     expect(judge([[secret({})]], [objectOf("ConfigMap", "a"), terminating])).toEqual([
       "orphan ConfigMap/default/a",
@@ -89,12 +97,20 @@ describe("findings", () => {
     expect(commonSymptoms(differs("a"), differs("c"))).toEqual([]);
   });
 
+  it("tell the operator's deletions apart by their step, but not the garbage collector's", () => {
+    const count = (name: string): number =>
+      new Set(
+        ["resize", "delete"].map((step) => fingerprintOf([symptomOf("extra-deletion", "Secret/a", "")], step, [{ verb: "delete", name }])),
+      ).size;
+    expect([count("a"), count("b")]).toEqual([2, 1]);
+  });
+
   it("group the plans that do the same damage", () => {
     const failures = [differs("a"), differs("b"), differs("a", "c")].map((symptoms, index) => ({
       plan: { ...noFault, id: `${index}` },
       symptoms,
       story: [],
-      fingerprint: fingerprintOf(symptoms, `step ${index}`),
+      fingerprint: fingerprintOf(symptoms, `step ${index}`, []),
     }));
     expect(groupFailures(failures).map(({ plan, otherPlans }) => [plan, ...otherPlans].map(({ id }) => id))).toEqual([["0", "2"], ["1"]]);
   });

@@ -3,7 +3,7 @@ import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
 import { noNames } from "./names.js";
 import { countDeletions, keysOf, type Reference } from "./reference.js";
-import { compileIgnore, type Entry, fieldsOf, stateOf, subjectOf } from "./state.js";
+import { compileIgnore, type Entry, type Fields, fieldsOf, stateOf, subjectOf } from "./state.js";
 import type { Snapshot } from "./trace.js";
 
 export interface Comparison {
@@ -43,6 +43,13 @@ const isTerminating = (entry: Entry | undefined): boolean => entry?.fields["meta
 const stuck = (subject: string, finalizers: string): Symptom =>
   symptomOf("stuck-finalizer", subject, `is still terminating, held by the finalizer ${finalizers}`);
 
+/** Many operators add a condition only once it has been true, so an absent condition equals a false one. */
+function isOfDormantCondition(path: string, a: Fields, b: Fields): boolean {
+  const condition = /^status\.conditions\[[^\]]*\]/.exec(path)?.[0];
+  const statuses = [a, b].map((fields) => fields[`${condition}.status`]);
+  return statuses.includes(undefined) && statuses.includes("False");
+}
+
 function compareExistence(subject: string, expected: Entry | undefined, actual: Entry | undefined): Symptom | undefined {
   if (actual === undefined) return symptomOf("end-state", subject, "is missing");
   const finalizers = actual.fields["metadata.finalizers"];
@@ -75,6 +82,7 @@ export function compareState({ objects }: Snapshot, { reference, step, ignore, h
         .map((path) => ({ path, expected: before[path], actual: after[path] }))
         .filter(({ path, expected, actual }) => {
           if (expected === actual || isIgnored(subject, path) || reference.unstableFields.includes(`${subject} ${path}`)) return false;
+          if (isOfDormantCondition(path, before, after)) return false;
           return expected === undefined || actual === undefined || !reference.randomFields.includes(`${subject} ${path}`);
         });
       if (fields.length === 0) return [];

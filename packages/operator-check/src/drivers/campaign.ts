@@ -215,7 +215,7 @@ class Campaign {
     if ("outcome" in first) return first;
     let { symptoms } = first;
     if (symptoms.length === 0) return { outcome: "passed" };
-    const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "");
+    const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "", first.writes);
     const repeat = async (patience: number): Promise<Trace["symptoms"]> => {
       const again = await this.#attempt({ plan, reference, patience });
       return "outcome" in again ? [] : commonSymptoms(symptoms, again.symptoms);
