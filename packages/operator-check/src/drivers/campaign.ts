@@ -60,13 +60,13 @@ export async function runCampaign(check: Check, options: CampaignOptions = {}): 
   const prefix = lab === undefined ? [] : await (await import("../testbed/drivers/lab-testbed.js")).labCommandPrefix(lab);
   const workers = new Workers(lab === undefined ? jobs : 1, prefix);
   if (check.webhooks?.port !== undefined) workers.separate();
-  const close = (): Promise<void> => workers.close();
+  const close = (): void => void workers.close();
   options.signal?.addEventListener("abort", close);
   try {
     return await new Campaign(check, options, workers).execute();
   } finally {
     options.signal?.removeEventListener("abort", close);
-    await close();
+    await workers.close();
   }
 }
 

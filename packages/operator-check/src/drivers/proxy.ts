@@ -107,8 +107,8 @@ export class FaultProxy {
     const { ca, cert, key } = await (certificates ??= issueCertificates());
     const server = createSecureServer({ cert, key, noDelay: true, allowHTTP1: true });
     this.#server = server;
-    server.on("request", (request, response) => this.#serve(request, response).catch(() => reset(response)));
-    server.on("upgrade", (request, socket, head) => this.#tunnel(request, socket, head).catch(() => socket.destroy()));
+    server.on("request", (request, response) => void this.#serve(request, response).catch(() => reset(response)));
+    server.on("upgrade", (request, socket, head) => void this.#tunnel(request, socket, head).catch(() => socket.destroy()));
     server.on("connection", (socket) => this.#own(socket));
     await once(server.listen(0, address), "listening");
     const name = "lenj-check";
