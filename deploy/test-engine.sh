@@ -52,13 +52,13 @@ ln -s "$(command -v "$compose")" "$work/bin/docker-compose"
 ln -s "$(command -v "$compose")" "$work/home/.docker/cli-plugins/docker-compose"
 export PATH="$work/bin:$PATH" DOCKER_HOST="unix://$work/docker.sock" DOCKER_CONFIG="$work/config"
 
-# With the default weight, all eleven containers together would get the CPU share of one process on a busy host.
+# The CPU weight of a lab, which has one share for its control plane and one for its nodes. More would starve a lab that runs beside it.
 if [ -e /sys/fs/cgroup/cpu/cpu.shares ]; then
   mkdir "/sys/fs/cgroup/cpu/$group"
-  echo 11264 > "/sys/fs/cgroup/cpu/$group/cpu.shares"
+  echo 2048 > "/sys/fs/cgroup/cpu/$group/cpu.shares"
 elif grep -qsw cpu /sys/fs/cgroup/cgroup.subtree_control; then
   mkdir "/sys/fs/cgroup/$group"
-  echo 1100 > "/sys/fs/cgroup/$group/cpu.weight"
+  echo 200 > "/sys/fs/cgroup/$group/cpu.weight"
 fi
 
 # test.sh starts a name server at the address of --dns.
