@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { emitTable } from "./k8s/emit-table.js";
 import { emitTypes } from "./k8s/emit-types.js";
 import { readModel } from "./k8s/model.js";
+import { portableWire } from "./portable-wire.js";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const gen = join(root, "packages/proto/src/gen");
@@ -21,7 +22,7 @@ const parts = [
       ...["etcd", "raft", "cri", "lenj/api", "lenj/lab", "lenj/typed", "supervisor", "grpc", "kms", "plugins"].map(
         (folder) => `proto/${folder}`,
       ),
-      ...["buf.yaml", "buf.gen.yaml", "scripts/dist/generate.js"],
+      ...["buf.yaml", "buf.gen.yaml", "scripts/dist/generate.js", "scripts/dist/portable-wire.js"],
     ],
     run: generateWire,
   },
@@ -50,6 +51,7 @@ async function generateWire(target: string): Promise<void> {
   // Half of all the work, in a process of its own: the other parts are made meanwhile.
   const [code] = (await once(spawn(process.execPath, [bufScript, "generate"], { cwd: root, stdio: "inherit" }), "exit")) as [number | null];
   if (code !== 0) process.exit(code ?? 1);
+  for (const file of listFiles(target)) writeFileSync(file, portableWire(readFileSync(file, "utf8")));
   // What the JSON gateway needs to know of etcd's messages.
   const image = buf(["build", "--path", "proto/etcd", "--as-file-descriptor-set", "--exclude-source-info", "-o", "-#format=binpb"]);
   writeFileSync(join(target, "etcd-descriptors.ts"), `export const etcdDescriptorSet =\n  "${image.toString("base64")}";\n`);

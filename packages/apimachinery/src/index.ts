@@ -61,7 +61,7 @@ export { beforeUpdate } from "./resource/update.js";
 export { defineVersion, replaceContent } from "./resource/version.js";
 export { stringifyExactJSON } from "./schema/exact-json.js";
 export { parseJSON } from "./schema/json-text.js";
-export { parseDurationNs } from "./schema/scalar-text.js";
+export { isTime, parseDurationNs } from "./schema/scalar-text.js";
 export {
   escapeFieldValue,
   type FieldRequirement,

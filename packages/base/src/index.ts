@@ -1,17 +1,2 @@
-export { BoundedQueue } from "./async/bounded-queue.js";
-export { KeyedLock } from "./async/keyed-lock.js";
-export { Notifier } from "./async/notifier.js";
-export { TaskGroup } from "./async/task-group.js";
-export { Doorbell } from "./deprecated.js";
-export { SystemClock } from "./drivers/system-clock.js";
-export { SystemRandom } from "./drivers/system-random.js";
 export { type TLSPeer, tlsPeerOf } from "./drivers/tls-peer.js";
-export { InvariantError, invariant, unreachable } from "./invariant.js";
-export { componentAgent, kubernetesRelease, kubernetesVersion } from "./kubernetes-version.js";
-export { type LogFields, type Logger, silentLogger } from "./logger.js";
-export { formatIP, type IPAddress, type IPFamily, type IPRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
-export { type Random, SeededRandom } from "./random/random.js";
-export { type Clock, delay, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
-export { parseDurationNs } from "./time/duration.js";
-export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWall } from "./time/fast-clock.js";
-export { RunningClock } from "./time/running-clock.js";
+export * from "./portable.js";

@@ -1,5 +1,6 @@
 // The interface to the api-server, independent of the transport.
 import type { metav1 } from "@lenj/proto/k8s";
+import type { WriteCause } from "./cause.js";
 
 /** Identifies a resource. `resources` has the built-in ones. */
 export interface GroupVersionResource {
@@ -35,6 +36,8 @@ export interface ObjectKey {
 export interface CallOptions {
   /** Aborting it rejects the call with the signal's reason. A write that was already sent may still take effect. */
   readonly signal?: AbortSignal;
+  /** Recorded in the API server's journal of writes. Reads ignore it. Default: the cause is unknown. */
+  readonly cause?: WriteCause | undefined;
 }
 
 export interface GetOptions extends CallOptions {

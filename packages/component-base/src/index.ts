@@ -11,10 +11,6 @@ export {
 } from "./drivers/component.js";
 export {
   answerHealth,
-  type HealthCheck,
-  HealthChecks,
-  type HealthEndpoint,
-  type HealthReport,
   type HealthServer,
   type HealthServerOptions,
   serveHealth,
@@ -25,21 +21,4 @@ export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
 export { removeFile, removeTree } from "./drivers/remove-files.js";
 export { requestURL } from "./drivers/request-url.js";
 export { readTLSFiles, serverIdentity, type TLSFiles, type TLSMaterial, validateTLSFiles, watchTLSFiles } from "./drivers/tls-files.js";
-export {
-  boolFlag,
-  durationFlag,
-  type FlagSpec,
-  type FlagSpecs,
-  type FlagValues,
-  floatFlag,
-  formatDuration,
-  formatUsage,
-  intFlag,
-  listFlag,
-  mapFlag,
-  type ParsedFlags,
-  parseBindAddress,
-  parseDuration,
-  parseFlags,
-  stringFlag,
-} from "./flags.js";
+export * from "./portable.js";

@@ -1,18 +1,11 @@
-import { type ServiceError, status } from "@grpc/grpc-js";
-import { CallError, type UnaryCaller } from "@lenj/grpc";
+import { CallError, type RpcStatus, type UnaryCaller } from "@lenj/grpc";
+import { type Method, status } from "./channel.js";
 import { EtcdError, etcdErrorFromStatus } from "./errors.js";
-
-/** What is needed of a generated method definition. */
-export interface UnaryMethod<Request, Response> {
-  readonly path: string;
-  readonly requestSerialize: (value: Request) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Response;
-}
 
 /** One attempt at one member. Rejects with EtcdError, or with the signal's reason. */
 export async function callOnce<Request, Response>(
   client: UnaryCaller,
-  method: UnaryMethod<Request, Response>,
+  method: Method<Request, Response>,
   request: Request,
   options: { readonly signal?: AbortSignal | undefined; readonly timeoutMs: number },
 ): Promise<Response> {
@@ -31,7 +24,7 @@ function etcdErrorFromCall(error: CallError): EtcdError {
 }
 
 /** Translates what grpc-js reports, telling apart what surely never left this process. */
-export function etcdErrorFromService(error: ServiceError): EtcdError {
+export function etcdErrorFromService(error: RpcStatus): EtcdError {
   const translated = etcdErrorFromStatus(error.code, error.details, error);
   if (error.code !== status.UNAVAILABLE || !isSurelyNotSent(error.details)) return translated;
   return new EtcdError(translated.code, translated.message, { grpcStatus: error.code, surelyNotSent: true, cause: error });

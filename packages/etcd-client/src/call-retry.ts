@@ -6,7 +6,8 @@
 // R4. A read whose member fell silent is asked of the next one too, and the first answer counts: it may only have been busy.
 // Source: clientv3's retry interceptor (retryPolicy repeatable / nonRepeatable).
 import { type Clock, delay } from "@lenj/base";
-import { callOnce, type UnaryMethod } from "./call-once.js";
+import { callOnce } from "./call-once.js";
+import type { Method } from "./channel.js";
 import type { ConnectionPool } from "./connection-pool.js";
 import type { Endpoint } from "./endpoint.js";
 import { EtcdError } from "./errors.js";
@@ -27,7 +28,7 @@ type UnaryOptions = CallOptions & { readonly kind: "read" | "write"; readonly en
 /** Calls until it succeeds, fails for good, or the deadline passes. */
 export async function callUnary<Request, Response>(
   context: RetryContext,
-  method: UnaryMethod<Request, Response>,
+  method: Method<Request, Response>,
   request: Request,
   options: UnaryOptions,
 ): Promise<Response> {
@@ -57,7 +58,7 @@ export async function callUnary<Request, Response>(
 async function callOrMoveOn<Request, Response>(
   context: RetryContext,
   endpoint: Endpoint,
-  method: UnaryMethod<Request, Response>,
+  method: Method<Request, Response>,
   request: Request,
   options: UnaryOptions & { readonly timeoutMs: number },
 ): Promise<Response> {

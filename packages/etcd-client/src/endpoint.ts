@@ -7,17 +7,19 @@
 // E2. The question is a read that needs a quorum. HTTP/2 pings do not tell: a member without a quorum answers them, and etcd ends connections
 //     that ping more often than every five seconds.
 // E3. One that is given up may only be busy: each time without an answer in between it gets twice the time, lest all members be given up in turn.
-import type { Client } from "@grpc/grpc-js";
+
 import type { Clock, Timer } from "@lenj/base";
+import { copyBytes } from "@lenj/base/bytes";
 import type { UnaryCaller } from "@lenj/grpc";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { callOnce } from "./call-once.js";
+import type { Streams } from "./channel.js";
 import { isEtcdError } from "./errors.js";
 
 const silenceMs = 500;
 const answerMs = 700;
 const answerMsMax = 10_000;
-const question = etcdserverpb.RangeRequest.fromPartial({ key: Buffer.from([0]), countOnly: true });
+const question = etcdserverpb.RangeRequest.fromPartial({ key: copyBytes([0]), countOnly: true });
 
 /** How patient a client is with its members; shared by all of them. */
 export interface Patience {
@@ -42,8 +44,7 @@ export class Endpoint {
 
   constructor(
     readonly url: string,
-    /** For streams. */
-    readonly client: Client,
+    readonly streams: Streams,
     readonly calls: UnaryCaller,
     private readonly parts: EndpointParts,
   ) {}
@@ -82,7 +83,7 @@ export class Endpoint {
   #stop(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.client.close();
+    this.streams.close();
   }
 
   #lookIn(ms: number): void {

@@ -1,4 +1,2 @@
 export { createEtcdClient } from "./drivers/create-etcd-client.js";
-export { EtcdError, type EtcdErrorCode, type EtcdErrorFacts, etcdErrorFromStatus, isEtcdError } from "./errors.js";
-export type { CallOptions, EtcdClient, EtcdClientOptions, EtcdTLS, PartialRequest, WatchMessage, WatchOptions } from "./etcd-client.js";
-export { prefixEnd } from "./prefix-end.js";
+export * from "./portable.js";

@@ -2,14 +2,15 @@
 //
 // K1. Answers carry the lease's ID; several renewals of one lease in flight are answered in order.
 // K2. A broken stream fails all waiting renewals as UNAVAILABLE: renewing again is always safe.
-import { type ClientDuplexStream, Metadata, type ServiceError } from "@grpc/grpc-js";
+
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { etcdErrorFromService } from "./call-once.js";
+import type { DuplexCall } from "./channel.js";
 import type { ConnectionPool } from "./connection-pool.js";
 import type { Endpoint } from "./endpoint.js";
 import { EtcdError } from "./errors.js";
 
-type Stream = ClientDuplexStream<etcdserverpb.LeaseKeepAliveRequest, etcdserverpb.LeaseKeepAliveResponse>;
+type Stream = DuplexCall<etcdserverpb.LeaseKeepAliveRequest>;
 interface Waiter {
   readonly resolve: (response: etcdserverpb.LeaseKeepAliveResponse) => void;
   readonly reject: (error: unknown) => void;
@@ -60,16 +61,13 @@ export class KeepAliveStream {
 
   #connect(): Connected {
     const endpoint = this.pool.preferred();
-    const { path, requestSerialize, responseDeserialize } = etcdserverpb.LeaseService.leaseKeepAlive;
-    const call = endpoint.client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, new Metadata());
-    call.on("data", (response: etcdserverpb.LeaseKeepAliveResponse) => this.#onResponse(response));
-    call.on("error", (error: ServiceError) => {
-      if (this.#stream?.call !== call) return;
-      this.pool.reportFailure(endpoint);
-      this.#fail(etcdErrorFromService(error));
-    });
-    call.on("end", () => {
-      if (this.#stream?.call === call) this.#fail(new EtcdError("UNAVAILABLE", "keep-alive stream ended"));
+    const call: Stream = endpoint.streams.open(etcdserverpb.LeaseService.leaseKeepAlive, {
+      onMessage: (response) => this.#onResponse(response),
+      onEnd: (error) => {
+        if (this.#stream?.call !== call) return;
+        if (error !== undefined) this.pool.reportFailure(endpoint);
+        this.#fail(error === undefined ? new EtcdError("UNAVAILABLE", "keep-alive stream ended") : etcdErrorFromService(error));
+      },
     });
     const onLost = (): void => {
       if (this.#stream?.call === call) this.#fail(new EtcdError("UNAVAILABLE", "the member is not responding"));

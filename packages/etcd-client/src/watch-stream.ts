@@ -7,17 +7,20 @@
 // S3. A full consumer queue pauses the whole stream: nothing is dropped, and the server re-syncs from its storage.
 // S4. With `hasleader`, a member cut off from its quorum ends the stream instead of going silent.
 // Source: clientv3/watch.go; etcd's watch rules.
-import { type ClientDuplexStream, Metadata, type ServiceError, status } from "@grpc/grpc-js";
+
 import { type Clock, invariant, type Logger, type Timer } from "@lenj/base";
+import { copyBytes } from "@lenj/base/bytes";
+import type { RpcStatus } from "@lenj/grpc";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { EventQueue } from "./async-events.js";
 import { etcdErrorFromService } from "./call-once.js";
+import { type DuplexCall, status } from "./channel.js";
 import type { ConnectionPool } from "./connection-pool.js";
 import type { Endpoint } from "./endpoint.js";
 import { EtcdError } from "./errors.js";
 import type { WatchMessage, WatchOptions } from "./etcd-client.js";
 
-type Stream = ClientDuplexStream<etcdserverpb.WatchRequest, etcdserverpb.WatchResponse>;
+type Stream = DuplexCall<etcdserverpb.WatchRequest>;
 
 const reconnectFirstMs = 50;
 const reconnectMaxMs = 1_000;
@@ -104,8 +107,8 @@ export class WatchStream {
       requestUnion: {
         $case: "createRequest",
         value: {
-          key: Buffer.from(options.key),
-          rangeEnd: Buffer.from(options.rangeEnd ?? []),
+          key: copyBytes(options.key),
+          rangeEnd: copyBytes(options.rangeEnd ?? []),
           startRevision: watch.nextRevision,
           progressNotify: options.progressNotify ?? false,
           filters: (options.filters ?? []).map((filter) => (filter === "noPut" ? 0 : 1)),
@@ -119,26 +122,24 @@ export class WatchStream {
 
   #connect(): void {
     this.#reconnect = undefined;
-    const metadata = new Metadata();
-    metadata.set("hasleader", "true");
     const endpoint = this.pool.preferred();
-    const { path, requestSerialize, responseDeserialize } = etcdserverpb.WatchService.watch;
-    const call = endpoint.client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
+    const call: Stream = endpoint.streams.open(etcdserverpb.WatchService.watch, {
+      metadata: { hasleader: "true" },
+      onMessage: (response) => {
+        if (this.#stream?.call === call) this.#onResponse(response);
+      },
+      onEnd: (error) => this.#onStreamEnd(call, error),
+    });
     const onLost = (): void => {
       this.#onStreamEnd(call, undefined);
       call.cancel();
     };
     this.#stream = { call, endpoint, onLost };
     endpoint.wait(onLost);
-    call.on("data", (response: etcdserverpb.WatchResponse) => {
-      if (this.#stream?.call === call) this.#onResponse(response);
-    });
-    call.on("error", (error: ServiceError) => this.#onStreamEnd(call, error));
-    call.on("end", () => this.#onStreamEnd(call, undefined));
     for (const watch of this.#watches) this.#sendCreate(watch);
   }
 
-  #onStreamEnd(call: Stream, error: ServiceError | undefined): void {
+  #onStreamEnd(call: Stream, error: RpcStatus | undefined): void {
     if (this.#stream?.call !== call) return;
     const { endpoint, onLost } = this.#stream;
     endpoint.stopWaiting(onLost);

@@ -1,13 +1,3 @@
-export {
-  CallError,
-  type CallHeaders,
-  type ClientCallStream,
-  type ClientStreamOptions,
-  type ClientTLS,
-  type ConnectionOptions,
-  type UnaryCaller,
-  type UnaryCallOptions,
-} from "./client-port.js";
 export { chosenGrpcDriver, type GrpcDriverName, grpcDriverVariable, isGrpcDriverName } from "./drivers/driver-choice.js";
 export { createServerDriver, createUnaryClient, openClientStream } from "./drivers/factories.js";
 export { channelCredentials, channelOptions } from "./drivers/grpc-js/channel.js";
@@ -19,21 +9,4 @@ export { unsentBytesMax } from "./drivers/lean/limits.js";
 export { createWebDriver, type WebDriver, type WebDriverOptions } from "./drivers/lean/web/web-driver.js";
 export type { WebStream } from "./drivers/lean/web/web-stream.js";
 export { idlePageTimeoutMs, Listener, type ListenerOptions, type ListenerTLS, type ListenerTLSLimits } from "./drivers/listener.js";
-export type {
-  DuplexHandler,
-  KeepAliveOptions,
-  RpcCall,
-  RpcDriver,
-  RpcDriverOptions,
-  RpcDuplexStream,
-  RpcFields,
-  RpcHandlers,
-  RpcMetadata,
-  RpcMethod,
-  RpcPeer,
-  RpcServerStream,
-  RpcService,
-  RpcStatus,
-  ServerStreamHandler,
-  UnaryHandler,
-} from "./port.js";
+export * from "./portable.js";

@@ -2,6 +2,7 @@
 // as "kubectl" takes over what that annotation names, and keeps it true for those who go on by the old way.
 // Source: k8s.io/apimachinery pkg/util/managedfields/internal/lastapplied{manager,updater}.go.
 
+import { utf8Length } from "@lenj/base/bytes";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { isJSONObject } from "../meta/json.js";
 import { parseExactJSON, stringifyExactJSON } from "../schema/exact-json.js";
@@ -43,10 +44,7 @@ export function withLastApplied(object: JSONObject, config: JSONObject): JSONObj
   if (annotationOf(object) === "") return object;
   const metadata = asMap(object["metadata"]) ?? {};
   const annotations = { ...asMap(metadata["annotations"]), [lastAppliedAnnotation]: `${sortedJSON(withoutAnnotation(config))}\n` };
-  const size = Object.entries(annotations).reduce(
-    (sum, [name, text]) => sum + Buffer.byteLength(name) + Buffer.byteLength(String(text)),
-    0,
-  );
+  const size = Object.entries(annotations).reduce((sum, [name, text]) => sum + utf8Length(name) + utf8Length(String(text)), 0);
   if (size > annotationsBytesMax) delete (annotations as JSONObject)[lastAppliedAnnotation];
   return { ...object, metadata: { ...metadata, annotations } };
 }

@@ -1,6 +1,8 @@
 // The Kubernetes protobuf body: magic bytes, then runtime.Unknown {1 typeMeta {1 apiVersion, 2 kind}, 2 raw, 3 contentEncoding,
 // 4 contentType}. Messages themselves never carry apiVersion and kind.
 // Source: k8s.io/apimachinery pkg/runtime/serializer/protobuf.
+
+import { allocBytes, type Bytes, copyBytes } from "@lenj/base/bytes";
 import { formatAPIVersion, type GroupVersionKind, parseAPIVersion } from "../meta/object.js";
 import { SchemaError } from "../schema/errors.js";
 import type { SchemaRegistry, StructSchema } from "../schema/types.js";
@@ -15,7 +17,7 @@ export interface Envelope {
   readonly apiVersion: string;
   readonly kind: string;
   /** The message, a view of the input. */
-  readonly raw: Buffer;
+  readonly raw: Bytes;
   readonly contentEncoding: string;
   readonly contentType: string;
 }
@@ -23,7 +25,7 @@ export interface Envelope {
 const writer = new WireWriter();
 
 /** A body of the object's own kind. `schema` describes the object; apiVersion and kind come from it, else from the schema. */
-export function encodeProtobuf(schema: StructSchema, object: Readonly<Record<string, unknown>>): Buffer {
+export function encodeProtobuf(schema: StructSchema, object: Readonly<Record<string, unknown>>): Bytes {
   const { gvk } = schema;
   const apiVersion = (object["apiVersion"] as string | undefined) ?? (gvk === undefined ? "" : formatAPIVersion(gvk.group, gvk.version));
   const kind = (object["kind"] as string | undefined) ?? gvk?.kind ?? "";
@@ -51,7 +53,7 @@ export function encodeProtobuf(schema: StructSchema, object: Readonly<Record<str
 }
 
 /** What stands around a message of `sizeBytes` in a body; `encodeProtobuf` gives both in one. */
-export function envelopeAround({ group, version, kind }: GroupVersionKind, sizeBytes: number): { head: Buffer; tail: Buffer } {
+export function envelopeAround({ group, version, kind }: GroupVersionKind, sizeBytes: number): { head: Bytes; tail: Bytes } {
   writer.reset();
   writer.varint(sizeBytes);
   writer.tag(2, 2);
@@ -70,10 +72,10 @@ export function envelopeAround({ group, version, kind }: GroupVersionKind, sizeB
 }
 
 /** Fields 3 and 4, empty. */
-const emptyEncoding = Buffer.from([0x1a, 0, 0x22, 0]);
+const emptyEncoding = copyBytes([0x1a, 0, 0x22, 0]);
 
 /** A message as element or member of another: tag, length. */
-export function fieldHead(number: number, sizeBytes: number): Buffer {
+export function fieldHead(number: number, sizeBytes: number): Bytes {
   writer.reset();
   writer.varint(sizeBytes);
   writer.tag(number, 2);
@@ -81,7 +83,7 @@ export function fieldHead(number: number, sizeBytes: number): Buffer {
 }
 
 /** Reads the envelope only. Throws SchemaError MALFORMED_PROTOBUF when the magic bytes are missing. */
-export function readEnvelope(bytes: Buffer): Envelope {
+export function readEnvelope(bytes: Bytes): Envelope {
   if (!isEnvelope(bytes)) {
     throw new SchemaError(
       "MALFORMED_PROTOBUF",
@@ -92,7 +94,7 @@ export function readEnvelope(bytes: Buffer): Envelope {
 }
 
 function readUnknown(reader: WireReader): Envelope {
-  const found = { apiVersion: "", kind: "", raw: Buffer.alloc(0) as Buffer, contentEncoding: "", contentType: "" };
+  const found = { apiVersion: "", kind: "", raw: allocBytes(0) as Bytes, contentEncoding: "", contentType: "" };
   while (!reader.done) {
     const tag = reader.size();
     if (tag === 0x0a) {
@@ -117,7 +119,7 @@ function readUnknown(reader: WireReader): Envelope {
  * when the envelope names none. Embedded objects that come as bodies of their own are read the same way.
  * Throws SchemaError MALFORMED_PROTOBUF, UNKNOWN_KIND.
  */
-export function decodeProtobuf(registry: SchemaRegistry, bytes: Buffer, fallback?: GroupVersionKind): Record<string, unknown> {
+export function decodeProtobuf(registry: SchemaRegistry, bytes: Bytes, fallback?: GroupVersionKind): Record<string, unknown> {
   const envelope = readEnvelope(bytes);
   const gvk = envelope.kind === "" && fallback !== undefined ? fallback : { ...parseAPIVersion(envelope.apiVersion), kind: envelope.kind };
   const schema = registry.kind(gvk);

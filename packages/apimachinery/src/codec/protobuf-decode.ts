@@ -3,6 +3,7 @@
 // Unknown field numbers are skipped, whatever the request says about strictness: protobuf has no such notion.
 // Source: generated.pb.go of k8s.io/api; k8s.io/apimachinery pkg/runtime/serializer/protobuf.
 
+import { type Bytes, decodeUTF8, encodeBase64 } from "@lenj/base/bytes";
 import { quantityText } from "../schema/decode.js";
 import { SchemaError } from "../schema/errors.js";
 import { parseExactJSON } from "../schema/exact-json.js";
@@ -13,13 +14,13 @@ import { isEnvelope } from "./envelope-magic.js";
 import { malformed, readWire, type WireReader } from "./wire-reader.js";
 
 /** Turns the bytes of an embedded object into its JSON form; called for bytes that carry the envelope. */
-export type EmbeddedDecoder = (bytes: Buffer) => unknown;
+export type EmbeddedDecoder = (bytes: Bytes) => unknown;
 
 /** Messages nested deeper than this are refused. */
 const depthMax = 200;
 
 /** Throws SchemaError MALFORMED_PROTOBUF, and NO_PROTOBUF for types without such an encoding. */
-export function decodeMessage(schema: StructSchema, bytes: Buffer, embedded?: EmbeddedDecoder): Record<string, unknown> {
+export function decodeMessage(schema: StructSchema, bytes: Bytes, embedded?: EmbeddedDecoder): Record<string, unknown> {
   return readWire(bytes, (reader) => new MessagePass(reader, embedded).struct(schema));
 }
 
@@ -134,7 +135,7 @@ class MessagePass {
       case "double":
         return reader.double();
       case "bytes":
-        return reader.raw().toString("base64");
+        return encodeBase64(reader.raw());
       case "map":
         throw malformed(`proto: ${schema.goType} cannot be nested directly`);
       default: {
@@ -211,12 +212,12 @@ class MessagePass {
   }
 
   #raw(schema: ScalarSchema): unknown {
-    let bytes: Buffer | undefined;
+    let bytes: Bytes | undefined;
     this.#each((number) => number === 1 && ((bytes = this.reader.raw()), true));
     if (bytes === undefined || bytes.length === 0) return schema.type === "fields" ? {} : null;
     if (this.embedded !== undefined && isEnvelope(bytes)) return this.embedded(bytes);
     try {
-      return parseExactJSON(bytes.toString("utf8"));
+      return parseExactJSON(decodeUTF8(bytes));
     } catch (error) {
       throw new SchemaError("MALFORMED_JSON", `${schema.goType} holds bytes that are not JSON`, { cause: error });
     }

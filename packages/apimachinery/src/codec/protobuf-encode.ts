@@ -5,6 +5,7 @@
 // P3. The input is in normal form (decode.ts); anything else fails loudly or encodes what is there.
 // Source: generated.pb.go of k8s.io/api; gogo/protobuf.
 
+import type { Bytes } from "@lenj/base/bytes";
 import { SchemaError } from "../schema/errors.js";
 import { stringifyExactJSON } from "../schema/exact-json.js";
 import { parseDurationNs, parseMicroTime, parseTime } from "../schema/scalar-text.js";
@@ -16,7 +17,7 @@ import { WireWriter } from "./wire-writer.js";
 const shared = new WireWriter();
 
 /** The message without envelope. Throws SchemaError NO_PROTOBUF for types that have no such encoding. */
-export function encodeMessage(schema: StructSchema, value: Readonly<Record<string, unknown>>): Buffer {
+export function encodeMessage(schema: StructSchema, value: Readonly<Record<string, unknown>>): Bytes {
   shared.reset();
   writeStruct(shared, schema, value);
   return shared.finish();
@@ -47,7 +48,7 @@ export function writeStruct(writer: WireWriter, schema: StructSchema, value: JSO
 
 /** What a struct looks like in which nothing is set. Most fields of most structs are not, but many must be written all the same. */
 interface Blank {
-  readonly bytes: Buffer;
+  readonly bytes: Bytes;
   /** Where each field of `wire` begins, and where the last one ends. */
   readonly starts: readonly number[];
   /** In `wire`, by name. */

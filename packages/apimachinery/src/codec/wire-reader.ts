@@ -1,10 +1,12 @@
 // protobufjs' Reader, extended with nested ranges and exact 64-bit integers. Every length is checked against the input.
+
+import { type Bytes, decodeUTF8 } from "@lenj/base/bytes";
 import { Reader, readBigint, readNumber } from "@lenj/base/wire";
 import { SchemaError } from "../schema/errors.js";
 
 /** Use through `readWire`, which translates the errors. */
 export class WireReader extends Reader {
-  declare buf: Buffer;
+  declare buf: Bytes;
 
   get done(): boolean {
     return this.pos >= this.len;
@@ -65,11 +67,11 @@ export class WireReader extends Reader {
       }
       if (i === end) return text;
     }
-    return buf.toString("utf8", start, end);
+    return decodeUTF8(buf, start, end);
   }
 
   /** A view of the bytes, not a copy. */
-  raw(): Buffer {
+  raw(): Bytes {
     const length = this.size();
     return this.buf.subarray(this.pos, this.skip(length).pos);
   }
@@ -83,7 +85,7 @@ export class WireReader extends Reader {
 }
 
 /** Throws SchemaError MALFORMED_PROTOBUF if `read` runs past the end of the input. */
-export function readWire<T>(bytes: Buffer, read: (reader: WireReader) => T): T {
+export function readWire<T>(bytes: Bytes, read: (reader: WireReader) => T): T {
   try {
     return read(new WireReader(bytes));
   } catch (error) {

@@ -1,12 +1,13 @@
 // Protobuf writing from the end to the start: the length of a nested message is known when its tag is written, so one pass is
 // enough. Fields are therefore written in falling order of number and come out rising, as upstream's encoder has them.
+import { allocUnpooled, type Bytes, copyBytes, dataViewOf, decodeBase64, utf8Length, writeUTF8 } from "@lenj/base/bytes";
 
 const initialBytes = 16 * 1024;
 /** A writer that served a huge object gives its memory back. */
 const retainedBytesMax = 1024 * 1024;
 
 export class WireWriter {
-  #buffer: Buffer = Buffer.allocUnsafeSlow(initialBytes);
+  #buffer: Bytes = allocUnpooled(initialBytes);
   #start = this.#buffer.length;
 
   /** Bytes written so far. Differences of it are lengths of nested messages. */
@@ -15,14 +16,14 @@ export class WireWriter {
   }
 
   /** A copy of what was written; the writer is empty afterwards. */
-  finish(): Buffer {
-    const bytes = Buffer.from(this.#buffer.subarray(this.#start));
+  finish(): Bytes {
+    const bytes = copyBytes(this.#buffer.subarray(this.#start));
     this.reset();
     return bytes;
   }
 
   reset(): void {
-    if (this.#buffer.length > retainedBytesMax) this.#buffer = Buffer.allocUnsafeSlow(initialBytes);
+    if (this.#buffer.length > retainedBytesMax) this.#buffer = allocUnpooled(initialBytes);
     this.#start = this.#buffer.length;
   }
 
@@ -67,7 +68,7 @@ export class WireWriter {
   double(value: number): void {
     this.#reserve(8);
     this.#start -= 8;
-    this.#buffer.writeDoubleLE(value, this.#start);
+    dataViewOf(this.#buffer).setFloat64(this.#start, value, true);
   }
 
   /** UTF-8 text without tag and length. */
@@ -88,17 +89,14 @@ export class WireWriter {
         return;
       }
     }
-    const bytes = Buffer.byteLength(value);
+    const bytes = utf8Length(value);
     this.#reserve(bytes);
     this.#start -= bytes;
-    this.#buffer.write(value, this.#start, "utf8");
+    writeUTF8(this.#buffer, value, this.#start);
   }
 
   base64(value: string): void {
-    const bytes = Buffer.byteLength(value, "base64");
-    this.#reserve(bytes);
-    this.#start -= bytes;
-    this.#buffer.write(value, this.#start, bytes, "base64");
+    this.raw(decodeBase64(value));
   }
 
   raw(bytes: Uint8Array): void {
@@ -108,12 +106,12 @@ export class WireWriter {
   }
 
   /** A part of `bytes`; short ones cost less by hand than by a call into native code. */
-  copy(bytes: Buffer, start: number, end: number): void {
+  copy(bytes: Bytes, start: number, end: number): void {
     const size = end - start;
     if (size === 0) return;
     this.#reserve(size);
     this.#start -= size;
-    if (size > 48) bytes.copy(this.#buffer, this.#start, start, end);
+    if (size > 48) this.#buffer.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, size), this.#start);
     else for (let i = 0; i < size; i++) this.#buffer[this.#start + i] = bytes[start + i] as number;
   }
 
@@ -126,8 +124,8 @@ export class WireWriter {
   #reserve(bytes: number): void {
     if (this.#start >= bytes) return;
     const used = this.length;
-    const grown = Buffer.allocUnsafeSlow(Math.max(this.#buffer.length * 2, used + bytes));
-    this.#buffer.copy(grown, grown.length - used, this.#start);
+    const grown = allocUnpooled(Math.max(this.#buffer.length * 2, used + bytes));
+    grown.set(this.#buffer.subarray(this.#start), grown.length - used);
     this.#start = grown.length - used;
     this.#buffer = grown;
   }

@@ -5,7 +5,9 @@
 // O5. Documents of groups whose resources did not change survive `replace`.
 // O6. A document is joined from one encoded fragment per resource. Those of the v2 document are kept as long as their resource is.
 // Source: k8s.io/kube-openapi pkg/handler3; https://kubernetes.io/docs/concepts/overview/kubernetes-api/#openapi-v3.
-import { createHash } from "node:crypto";
+
+import { type Bytes, concatBytes, decodeUTF8 } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
 import { formatAPIVersion, type GroupVersionKind } from "../meta/object.js";
 import type { DescriptionTable } from "../schema/table.js";
 import type { SchemaRegistry, StructSchema } from "../schema/types.js";
@@ -25,7 +27,7 @@ export interface OpenAPIOptions {
 
 export interface OpenAPIDocument {
   /** JSON, UTF-8. */
-  readonly bytes: Buffer;
+  readonly bytes: Bytes;
   /** SHA-512 in upper-case hex. */
   readonly hash: string;
 }
@@ -40,7 +42,7 @@ export type Steps<T> = Generator<void, T, void>;
 interface GroupEntry {
   readonly resources: readonly OpenAPIResource[];
   readonly hash: string;
-  bytes: Buffer | undefined;
+  bytes: Bytes | undefined;
 }
 
 export class OpenAPIDocuments {
@@ -69,7 +71,7 @@ export class OpenAPIDocuments {
     const entry = this.#groups.get(key);
     if (entry === undefined) return undefined;
     // The document is kept, so its fragments need not be.
-    entry.bytes ??= Buffer.concat(yield* this.#build(new Map([[key, entry]]), v3Form, new WeakMap()));
+    entry.bytes ??= concatBytes(yield* this.#build(new Map([[key, entry]]), v3Form, new WeakMap()));
     return { bytes: entry.bytes, hash: entry.hash };
   }
 
@@ -104,7 +106,7 @@ export class OpenAPIDocuments {
 
   /** Everything in one document of the older form. Large and not kept: the caller keeps what it makes of it. */
   swagger(): SwaggerDocument {
-    return JSON.parse(Buffer.concat(finish(this.buildSwagger("json"))).toString()) as SwaggerDocument;
+    return JSON.parse(decodeUTF8(concatBytes(finish(this.buildSwagger("json"))))) as SwaggerDocument;
   }
 
   /** The same in steps, as encoded pieces. It shows the resources as of this call; only those that are new are encoded. */

@@ -1,4 +1,6 @@
 // The encodings of an OpenAPI document, entry by entry. Entries are given in their v3 form.
+
+import { type Bytes, encodeUTF8 } from "@lenj/base/bytes";
 import type { PathItem } from "./paths.js";
 import type { OpenAPISchema } from "./schemas.js";
 import { component, pathItem, type SharedParameters, swaggerHead, swaggerTail } from "./swagger.js";
@@ -12,11 +14,11 @@ export interface DocumentForm {
   join(paths: readonly Uint8Array[], schemas: readonly Uint8Array[], parameters: SharedParameters): Uint8Array[];
 }
 
-const comma = Buffer.from(",");
+const comma = encodeUTF8(",");
 
 /** The members of a JSON object, without its braces. */
 const members = (object: object): string => JSON.stringify(object).slice(1, -1);
-const entry = (name: string, value: unknown): Buffer => Buffer.from(members({ [name]: value }));
+const entry = (name: string, value: unknown): Bytes => encodeUTF8(members({ [name]: value }));
 const separated = (entries: readonly Uint8Array[]): Uint8Array[] => entries.flatMap((bytes) => [comma, bytes]).slice(1);
 
 const securitySchemes = {
@@ -27,11 +29,11 @@ export const v3Form: DocumentForm = {
   path: entry,
   schema: entry,
   join: (paths, schemas) => [
-    Buffer.from(`{${members({ openapi: "3.0.0", info: swaggerHead.info })},"paths":{`),
+    encodeUTF8(`{${members({ openapi: "3.0.0", info: swaggerHead.info })},"paths":{`),
     ...separated(paths),
-    Buffer.from('},"components":{"schemas":{'),
+    encodeUTF8('},"components":{"schemas":{'),
     ...separated(schemas),
-    Buffer.from(`},${members({ securitySchemes })}}}`),
+    encodeUTF8(`},${members({ securitySchemes })}}}`),
   ],
 };
 
@@ -40,11 +42,11 @@ export const swaggerForms: Readonly<Record<"json" | "protobuf", DocumentForm>> =
     path: (path, item, parameters) => entry(path, pathItem(item, parameters)),
     schema: (name, schema) => entry(name, component(schema)),
     join: (paths, schemas, parameters) => [
-      Buffer.from(`{${members(swaggerHead)},"paths":{`),
+      encodeUTF8(`{${members(swaggerHead)},"paths":{`),
       ...separated(paths),
-      Buffer.from('},"definitions":{'),
+      encodeUTF8('},"definitions":{'),
       ...separated(schemas),
-      Buffer.from(`},${members(swaggerTail(parameters))}}`),
+      encodeUTF8(`},${members(swaggerTail(parameters))}}`),
     ],
   },
   protobuf: {

@@ -2,6 +2,8 @@
 //
 // The messages mirror the JSON form, with two habits: maps are lists of named values in a message of their own, and where JSON allows
 // several forms a message for each lies between. The table says per field its number, and those of the messages between.
+
+import type { Bytes } from "@lenj/base/bytes";
 import { WireWriter } from "../codec/wire-writer.js";
 import type { SwaggerDocument } from "./swagger.js";
 
@@ -140,14 +142,14 @@ const pathForm: MessageForm = {
 };
 
 /** Also encodes a part of a document's members: the parts can be concatenated. */
-export function encodeSwagger(document: Partial<SwaggerDocument>): Buffer {
+export function encodeSwagger(document: Partial<SwaggerDocument>): Bytes {
   const writer = new WireWriter();
   writeMessage(writer, messages.Document, document);
   return writer.finish();
 }
 
 /** One entry of `paths` or `definitions`. */
-export function encodeSwaggerEntry(section: "paths" | "definitions", name: string, value: Value): Buffer {
+export function encodeSwaggerEntry(section: "paths" | "definitions", name: string, value: Value): Bytes {
   const field = messages.Document.fields[section] as FieldForm;
   const writer = new WireWriter();
   writeNamed(writer, field.entries as number, name, () => writeValue(writer, field, 2, value));

@@ -5,7 +5,7 @@
 // W1. A value of several JSON types is a string: to that validator any scalar is one.
 // W2. What cannot be said (nullable, unknown fields that are kept) leaves the value without a type, which allows anything.
 // Source: k8s.io/kube-openapi pkg/util/proto (what clients understand), k8s.io/apiextensions-apiserver pkg/controller/openapi/v2.
-import { createHash } from "node:crypto";
+import { createHash } from "@lenj/base/hash";
 import type { PathItem } from "./paths.js";
 import type { OpenAPISchema } from "./schemas.js";
 

@@ -144,7 +144,8 @@ export class Quantity {
   }
 
   toNumber(): number {
-    return Number(this.unscaled) * 10 ** this.scale;
+    // Engines round `10 ** scale` differently, but not a literal.
+    return Number(this.unscaled) * Number(`1e${this.scale}`);
   }
 
   /** Canonical text: no fraction, the largest suffix that keeps it exact. */

@@ -33,6 +33,16 @@ export function parseTime(text: string): Moment {
   return lastRead.moment;
 }
 
+/** Whether it is RFC 3339. What else Date.parse accepts depends on the engine. */
+export function isTime(text: string): boolean {
+  try {
+    parseTime(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 export function parseMicroTime(text: string): Moment {
   const fraction = rfc3339.exec(text)?.[7];
   if (fraction?.length !== 7) {

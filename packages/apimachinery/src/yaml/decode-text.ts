@@ -1,6 +1,7 @@
 // Text files as people save them: the byte-order mark decides the encoding, and what is no text is refused instead of replaced.
 // Source: the reader of go-yaml v2 (readerc.go), whose words the errors are.
-import { isUtf8 } from "node:buffer";
+
+import { dataViewOf, decodeUTF8, isUTF8 } from "@lenj/base/bytes";
 import { YAMLError } from "./yaml-error.js";
 
 /**
@@ -8,7 +9,7 @@ import { YAMLError } from "./yaml-error.js";
  * does not have and for control characters (so for UTF-32, too).
  */
 export function decodeText(bytes: Uint8Array): string {
-  const text = decodeMarked(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
+  const text = decodeMarked(bytes);
   const control = forbidden.exec(text);
   if (control !== null) throw new YAMLError("control characters are not allowed", lineAt(text, control.index));
   return text;
@@ -23,17 +24,19 @@ export function lineAt(text: string, offset: number): number {
   return line;
 }
 
-function decodeMarked(bytes: Buffer): string {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return decodeUTF16(bytes.subarray(2));
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return decodeUTF16(swapped(bytes.subarray(2)));
+function decodeMarked(bytes: Uint8Array): string {
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return decodeUTF16(bytes.subarray(2), true);
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return decodeUTF16(bytes.subarray(2), false);
   const body = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
-  if (!isUtf8(body)) throw utf8Error(body);
-  return body.toString("utf8");
+  if (!isUTF8(body)) throw utf8Error(body);
+  return decodeUTF8(body);
 }
 
-function decodeUTF16(bytes: Buffer): string {
+function decodeUTF16(bytes: Uint8Array, isLittleEndian: boolean): string {
   if (bytes.length % 2 === 1) throw new YAMLError("incomplete UTF-16 character");
-  const text = bytes.toString("utf16le");
+  const view = dataViewOf(bytes);
+  let text = "";
+  for (let at = 0; at < bytes.length; at += 2) text += String.fromCharCode(view.getUint16(at, isLittleEndian));
   const alone = /[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/.exec(text);
   if (alone === null) return text;
   const isLow = alone[0] >= "\udc00";
@@ -42,12 +45,8 @@ function decodeUTF16(bytes: Buffer): string {
   throw new YAMLError(problem, lineAt(text, alone.index));
 }
 
-function swapped(bytes: Buffer): Buffer {
-  return bytes.length % 2 === 1 ? bytes : Buffer.from(bytes).swap16();
-}
-
 /** Says what is wrong at the first byte that is no UTF-8: mostly text in an older code page. */
-function utf8Error(bytes: Buffer): YAMLError {
+function utf8Error(bytes: Uint8Array): YAMLError {
   let line = 1;
   for (let i = 0; i < bytes.length; ) {
     const lead = bytes[i] as number;
@@ -58,7 +57,7 @@ function utf8Error(bytes: Buffer): YAMLError {
     for (let k = 1; k < width; k++) {
       if (((bytes[i + k] as number) & 0xc0) !== 0x80) return new YAMLError("invalid trailing UTF-8 octet", line);
     }
-    if (!isUtf8(bytes.subarray(i, i + width))) return new YAMLError("invalid length of a UTF-8 sequence", line);
+    if (!isUTF8(bytes.subarray(i, i + width))) return new YAMLError("invalid length of a UTF-8 sequence", line);
     i += width;
   }
   return new YAMLError("invalid Unicode character", line);

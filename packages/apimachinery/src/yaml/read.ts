@@ -5,8 +5,9 @@
 // R2. Aliases may not make a small text large (see aliasedShareMax); nesting ends at depthMax.
 // Source: go-yaml v2 (decode.go), sigs.k8s.io/yaml.
 
-import { createRequire } from "node:module";
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { Alias, Document, Node, Pair, Scalar, YAMLMap } from "yaml";
+import { loadYAMLLibrary } from "#yaml-library";
 import { isSchemaError } from "../schema/errors.js";
 import { parseExactJSON } from "../schema/exact-json.js";
 import { findDuplicateKeys } from "../schema/json-text.js";
@@ -36,7 +37,6 @@ const depthMax = 10_000;
 const duplicatesMax = 100;
 
 type Library = typeof import("yaml");
-const requireNow = createRequire(import.meta.url);
 
 /**
  * The one document of a file or request; null for a text without any. Throws YAMLError for what is no YAML, and for a second document:
@@ -57,7 +57,7 @@ export function parseYAMLDocuments(input: Uint8Array | string, { exactIntegers =
   // JSON is YAML; its own parser is quicker and spares a process the YAML library.
   const json = readJSON(text, exactIntegers);
   if (json !== undefined) return [json];
-  const library = requireNow("yaml") as Library;
+  const library = loadYAMLLibrary();
   try {
     const documents = library.parseAllDocuments(text, syntaxOnly);
     // Directives alone make no document, and their problems lie with the stream.
@@ -202,7 +202,7 @@ class DocumentReader {
     const text = this.#textOf(node);
     const tag = node.tag?.replace(/^tag:yaml\.org,2002:/, "!!");
     if (tag === undefined) return node.type === "PLAIN" ? this.#plain(text, node) : text;
-    if (tag === "!!binary") return Buffer.from(text, "base64").toString("utf8");
+    if (tag === "!!binary") return decodeUTF8(decodeBase64(text));
     if (!knownTags.has(tag) || tag === "!!str") return text;
     const resolved = resolvePlain(text, this.exactIntegers);
     const isWider = tag === "!!float" && resolved.tag === "!!int";

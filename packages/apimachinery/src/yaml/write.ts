@@ -1,11 +1,9 @@
 // JSON data as YAML that readers of YAML 1.1 and 1.2 take for the same: a text such as "yes", "0400" or "1_000" stands in quotes.
-import { createRequire } from "node:module";
+import { loadYAMLLibrary } from "#yaml-library";
 import { resolvePlain } from "./scalar.js";
 
-const requireNow = createRequire(import.meta.url);
-
 export function formatYAML(value: unknown): string {
-  const { Document, visit } = requireNow("yaml") as typeof import("yaml");
+  const { Document, visit } = loadYAMLLibrary();
   const document = new Document(value, { version: "1.1", aliasDuplicateObjects: false });
   visit(document, {
     Scalar(_key, node) {

@@ -50,6 +50,7 @@ const requirements = () =>
     dockerRegistry: programs("docker-registry", "docker-registry"),
     etcd: programs("etcd", "etcd-server"),
     etcdctl: programs("etcdctl", "etcd-client"),
+    firefox: programs("firefox-esr", "firefox-esr"),
     git: programs("git", "git"),
     go: programs("go", "golang-go"),
     grpcio: { what: "Python's grpcio", isMet: () => succeeds("/usr/bin/python3", "-c", "import grpc"), debianPackages: ["python3-grpcio"] },

@@ -14,6 +14,8 @@ export interface Clock {
   wallMs(): number;
   /** Calls `callback` once, `delayMs` from now (0 means: soon, never synchronously). */
   after(delayMs: number, callback: () => void): Timer;
+  /** A simulation's replacement for a macrotask of the host. Use it through `nextTurn`. */
+  nextTurn?(callback: () => void): void;
 }
 
 /**

@@ -1,3 +1,5 @@
+import { encodeBase64 } from "@lenj/base/bytes";
+
 /** The contents of a kubeconfig with one cluster and one client certificate. Certificates and the key are PEM. */
 export interface KubeconfigParts {
   readonly cluster: string;
@@ -16,7 +18,7 @@ export interface KubeconfigParts {
 
 /** The kubeconfig as YAML (in its JSON subset, which every YAML parser accepts). */
 export function formatKubeconfig(parts: KubeconfigParts): string {
-  const base64 = (text: string): string => Buffer.from(text).toString("base64");
+  const base64 = (text: string): string => encodeBase64(text);
   const extensions =
     parts.grpcServer === undefined ? {} : { extensions: [{ name: "lenj.dev/grpc", extension: { server: parts.grpcServer } }] };
   const serverName = parts.tlsServerName === undefined ? {} : { "tls-server-name": parts.tlsServerName };

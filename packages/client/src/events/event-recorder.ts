@@ -3,8 +3,9 @@
 // E1. `event()` never blocks and never throws; with QUEUE_MAX events waiting, further ones are dropped and counted.
 // E2. Writes about one object happen in order, one at a time. Those that wait and are about others go with them.
 // Upstream: client-go tools/record.
-import { defaultMaxListeners, setMaxListeners } from "node:events";
+
 import { BoundedQueue, type Clock, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { allowListeners } from "@lenj/base/listeners";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ApiClient, KubeObject } from "../api-client.js";
 import { isAlreadyExists, isApiError, isNotFound } from "../errors.js";
@@ -77,7 +78,7 @@ export class EventSink {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    setMaxListeners(defaultMaxListeners * BATCH_MAX, signal);
+    allowListeners(signal, 10 * BATCH_MAX);
     for (;;) {
       const writes = new Map<string, Promise<void>>();
       const count = Math.min(Math.max(this.#queue.size, 1), BATCH_MAX);

@@ -9,6 +9,7 @@
 // Upstream: client-go tools/cache SharedIndexInformer.
 import type { Logger } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "../api-client.js";
+import { handlingEvent } from "../cause.js";
 import { objectName, qualifiedResource } from "../resources.js";
 import { deepFreeze } from "./deep-freeze.js";
 import { type IndexFunction, type Lister, ObjectStore } from "./object-store.js";
@@ -137,7 +138,7 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
 
   #put(object: T): void {
     const previous = this.#store.put(object);
-    if (previous === undefined) this.#notifyAll((handler) => handler.onAdd?.(object, !this.#hasSynced));
+    if (previous === undefined) this.#notifyAll(object, (handler) => handler.onAdd?.(object, !this.#hasSynced));
     else if (previous.metadata?.resourceVersion !== object.metadata?.resourceVersion) this.#notifyReplaced(previous, object);
   }
 
@@ -148,16 +149,16 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
   /** An object of the same name but another uid is another object: its predecessor's deletion was missed. */
   #notifyReplaced(previous: T, object: T): void {
     if (previous.metadata?.uid === object.metadata?.uid) {
-      this.#notifyAll((handler) => handler.onUpdate?.(previous, object));
+      this.#notifyAll(object, (handler) => handler.onUpdate?.(previous, object));
       return;
     }
-    this.#notifyAll((handler) => handler.onDelete?.(previous));
-    this.#notifyAll((handler) => handler.onAdd?.(object, false));
+    this.#notifyAll(undefined, (handler) => handler.onDelete?.(previous));
+    this.#notifyAll(object, (handler) => handler.onAdd?.(object, false));
   }
 
   #applyRemove(key: string, last: T | undefined): void {
     const previous = this.#store.remove(key);
-    if (previous !== undefined) this.#notifyAll((handler) => handler.onDelete?.(last ?? previous));
+    if (previous !== undefined) this.#notifyAll(last, (handler) => handler.onDelete?.(last ?? previous));
   }
 
   /** Returns the form in which an object is cached. The reflector applies it early, so that a relist holds no full objects. */
@@ -166,8 +167,10 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
     return this.#settings.freeze === true ? deepFreeze(object) : object;
   }
 
-  #notifyAll(call: (handler: InformerHandler<T>) => void): void {
-    for (const handler of this.#handlers) this.#notify(() => call(handler));
+  #notifyAll(written: T | undefined, call: (handler: InformerHandler<T>) => void): void {
+    handlingEvent(this.#hasSynced ? written?.metadata?.resourceVersion : undefined, () => {
+      for (const handler of this.#handlers) this.#notify(() => call(handler));
+    });
   }
 
   /** One handler's bug must not keep the others, or the cache, from continuing. */

@@ -3,7 +3,7 @@ import { type Clock, FastClock, type Logger, parseClockSpeed, type Random, Syste
 import { grpcDriverVariable, isGrpcDriverName, leanConnections } from "@lenj/grpc/driver-choice";
 import type { Registry } from "prom-client";
 import { boolFlag, type FlagSpecs, type FlagValues, formatUsage, type ParsedFlags, parseFlags, stringFlag } from "../flags.js";
-import { HealthChecks } from "./health.js";
+import { HealthChecks } from "../health-checks.js";
 import { createLogger, type LogFormat, type LoggingChoice, redirectConsole } from "./logging.js";
 import { createMetrics } from "./metrics.js";
 

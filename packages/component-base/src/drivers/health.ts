@@ -1,82 +1,11 @@
-// Named health checks and the small server that shows them beside the metrics.
+// The small server for health checks and metrics.
 import { createServer as createHTTPServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createHTTPSServer } from "node:https";
 import type { AddressInfo, Server, Socket } from "node:net";
-import { Counter, Gauge, Registry } from "prom-client";
+import { type JournalReader, journalPath } from "@lenj/base/journal";
+import type { Registry } from "prom-client";
+import type { HealthChecks, HealthEndpoint } from "../health-checks.js";
 import { requestURL } from "./request-url.js";
-
-export type HealthEndpoint = "healthz" | "livez" | "readyz";
-
-/** Passes by returning or resolving, fails by throwing or rejecting; the error is logged by callers, never sent. */
-export type HealthCheck = () => void | Promise<void>;
-
-export interface HealthReport {
-  readonly healthy: boolean;
-  /** Upstream's verbose text: one `[+]name ok` or `[-]name failed: reason withheld` line a check, then the verdict. */
-  readonly text: string;
-}
-
-/** The checks of one process. */
-export class HealthChecks {
-  readonly #checks = new Map<string, { check: HealthCheck; endpoints: readonly HealthEndpoint[] }>();
-  /** How the checks went that somebody asked for; served at /metrics/slis. Names are upstream's. */
-  readonly results = new Registry();
-  readonly #last = new Gauge({
-    name: "kubernetes_healthcheck",
-    help: "This metric records the result of a single healthcheck.",
-    labelNames: ["name", "type"],
-    registers: [this.results],
-  });
-  readonly #total = new Counter({
-    name: "kubernetes_healthchecks_total",
-    help: "This metric records the results of all healthcheck.",
-    labelNames: ["name", "type", "status"],
-    registers: [this.results],
-  });
-
-  /** `onFailure` hears of every check that fails when somebody asks: clients are not told why. */
-  constructor(private readonly onFailure: (name: string, error: unknown) => void = () => {}) {
-    this.register("ping", () => {});
-  }
-
-  /** Adds or replaces a check. Default: it counts for all three endpoints. */
-  register(name: string, check: HealthCheck, endpoints: readonly HealthEndpoint[] = ["healthz", "livez", "readyz"]): void {
-    this.#checks.set(name, { check, endpoints });
-  }
-
-  names(endpoint: HealthEndpoint): string[] {
-    return [...this.#checks].filter(([, entry]) => entry.endpoints.includes(endpoint)).map(([name]) => name);
-  }
-
-  async report(endpoint: HealthEndpoint, options: { only?: string; exclude?: readonly string[] } = {}): Promise<HealthReport> {
-    const names = options.only === undefined ? this.names(endpoint) : [options.only];
-    const lines: string[] = [];
-    let healthy = true;
-    for (const name of names) {
-      if (options.exclude?.includes(name)) {
-        lines.push(`[+]${name} excluded: ok`);
-        continue;
-      }
-      try {
-        await this.#checks.get(name)?.check();
-        lines.push(`[+]${name} ok`);
-        this.#count(name, endpoint, true);
-      } catch (error) {
-        healthy = false;
-        this.onFailure(name, error);
-        lines.push(`[-]${name} failed: reason withheld`);
-        this.#count(name, endpoint, false);
-      }
-    }
-    lines.push(healthy ? `${endpoint} check passed` : `${endpoint} check failed`);
-    return { healthy, text: `${lines.join("\n")}\n` };
-  }
-
-  #count(name: string, type: HealthEndpoint, isOk: boolean): void {
-    this.#last.set({ name, type }, isOk ? 1 : 0);
-    this.#total.inc({ name, type, status: isOk ? "success" : "error" });
-  }
-}
 
 /**
  * Answers /healthz, /livez, /readyz (with `?verbose`, `?exclude=name` and `/<check>`), /metrics, /metrics/slis, and what `more` has by path.
@@ -118,6 +47,8 @@ export interface HealthServerOptions {
   readonly metrics: Registry;
   /** Other metrics by their paths, such as "/metrics/resources". */
   readonly moreMetrics?: Readonly<Record<string, Registry>>;
+  /** Served at /debug/journal. */
+  readonly journal?: JournalReader;
   /** PEM texts; plain HTTP when absent. */
   readonly tls?: { readonly cert: string; readonly key: string };
 }
@@ -132,7 +63,11 @@ export async function serveHealth(options: HealthServerOptions): Promise<HealthS
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     answerHealth(request, response, options.health, options.metrics, options.moreMetrics).then(
       (answered) => {
-        if (!answered) response.writeHead(404, { "content-type": "text/plain; charset=utf-8" }).end("404 page not found\n");
+        if (answered) return;
+        const { pathname, searchParams } = requestURL(request);
+        const page = pathname === journalPath ? options.journal?.read(searchParams.get("cursor")) : undefined;
+        if (page !== undefined) response.writeHead(200, { "content-type": "application/json" }).end(JSON.stringify(page));
+        else response.writeHead(404, { "content-type": "text/plain; charset=utf-8" }).end("404 page not found\n");
       },
       () => response.destroy(),
     );

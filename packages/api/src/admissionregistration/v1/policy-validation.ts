@@ -14,6 +14,7 @@ import {
   required,
   validateLabelSelector,
 } from "@lenj/apimachinery";
+import { utf8Length } from "@lenj/base/bytes";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import {
   checkEach,
@@ -100,7 +101,7 @@ export function validateValidatingPolicy({ metadata, spec = {} }: admissionregis
     ...checkEach(auditAnnotations, annotations, ({ key = "", valueExpression = "" }, path, i) => [
       ...checkRule(`${metadata?.name ?? ""}/${key}`, path.child("key"), isQualifiedName),
       ...checkRequired(valueExpression.trim(), path.child("valueExpression"), "valueExpression is not specified"),
-      ...(Buffer.byteLength(valueExpression.trim()) > annotationBytesMax
+      ...(utf8Length(valueExpression.trim()) > annotationBytesMax
         ? [required(path.child("valueExpression"), `must not exceed ${annotationBytesMax} bytes in length`)]
         : []),
       ...(keys.indexOf(key) < i ? [duplicate(path.child("key"), key)] : []),

@@ -15,6 +15,7 @@ import {
   tooLong,
   tooMany,
 } from "@lenj/apimachinery";
+import { utf8Length } from "@lenj/base/bytes";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import { isExtendedResource } from "../../core/v1/resources/resource-names.js";
 import {
@@ -152,7 +153,7 @@ export function validateConfiguration({ opaque }: resourcev1.DeviceConfiguration
 
 export function validateOpaqueObject(value: unknown, path: FieldPath): FieldError[] {
   if (value === undefined) return [required(path)];
-  if (Buffer.byteLength(stringifyExactJSON(value)) > most.parameterBytes) return [tooLong(path, most.parameterBytes)];
+  if (utf8Length(stringifyExactJSON(value)) > most.parameterBytes) return [tooLong(path, most.parameterBytes)];
   return isJSONObject(value) ? [] : [invalid(path, "<value omitted>", "must be a valid JSON object")];
 }
 

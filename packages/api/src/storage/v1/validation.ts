@@ -17,6 +17,7 @@ import {
   validateLabelSelector,
   validateNonNegative,
 } from "@lenj/apimachinery";
+import { utf8Length } from "@lenj/base/bytes";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { validateInlineVolume } from "../../core/v1/persistent-volume/validation.js";
 import {
@@ -179,7 +180,7 @@ function validateTopologies(terms: readonly corev1.TopologySelectorTerm[], path:
 function validateParameters(parameters: Readonly<Record<string, string>>, path: FieldPath): FieldError[] {
   const entries = Object.entries(parameters);
   if (entries.length > parametersMax) return [tooLong(path, parametersMax)];
-  const bytes = entries.reduce((sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value), 0);
+  const bytes = entries.reduce((sum, [key, value]) => sum + utf8Length(key) + utf8Length(value), 0);
   return [
     ...(Object.hasOwn(parameters, "") ? [invalid(path, "", "field can not be empty.")] : []),
     ...(bytes > parametersBytesMax ? [tooLong(path, parametersBytesMax)] : []),

@@ -5,6 +5,7 @@ import { Client, type ClientReadableStream, Metadata, type MethodDefinition } fr
 import type { Clock } from "@lenj/base";
 import { createUnaryClient, type UnaryCaller } from "@lenj/grpc";
 import type { ApiClient } from "../../api-client.js";
+import { causeHeader, formatCause, type WriteCause } from "../../cause.js";
 import type { ClientConfig } from "../../config/client-config.js";
 import { authorizationBy, createAuthorization, type TokenSource } from "../token-source.js";
 import { channelCredentials, channelOptions } from "./channel.js";
@@ -78,8 +79,14 @@ class ChannelTransport implements ResourceTransport {
     this.#calls.close();
   }
 
-  async unary<Req, Res>(method: MethodDefinition<Req, Res>, request: Req, signal: AbortSignal | undefined): Promise<Res> {
+  async unary<Req, Res>(
+    method: MethodDefinition<Req, Res>,
+    request: Req,
+    signal: AbortSignal | undefined,
+    cause?: WriteCause,
+  ): Promise<Res> {
     const headers = [...Object.entries(this.#caller()), ["user-agent", this.#userAgent] as const];
+    if (cause !== undefined) headers.push([causeHeader, formatCause(cause)]);
     try {
       return await callUnary(this.#calls, method, request, { headers, signal });
     } catch (error) {

@@ -4,7 +4,9 @@
 // A read whose server went away is asked once more: behind the same address there may be others.
 // Bodies are JSON: parsing it is native, and one representation serves both transports.
 
-import { type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
+import type { MethodDefinition, ServiceError } from "@grpc/grpc-js";
+import { decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
+import { grpcStatus } from "@lenj/grpc/status";
 import {
   ContentType,
   PatchRequest_Type,
@@ -29,13 +31,14 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "../../api-client.js";
+import type { WriteCause } from "../../cause.js";
 import { isApiError, NO_RESPONSE_CODE } from "../../errors.js";
 import { encodeDeleteOptions } from "../delete-options.js";
 import { encodeBody } from "../encode-body.js";
 
 /** Carries calls of ResourceService. Errors are ApiErrors, or the reason of an aborted signal. */
 export interface ResourceTransport {
-  unary<Req, Res>(method: MethodDefinition<Req, Res>, request: Req, signal: AbortSignal | undefined): Promise<Res>;
+  unary<Req, Res>(method: MethodDefinition<Req, Res>, request: Req, signal: AbortSignal | undefined, cause?: WriteCause): Promise<Res>;
   /** Leaving the loop cancels the call. */
   stream<Req, Res>(method: MethodDefinition<Req, Res>, request: Req, signal: AbortSignal | undefined): AsyncIterable<Res>;
   close(): void | Promise<void>;
@@ -92,7 +95,7 @@ export class ResourceServiceClient implements ApiClient {
       let resourceVersion = "";
       let continueToken = "";
       for await (const chunk of this.#transport.stream(ResourceServiceService.list, request, options.signal)) {
-        for (const item of chunk.items) items.push(JSON.parse(item.toString("utf8")) as T);
+        for (const item of chunk.items) items.push(JSON.parse(decodeUTF8(item)) as T);
         resourceVersion = chunk.resourceVersion;
         continueToken = chunk.continue;
       }
@@ -112,7 +115,7 @@ export class ResourceServiceClient implements ApiClient {
     };
     for await (const event of this.#transport.stream(ResourceServiceService.watch, request, options.signal)) {
       const type = eventTypes[event.type as keyof typeof eventTypes];
-      if (type !== undefined) yield { type, object: JSON.parse(event.data.toString("utf8")) } as WatchEvent<T>;
+      if (type !== undefined) yield { type, object: JSON.parse(decodeUTF8(event.data)) } as WatchEvent<T>;
     }
   }
 
@@ -124,33 +127,34 @@ export class ResourceServiceClient implements ApiClient {
     const namespace = options.namespace ?? object.metadata?.namespace;
     const ref = refOf(gvr, { namespace, name: options.name, subresource: options.subresource });
     const request = { ref, object: encode(object), options: this.#writeOptions(options) };
-    return decode<R>(await this.#transport.unary(ResourceServiceService.create, request, options.signal));
+    return decode<R>(await this.#transport.unary(ResourceServiceService.create, request, options.signal, options.cause));
   }
 
   async update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options: WriteOptions = {}): Promise<T> {
     const { namespace, name } = object.metadata ?? {};
     const ref = refOf(gvr, { namespace, name, subresource: options.subresource });
     const request = { ref, object: encode(object), options: this.#writeOptions(options) };
-    return decode<T>(await this.#transport.unary(ResourceServiceService.update, request, options.signal));
+    return decode<T>(await this.#transport.unary(ResourceServiceService.update, request, options.signal, options.cause));
   }
 
   async patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options: WriteOptions = {}): Promise<T> {
     const request = {
       ref: refOf(gvr, { ...key, subresource: options.subresource }),
       type: patchTypes[patch.type],
-      patch: Buffer.from(encodeBody(patch.body)),
+      patch: encodeUTF8(encodeBody(patch.body)),
       options: this.#writeOptions(options),
       force: patch.force ?? false,
       accept: ContentType.CONTENT_TYPE_JSON,
     };
-    return decode<T>(await this.#transport.unary(ResourceServiceService.patch, request, options.signal));
+    return decode<T>(await this.#transport.unary(ResourceServiceService.patch, request, options.signal, options.cause));
   }
 
   async delete(gvr: GroupVersionResource, key: ObjectKey, options: DeleteOptions = {}): Promise<void> {
     await this.#transport.unary(
       ResourceServiceService.delete,
-      { ref: refOf(gvr, key), options: Buffer.from(encodeDeleteOptions(options)) },
+      { ref: refOf(gvr, key), options: encodeUTF8(encodeDeleteOptions(options)) },
       options.signal,
+      options.cause,
     );
   }
 
@@ -158,9 +162,9 @@ export class ResourceServiceClient implements ApiClient {
     const request = {
       ref: refOf(gvr, { namespace: select.namespace }),
       ...selectorsOf(select),
-      options: Buffer.from(encodeDeleteOptions(options)),
+      options: encodeUTF8(encodeDeleteOptions(options)),
     };
-    await this.#transport.unary(ResourceServiceService.deleteCollection, request, options.signal);
+    await this.#transport.unary(ResourceServiceService.deleteCollection, request, options.signal, options.cause);
   }
 
   async close(): Promise<void> {
@@ -189,7 +193,7 @@ async function readTwice<T>(read: () => Promise<T>, signal: AbortSignal | undefi
 function isBrokenOff(error: unknown): boolean {
   const { code, details = "" } =
     ((isApiError(error) && error.code === NO_RESPONSE_CODE ? error.cause : undefined) as Partial<ServiceError>) ?? {};
-  return code === status.UNAVAILABLE && !details.startsWith("No connection established");
+  return code === grpcStatus.UNAVAILABLE && !details.startsWith("No connection established");
 }
 
 interface RefParts {
@@ -207,9 +211,9 @@ function selectorsOf(select: SelectOptions): { labelSelector: string; fieldSelec
 }
 
 function encode(object: KubeObject): WireObject {
-  return { contentType: ContentType.CONTENT_TYPE_JSON, data: Buffer.from(encodeBody(object)), warnings: [] };
+  return { contentType: ContentType.CONTENT_TYPE_JSON, data: encodeUTF8(encodeBody(object)), warnings: [] };
 }
 
 function decode<T>(object: WireObject): T {
-  return JSON.parse(object.data.toString("utf8")) as T;
+  return JSON.parse(decodeUTF8(object.data)) as T;
 }

@@ -22,7 +22,7 @@ export interface HttpRequest {
   readonly method: string;
   /** With the query. */
   readonly path: string;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: Readonly<Record<string, string | string[]>>;
   readonly body?: string | Uint8Array;
   readonly signal?: AbortSignal | undefined;
 }
@@ -30,7 +30,7 @@ export interface HttpRequest {
 export interface HttpResponse {
   readonly code: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-  /** Must be read to its end or destroyed. */
+  /** Must be read to its end or destroyed. After 101 Switching Protocols, it is the socket. */
   readonly body: Readable;
 }
 
@@ -61,7 +61,7 @@ export class HttpConnection {
   async send(request: HttpRequest, isRepeated = false): Promise<HttpResponse> {
     request.signal?.throwIfAborted();
     if (this.#closed) throw new Error("client is closed");
-    if (this.#url.protocol === "http:") return this.#sendHttp1(request);
+    if (this.#url.protocol === "http:" || request.headers["upgrade"] !== undefined) return this.#sendHttp1(request);
     const session = await (this.#session ??= this.#open());
     if (session === undefined) return this.#sendHttp1(request);
     try {
@@ -140,6 +140,10 @@ export class HttpConnection {
       const outgoing = (secure ? httpsRequest : httpRequest)(options, (response) =>
         resolve({ code: response.statusCode ?? 0, headers: response.headers, body: response }),
       );
+      outgoing.on("upgrade", (response, socket, head) => {
+        socket.unshift(head);
+        resolve({ code: 101, headers: response.headers, body: socket });
+      });
       outgoing.on("error", (error) => reject(request.signal?.aborted ? (request.signal.reason as Error) : error));
       outgoing.end(request.body);
     });

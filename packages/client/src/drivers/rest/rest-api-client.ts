@@ -19,6 +19,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "../../api-client.js";
+import { causeHeader, formatCause, type WriteCause } from "../../cause.js";
 import type { ClientConfig } from "../../config/client-config.js";
 import { type Discovery, type DiscoveryClient, type GroupDiscoveryList, parseDiscovery } from "../../discovery/discovery.js";
 import { ApiError, apiErrorFromBody, unavailableError } from "../../errors.js";
@@ -44,11 +45,13 @@ const patchContentTypes: Readonly<Record<Patch["type"], string>> = {
 };
 
 interface Call {
-  readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+  readonly method: string;
   readonly path: string;
   readonly body?: string;
   readonly contentType?: string;
   readonly accept?: string;
+  readonly cause?: WriteCause | undefined;
+  readonly headers?: Readonly<Record<string, string | string[]>>;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -87,7 +90,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
   }
 
   async list<T extends KubeObject>(gvr: GroupVersionResource, options: ListOptions = {}): Promise<ListResult<T>> {
-    const { namespace, signal, ...query } = options;
+    const { namespace, signal, cause: _, ...query } = options;
     type List = KubeObject & { items?: T[] | null; metadata?: metav1.ListMeta };
     const list = await this.#json<List>({ method: "GET", path: resourcePath(gvr, { namespace, query: { ...query } }), signal });
     const next = list.metadata?.continue;
@@ -109,7 +112,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
       ...(options.sendInitialEvents === true && { sendInitialEvents: true, resourceVersionMatch: "NotOlderThan" }),
     };
     const path = resourcePath(gvr, { namespace: options.namespace, query });
-    const response = await this.#send({ method: "GET", path, signal: options.signal });
+    const response = await this.send({ method: "GET", path, signal: options.signal });
     if (response.code !== 200) throw apiErrorFromBody(response.code, await readBody(response));
     try {
       for await (const line of readLines(response.body)) yield JSON.parse(line) as WatchEvent<T>;
@@ -125,13 +128,13 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
   create<T extends KubeObject, R extends KubeObject = T>(gvr: GroupVersionResource, object: T, options: CreateOptions = {}): Promise<R> {
     const namespace = options.namespace ?? object.metadata?.namespace;
     const path = resourcePath(gvr, { namespace, name: options.name, subresource: options.subresource, query: queryOf(options) });
-    return this.#json<R>({ method: "POST", path, body: encodeBody(object), signal: options.signal });
+    return this.#json<R>({ method: "POST", path, body: encodeBody(object), cause: options.cause, signal: options.signal });
   }
 
   update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options: WriteOptions = {}): Promise<T> {
     const { namespace, name } = object.metadata ?? {};
     const path = resourcePath(gvr, { namespace, name, subresource: options.subresource, query: queryOf(options) });
-    return this.#json<T>({ method: "PUT", path, body: encodeBody(object), signal: options.signal });
+    return this.#json<T>({ method: "PUT", path, body: encodeBody(object), cause: options.cause, signal: options.signal });
   }
 
   patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options: WriteOptions = {}): Promise<T> {
@@ -141,13 +144,20 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
       method: "PATCH",
       path,
       body: encodeBody(patch.body),
+      cause: options.cause,
       contentType: patchContentTypes[patch.type],
       signal: options.signal,
     });
   }
 
   async delete(gvr: GroupVersionResource, key: ObjectKey, options: DeleteOptions = {}): Promise<void> {
-    await this.#json({ method: "DELETE", path: resourcePath(gvr, key), body: encodeDeleteOptions(options), signal: options.signal });
+    await this.#json({
+      method: "DELETE",
+      path: resourcePath(gvr, key),
+      body: encodeDeleteOptions(options),
+      cause: options.cause,
+      signal: options.signal,
+    });
   }
 
   async deleteCollection(gvr: GroupVersionResource, select: SelectOptions, options: DeleteOptions = {}): Promise<void> {
@@ -156,6 +166,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
       method: "DELETE",
       path: resourcePath(gvr, { namespace, query: { ...query } }),
       body: encodeDeleteOptions(options),
+      cause: options.cause,
       signal: options.signal,
     });
   }
@@ -177,7 +188,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     );
     const signal = call.signal === undefined ? deadline.signal : AbortSignal.any([call.signal, deadline.signal]);
     try {
-      const response = await this.#send({ ...call, signal });
+      const response = await this.send({ ...call, signal });
       const body = await readBody(response);
       if (response.code < 200 || response.code > 299) throw apiErrorFromBody(response.code, body);
       return JSON.parse(body) as T;
@@ -189,7 +200,8 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     }
   }
 
-  async #send(call: Call): Promise<HttpResponse> {
+  /** Sends any request with the credentials of the configuration. Resolves for every HTTP status. */
+  async send(call: Call): Promise<HttpResponse> {
     const credentials = await this.#credentials();
     const authorization = credentials?.token === undefined ? this.#authorization() : `Bearer ${credentials.token}`;
     const headers = {
@@ -197,6 +209,8 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
       "user-agent": this.#userAgent,
       ...(call.body !== undefined && { "content-type": call.contentType ?? "application/json" }),
       ...(authorization !== undefined && { authorization }),
+      ...(call.cause !== undefined && { [causeHeader]: formatCause(call.cause) }),
+      ...call.headers,
     };
     try {
       const response = await this.#connectionFor(credentials).send({

@@ -13,6 +13,7 @@ import {
   semanticEqual,
   tooLong,
 } from "@lenj/apimachinery";
+import { decodeBase64, decodeLatin1 } from "@lenj/base/bytes";
 import type { certificatesv1 } from "@lenj/proto/k8s";
 import { checkEach, checkOneOf } from "../../../validation/checks.js";
 
@@ -151,7 +152,7 @@ function validateCertificate(value: string, path: FieldPath): FieldError[] {
 
 /** `value`: bytes as the API carries them, in base64. */
 function pemBlocks(value: string): { readonly label: string; readonly body: string }[] {
-  const text = Buffer.from(value, "base64").toString("latin1");
+  const text = decodeLatin1(decodeBase64(value));
   return [...text.matchAll(/-----BEGIN ([^\r\n]*?)-----\r?\n([^-]*)-----END \1-----/g)].map(([, label = "", body = ""]) => ({
     label,
     body,

@@ -1,5 +1,6 @@
 // What events say of whom. Both groups store the same objects; the younger one asks for more. Source: pkg/apis/core/validation/events.go.
 import { type FieldError, FieldPath, invalid, isQualifiedName, required, validateImmutable } from "@lenj/apimachinery";
+import { utf8Length } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkRule } from "../../../validation/checks.js";
 
@@ -16,7 +17,7 @@ export function validateEvent(event: corev1.Event, controllerField = "reportingC
   const controller = FieldPath.of(controllerField);
   const limited = (field: string, text: string, most: number, isRequired = true): FieldError[] => {
     if (text === "" && isRequired) return [required(field)];
-    return Buffer.byteLength(text) > most ? [invalid(field, "", `can have at most ${most} characters`)] : [];
+    return utf8Length(text) > most ? [invalid(field, "", `can have at most ${most} characters`)] : [];
   };
   return [
     ...errors,

@@ -1,5 +1,5 @@
 // Source: kubernetes pkg/apis/core/validation (Secret).
-import { createPrivateKey, X509Certificate } from "node:crypto";
+
 import {
   type FieldError,
   FieldPath,
@@ -11,7 +11,9 @@ import {
   tooLong,
   validateImmutable,
 } from "@lenj/apimachinery";
+import { decodeBase64, decodeLatin1, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
+import { keyPairWarnings } from "#key-pair";
 import { decodedLength, payloadBytesMax, validateImmutableData } from "../config-map/validation.js";
 
 const dataPath = FieldPath.of("data");
@@ -53,7 +55,7 @@ function validateByType(secret: corev1.Secret, data: Readonly<Record<string, str
 function requireJSON(data: Readonly<Record<string, string>>, key: string): FieldError[] {
   const value = data[key];
   if (value === undefined) return [required(dataPath.key(key))];
-  const problem = jsonObjectProblem(Buffer.from(value, "base64").toString("utf8"));
+  const problem = jsonObjectProblem(decodeUTF8(decodeBase64(value)));
   return problem === undefined ? [] : [invalid(dataPath.key(key), "<secret contents redacted>", problem)];
 }
 
@@ -70,16 +72,10 @@ function jsonObjectProblem(text: string): string | undefined {
 /** A TLS secret whose certificate and key cannot be used together is stored with a warning. */
 export function secretWarnings({ type, data = {} }: corev1.Secret): string[] {
   if (type !== "kubernetes.io/tls") return [];
-  const [certificate = "", key = ""] = [data["tls.crt"], data["tls.key"]].map((value) =>
-    Buffer.from(value ?? "", "base64").toString("latin1"),
-  );
+  const [certificate = "", key = ""] = [data["tls.crt"], data["tls.key"]].map((value) => decodeLatin1(decodeBase64(value ?? "")));
   if (!certificate.includes("-----BEGIN ")) return ["tls: failed to find any PEM data in certificate input"];
   if (!key.includes("-----BEGIN ")) return ["tls: failed to find any PEM data in key input"];
-  try {
-    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key)) ? [] : ["tls: private key does not match public key"];
-  } catch {
-    return ["tls: failed to parse the certificate or the private key"];
-  }
+  return keyPairWarnings(certificate, key);
 }
 
 export function validateSecretUpdate(object: corev1.Secret, old: corev1.Secret): FieldError[] {

@@ -1,5 +1,5 @@
 // Names that the kubelet and whoever attaches volumes have to agree on. Source: pkg/volume/csi/csi_attacher.go, pkg/volume/util.
-import { createHash } from "node:crypto";
+import { createHash } from "@lenj/base/hash";
 
 /** Of the VolumeAttachment that stands for one volume on one node. */
 export function attachmentName(volumeHandle: string, driver: string, nodeName: string): string {

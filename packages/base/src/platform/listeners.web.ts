@@ -1,0 +1,2 @@
+/** Browsers do not limit listeners. */
+export function allowListeners(): void {}

@@ -1,0 +1,21 @@
+// The exports that also run in a browser. index.ts adds those that need Node.js.
+
+export { SystemRandom } from "@lenj/base/system-random";
+export { BoundedQueue } from "./async/bounded-queue.js";
+export { KeyedLock } from "./async/keyed-lock.js";
+export { Notifier } from "./async/notifier.js";
+export { TaskGroup } from "./async/task-group.js";
+export { compareStrings } from "./compare-strings.js";
+export { Doorbell } from "./deprecated.js";
+export { SystemClock } from "./drivers/system-clock.js";
+export { InvariantError, invariant, unreachable } from "./invariant.js";
+export { componentAgent, kubernetesRelease, kubernetesVersion } from "./kubernetes-version.js";
+export { type LogFields, type Logger, silentLogger } from "./logger.js";
+export { formatIP, type IPAddress, type IPFamily, type IPRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
+export { unavailableInBrowser } from "./platform/unavailable.js";
+export { type Random, SeededRandom } from "./random/random.js";
+export { type Clock, delay, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
+export { parseDurationNs } from "./time/duration.js";
+export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWall } from "./time/fast-clock.js";
+export { nextTurn } from "./time/next-turn.js";
+export { RunningClock } from "./time/running-clock.js";

@@ -1,0 +1,75 @@
+// The named health checks of a process.
+import { Counter, Gauge, Registry } from "@lenj/component-base/metrics";
+
+export type HealthEndpoint = "healthz" | "livez" | "readyz";
+
+/** Passes by returning or resolving, fails by throwing or rejecting; the error is logged by callers, never sent. */
+export type HealthCheck = () => void | Promise<void>;
+
+export interface HealthReport {
+  readonly healthy: boolean;
+  /** Upstream's verbose text: one `[+]name ok` or `[-]name failed: reason withheld` line a check, then the verdict. */
+  readonly text: string;
+}
+
+/** The checks of one process. */
+export class HealthChecks {
+  readonly #checks = new Map<string, { check: HealthCheck; endpoints: readonly HealthEndpoint[] }>();
+  /** How the checks went that somebody asked for; served at /metrics/slis. Names are upstream's. */
+  readonly results = new Registry();
+  readonly #last = new Gauge({
+    name: "kubernetes_healthcheck",
+    help: "This metric records the result of a single healthcheck.",
+    labelNames: ["name", "type"],
+    registers: [this.results],
+  });
+  readonly #total = new Counter({
+    name: "kubernetes_healthchecks_total",
+    help: "This metric records the results of all healthcheck.",
+    labelNames: ["name", "type", "status"],
+    registers: [this.results],
+  });
+
+  /** `onFailure` hears of every check that fails when somebody asks: clients are not told why. */
+  constructor(private readonly onFailure: (name: string, error: unknown) => void = () => {}) {
+    this.register("ping", () => {});
+  }
+
+  /** Adds or replaces a check. Default: it counts for all three endpoints. */
+  register(name: string, check: HealthCheck, endpoints: readonly HealthEndpoint[] = ["healthz", "livez", "readyz"]): void {
+    this.#checks.set(name, { check, endpoints });
+  }
+
+  names(endpoint: HealthEndpoint): string[] {
+    return [...this.#checks].filter(([, entry]) => entry.endpoints.includes(endpoint)).map(([name]) => name);
+  }
+
+  async report(endpoint: HealthEndpoint, options: { only?: string; exclude?: readonly string[] } = {}): Promise<HealthReport> {
+    const names = options.only === undefined ? this.names(endpoint) : [options.only];
+    const lines: string[] = [];
+    let healthy = true;
+    for (const name of names) {
+      if (options.exclude?.includes(name)) {
+        lines.push(`[+]${name} excluded: ok`);
+        continue;
+      }
+      try {
+        await this.#checks.get(name)?.check();
+        lines.push(`[+]${name} ok`);
+        this.#count(name, endpoint, true);
+      } catch (error) {
+        healthy = false;
+        this.onFailure(name, error);
+        lines.push(`[-]${name} failed: reason withheld`);
+        this.#count(name, endpoint, false);
+      }
+    }
+    lines.push(healthy ? `${endpoint} check passed` : `${endpoint} check failed`);
+    return { healthy, text: `${lines.join("\n")}\n` };
+  }
+
+  #count(name: string, type: HealthEndpoint, isOk: boolean): void {
+    this.#last.set({ name, type }, isOk ? 1 : 0);
+    this.#total.inc({ name, type, status: isOk ? "success" : "error" });
+  }
+}

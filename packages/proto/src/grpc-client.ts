@@ -1,0 +1,2 @@
+// The generated client classes are made with this function.
+export { makeGenericClientConstructor } from "@grpc/grpc-js";
