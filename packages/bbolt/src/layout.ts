@@ -10,13 +10,15 @@
 //   freelist page      page numbers u64; when there are 0xffff or more, count is 0xffff and the first number is the count
 //
 // Source: go.etcd.io/bbolt page.go, db.go, bucket.go, freelist.go.
+
+import { type Bytes, dataViewOf } from "@lenj/base/bytes";
 import { BoltError } from "./errors.js";
 
 /** Read access to a file. */
 export interface BoltFile {
   readonly sizeBytes: number;
   /** Exactly `length` bytes from `offset`; rejects when the file ends before. */
-  read(offset: number, length: number): Promise<Buffer> | Buffer;
+  read(offset: number, length: number): Promise<Bytes> | Bytes;
 }
 
 /** What bbolt takes on amd64. */
@@ -39,20 +41,25 @@ export interface PageHeader {
   readonly overflow: number;
 }
 
-export function readPageHeader(page: Buffer): PageHeader {
-  return { id: readPageID(page, 0), flags: page.readUInt16LE(8), count: page.readUInt16LE(10), overflow: page.readUInt32LE(12) };
+export function readPageHeader(page: Bytes): PageHeader {
+  return {
+    id: readPageID(page, 0),
+    flags: dataViewOf(page).getUint16(8, true),
+    count: dataViewOf(page).getUint16(10, true),
+    overflow: dataViewOf(page).getUint32(12, true),
+  };
 }
 
-export function writePageHeader(page: Buffer, header: PageHeader): void {
-  page.writeBigUInt64LE(BigInt(header.id), 0);
-  page.writeUInt16LE(header.flags, 8);
-  page.writeUInt16LE(header.count, 10);
-  page.writeUInt32LE(header.overflow, 12);
+export function writePageHeader(page: Bytes, header: PageHeader): void {
+  dataViewOf(page).setBigUint64(0, BigInt(header.id), true);
+  dataViewOf(page).setUint16(8, header.flags, true);
+  dataViewOf(page).setUint16(10, header.count, true);
+  dataViewOf(page).setUint32(12, header.overflow, true);
 }
 
 /** A page number; those that no file can hold read as Infinity, which every check of a range refuses. */
-export function readPageID(bytes: Buffer, offset: number): number {
-  const id = bytes.readBigUInt64LE(offset);
+export function readPageID(bytes: Bytes, offset: number): number {
+  const id = dataViewOf(bytes).getBigUint64(offset, true);
   return id > BigInt(Number.MAX_SAFE_INTEGER) ? Number.POSITIVE_INFINITY : Number(id);
 }
 

@@ -1,4 +1,6 @@
 // The two meta pages: where the tree's root is. Each write transaction replaces the older one, so that one is always whole.
+
+import { allocBytes, type Bytes, dataViewOf } from "@lenj/base/bytes";
 import { BoltError } from "./errors.js";
 import { type BoltFile, noFreelist, pageFlag, pageHeaderBytes, readPageID, writePageHeader } from "./layout.js";
 
@@ -18,18 +20,18 @@ export interface BoltMeta {
   readonly transaction: bigint;
 }
 
-export function encodeMetaPage(meta: BoltMeta): Buffer {
-  const page = Buffer.alloc(meta.pageSizeBytes);
+export function encodeMetaPage(meta: BoltMeta): Bytes {
+  const page = allocBytes(meta.pageSizeBytes);
   writePageHeader(page, { id: Number(meta.transaction % 2n), flags: pageFlag.meta, count: 0, overflow: 0 });
   const bytes = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
-  bytes.writeUInt32LE(magic, 0);
-  bytes.writeUInt32LE(formatVersion, 4);
-  bytes.writeUInt32LE(meta.pageSizeBytes, 8);
-  bytes.writeBigUInt64LE(BigInt(meta.root), 16);
-  bytes.writeBigUInt64LE(meta.freelist === undefined ? noFreelist : BigInt(meta.freelist), 32);
-  bytes.writeBigUInt64LE(BigInt(meta.highWater), 40);
-  bytes.writeBigUInt64LE(meta.transaction, 48);
-  bytes.writeBigUInt64LE(fnv1a(bytes.subarray(0, checkedBytes)), checkedBytes);
+  dataViewOf(bytes).setUint32(0, magic, true);
+  dataViewOf(bytes).setUint32(4, formatVersion, true);
+  dataViewOf(bytes).setUint32(8, meta.pageSizeBytes, true);
+  dataViewOf(bytes).setBigUint64(16, BigInt(meta.root), true);
+  dataViewOf(bytes).setBigUint64(32, meta.freelist === undefined ? noFreelist : BigInt(meta.freelist), true);
+  dataViewOf(bytes).setBigUint64(40, BigInt(meta.highWater), true);
+  dataViewOf(bytes).setBigUint64(48, meta.transaction, true);
+  dataViewOf(bytes).setBigUint64(checkedBytes, fnv1a(bytes.subarray(0, checkedBytes)), true);
   return page;
 }
 
@@ -53,22 +55,22 @@ export async function readMeta(file: BoltFile): Promise<BoltMeta> {
 async function readMetaAt(file: BoltFile, offset: number): Promise<BoltMeta | string> {
   if (offset + pageHeaderBytes + metaBytes > file.sizeBytes) return "file size too small";
   const bytes = await file.read(offset + pageHeaderBytes, metaBytes);
-  if (bytes.readUInt32LE(0) !== magic) return "invalid database";
-  if (bytes.readUInt32LE(4) !== formatVersion) return "version mismatch";
-  if (bytes.readBigUInt64LE(checkedBytes) !== fnv1a(bytes.subarray(0, checkedBytes))) return "checksum error";
-  const pageSizeBytes = bytes.readUInt32LE(8);
+  if (dataViewOf(bytes).getUint32(0, true) !== magic) return "invalid database";
+  if (dataViewOf(bytes).getUint32(4, true) !== formatVersion) return "version mismatch";
+  if (dataViewOf(bytes).getBigUint64(checkedBytes, true) !== fnv1a(bytes.subarray(0, checkedBytes))) return "checksum error";
+  const pageSizeBytes = dataViewOf(bytes).getUint32(8, true);
   if (pageSizeBytes < 512 || (pageSizeBytes & (pageSizeBytes - 1)) !== 0) return `page size is ${pageSizeBytes}, must be a power of two`;
-  const freelist = bytes.readBigUInt64LE(32);
+  const freelist = dataViewOf(bytes).getBigUint64(32, true);
   return {
     pageSizeBytes,
     root: readPageID(bytes, 16),
     freelist: freelist === noFreelist ? undefined : readPageID(bytes, 32),
     highWater: readPageID(bytes, 40),
-    transaction: bytes.readBigUInt64LE(48),
+    transaction: dataViewOf(bytes).getBigUint64(48, true),
   };
 }
 
-function fnv1a(bytes: Buffer): bigint {
+function fnv1a(bytes: Bytes): bigint {
   let hash = 0xcbf2_9ce4_8422_2325n;
   for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100_0000_01b3n);
   return hash;

@@ -3,6 +3,8 @@
 // Owns:  nothing; the file is its opener's.
 // R1. Every page is checked before use: its own number, kind, that elements lie inside it, that it lies below the high-water mark.
 // R2. Keys of a bucket come strictly ascending. A tree that is damaged into a loop repeats keys, so iteration ends with an error.
+
+import { asBytes, type Bytes, compareBytes, dataViewOf, encodeUTF8, equalBytes } from "@lenj/base/bytes";
 import {
   type BoltFile,
   bucketElementFlag,
@@ -25,14 +27,14 @@ export interface BoltBucket {
   readonly root: number;
   readonly sequence: bigint;
   /** The leaf page of an inline bucket. */
-  readonly inline: Buffer | undefined;
+  readonly inline: Bytes | undefined;
   /** Page that an error names when the bucket is inline. */
   readonly heldBy: number;
 }
 
 export interface BoltEntry {
-  readonly key: Buffer;
-  readonly value: Buffer;
+  readonly key: Bytes;
+  readonly value: Bytes;
   /** The value is a bucket; see {@link BoltReader.bucketOf}. */
   readonly isBucket: boolean;
 }
@@ -45,7 +47,7 @@ export interface VisitedPage {
 
 interface Leaf {
   readonly id: number;
-  readonly bytes: Buffer;
+  readonly bytes: Bytes;
   readonly count: number;
 }
 
@@ -76,13 +78,13 @@ export class BoltReader {
   }
 
   /** The buckets of `parent` (default: of the file), by name. */
-  async *buckets(parent: BoltBucket = this.rootBucket): AsyncGenerator<{ readonly name: Buffer; readonly bucket: BoltBucket }> {
+  async *buckets(parent: BoltBucket = this.rootBucket): AsyncGenerator<{ readonly name: Bytes; readonly bucket: BoltBucket }> {
     for await (const entries of this.entries(parent))
       for (const entry of entries) if (entry.isBucket) yield { name: entry.key, bucket: this.bucketOf(entry, parent.root) };
   }
 
   async bucket(name: string | Uint8Array, parent: BoltBucket = this.rootBucket): Promise<BoltBucket | undefined> {
-    const entry = await this.#find(parent, Buffer.from(name as Uint8Array));
+    const entry = await this.#find(parent, typeof name === "string" ? encodeUTF8(name) : asBytes(name));
     return entry?.isBucket === true ? this.bucketOf(entry, parent.root) : undefined;
   }
 
@@ -93,15 +95,15 @@ export class BoltReader {
     if (root === 0 && value.length < bucketHeaderBytes + pageHeaderBytes) throw damaged(heldBy, "an inline bucket is truncated");
     return {
       root,
-      sequence: value.readBigUInt64LE(8),
+      sequence: dataViewOf(value).getBigUint64(8, true),
       inline: root === 0 ? value.subarray(bucketHeaderBytes) : undefined,
       heldBy,
     };
   }
 
   /** The value of a plain key; undefined when there is none, or it is a bucket. */
-  async get(bucket: BoltBucket, key: Uint8Array): Promise<Buffer | undefined> {
-    const entry = await this.#find(bucket, Buffer.from(key));
+  async get(bucket: BoltBucket, key: Uint8Array): Promise<Bytes | undefined> {
+    const entry = await this.#find(bucket, asBytes(key));
     return entry === undefined || entry.isBucket ? undefined : entry.value;
   }
 
@@ -114,7 +116,7 @@ export class BoltReader {
       return;
     }
     const path: BranchFrame[] = [{ children: [bucket.root], next: 0 }];
-    let last: Buffer | undefined;
+    let last: Bytes | undefined;
     while (path.length > 0) {
       const frame = path.at(-1) as BranchFrame;
       const id = frame.children[frame.next];
@@ -163,15 +165,15 @@ export class BoltReader {
     return { id, bytes, count: header.count, flags: header.flags };
   }
 
-  async #find(bucket: BoltBucket, key: Buffer): Promise<BoltEntry | undefined> {
-    if (bucket.inline !== undefined) return readLeaf(inlineLeaf(bucket)).find((entry) => entry.key.equals(key));
+  async #find(bucket: BoltBucket, key: Bytes): Promise<BoltEntry | undefined> {
+    if (bucket.inline !== undefined) return readLeaf(inlineLeaf(bucket)).find((entry) => equalBytes(entry.key, key));
     let id = bucket.root;
     for (let depth = 0; depth <= depthMax; depth += 1) {
       const page = await this.readPage(id);
-      if ((page.flags & pageFlag.branch) === 0) return readLeaf(page).find((entry) => entry.key.equals(key));
+      if ((page.flags & pageFlag.branch) === 0) return readLeaf(page).find((entry) => equalBytes(entry.key, key));
       const elements = readBranch(page);
       // The last child whose first key is not past the wanted one; the first child takes what is below all.
-      const position = elements.findIndex((element) => element.key.compare(key) > 0);
+      const position = elements.findIndex((element) => compareBytes(element.key, key) > 0);
       id = (elements[position < 0 ? elements.length - 1 : Math.max(0, position - 1)] as { child: number }).child;
     }
     throw damaged(id, `it is more than ${depthMax} levels below the root`);
@@ -179,7 +181,7 @@ export class BoltReader {
 }
 
 function inlineLeaf(bucket: BoltBucket): Leaf & { readonly flags: number } {
-  const bytes = bucket.inline as Buffer;
+  const bytes = bucket.inline as Bytes;
   const { flags, count } = readPageHeader(bytes);
   return { id: bucket.heldBy, bytes, count, flags };
 }
@@ -190,23 +192,23 @@ function readLeaf(page: Leaf & { readonly flags: number }): BoltEntry[] {
   for (let position = 0; position < page.count; position += 1) {
     const at = pageHeaderBytes + position * elementBytes;
     if (at + elementBytes > page.bytes.length) throw damaged(page.id, `its ${page.count} elements do not fit into it`);
-    const keyAt = at + page.bytes.readUInt32LE(at + 4);
-    const valueAt = keyAt + page.bytes.readUInt32LE(at + 8);
-    const end = valueAt + page.bytes.readUInt32LE(at + 12);
+    const keyAt = at + dataViewOf(page.bytes).getUint32(at + 4, true);
+    const valueAt = keyAt + dataViewOf(page.bytes).getUint32(at + 8, true);
+    const end = valueAt + dataViewOf(page.bytes).getUint32(at + 12, true);
     if (end > page.bytes.length) throw damaged(page.id, `leaf element ${position} ends at ${end}, the page has ${page.bytes.length} bytes`);
-    const isBucket = (page.bytes.readUInt32LE(at) & bucketElementFlag) !== 0;
+    const isBucket = (dataViewOf(page.bytes).getUint32(at, true) & bucketElementFlag) !== 0;
     entries.push({ key: page.bytes.subarray(keyAt, valueAt), value: page.bytes.subarray(valueAt, end), isBucket });
   }
   return entries;
 }
 
-function readBranch(page: Leaf): { readonly key: Buffer; readonly child: number }[] {
-  const elements: { readonly key: Buffer; readonly child: number }[] = [];
+function readBranch(page: Leaf): { readonly key: Bytes; readonly child: number }[] {
+  const elements: { readonly key: Bytes; readonly child: number }[] = [];
   for (let position = 0; position < page.count; position += 1) {
     const at = pageHeaderBytes + position * elementBytes;
     if (at + elementBytes > page.bytes.length) throw damaged(page.id, `its ${page.count} elements do not fit into it`);
-    const keyAt = at + page.bytes.readUInt32LE(at);
-    const end = keyAt + page.bytes.readUInt32LE(at + 4);
+    const keyAt = at + dataViewOf(page.bytes).getUint32(at, true);
+    const end = keyAt + dataViewOf(page.bytes).getUint32(at + 4, true);
     if (end > page.bytes.length)
       throw damaged(page.id, `branch element ${position} ends at ${end}, the page has ${page.bytes.length} bytes`);
     elements.push({ key: page.bytes.subarray(keyAt, end), child: readPageID(page.bytes, at + 8) });
@@ -215,10 +217,11 @@ function readBranch(page: Leaf): { readonly key: Buffer; readonly child: number 
   return elements;
 }
 
-function checkOrder(entries: readonly BoltEntry[], before: Buffer | undefined, page: number): void {
+function checkOrder(entries: readonly BoltEntry[], before: Bytes | undefined, page: number): void {
   let last = before;
   for (const [position, { key }] of entries.entries()) {
-    if (last !== undefined && last.compare(key) >= 0) throw damaged(page, `leaf element ${position} does not follow the key before it`);
+    if (last !== undefined && compareBytes(last, key) >= 0)
+      throw damaged(page, `leaf element ${position} does not follow the key before it`);
     last = key;
   }
 }

@@ -2,6 +2,8 @@
 //
 // T1. One page a level is open at a time; a full one is written and named in the level above.
 // T2. A page is never empty; a branch has at least two children, except the last of its level.
+
+import { allocBytes, type Bytes, compareBytes, dataViewOf, encodeHex } from "@lenj/base/bytes";
 import { BoltError } from "./errors.js";
 import { bucketElementFlag, elementBytes, keyBytesMax, pageFlag, pageHeaderBytes, valueBytesMax, writePageHeader } from "./layout.js";
 
@@ -9,7 +11,7 @@ import { bucketElementFlag, elementBytes, keyBytesMax, pageFlag, pageHeaderBytes
 export interface PageSink {
   readonly pageSizeBytes: number;
   /** Reserves `pages` consecutive pages and returns the number of the first; `encode` fills them if the sink wants the bytes. */
-  add(pages: number, encode: (id: number) => Buffer): number;
+  add(pages: number, encode: (id: number) => Bytes): number;
 }
 
 interface Element {
@@ -45,8 +47,8 @@ export class TreeBuilder {
     if (key.length === 0) throw refuse("key required");
     if (key.length > keyBytesMax) throw refuse("key too large");
     if (value.length > valueBytesMax) throw refuse("value too large");
-    if (this.#last !== undefined && Buffer.compare(this.#last, key) >= 0)
-      throw refuse(`key ${Buffer.from(key).toString("hex")} does not follow ${Buffer.from(this.#last).toString("hex")}`);
+    if (this.#last !== undefined && compareBytes(this.#last, key) >= 0)
+      throw refuse(`key ${encodeHex(key)} does not follow ${encodeHex(this.#last)}`);
     this.#last = key;
     this.#addAt(0, { key, value, mark: isBucket ? bucketElementFlag : 0 });
   }
@@ -98,22 +100,22 @@ function encodePage(
   id: number,
   elements: readonly Element[],
   shape: { readonly depth: number; readonly pages: number; readonly pageSizeBytes: number },
-): Buffer {
+): Bytes {
   const isLeaf = shape.depth === 0;
-  const page = Buffer.alloc(shape.pages * shape.pageSizeBytes);
+  const page = allocBytes(shape.pages * shape.pageSizeBytes);
   writePageHeader(page, { id, flags: isLeaf ? pageFlag.leaf : pageFlag.branch, count: elements.length, overflow: shape.pages - 1 });
   let dataAt = pageHeaderBytes + elements.length * elementBytes;
   for (const [position, { key, value, mark }] of elements.entries()) {
     const at = pageHeaderBytes + position * elementBytes;
     if (isLeaf) {
-      page.writeUInt32LE(mark, at);
-      page.writeUInt32LE(dataAt - at, at + 4);
-      page.writeUInt32LE(key.length, at + 8);
-      page.writeUInt32LE(value?.length ?? 0, at + 12);
+      dataViewOf(page).setUint32(at, mark, true);
+      dataViewOf(page).setUint32(at + 4, dataAt - at, true);
+      dataViewOf(page).setUint32(at + 8, key.length, true);
+      dataViewOf(page).setUint32(at + 12, value?.length ?? 0, true);
     } else {
-      page.writeUInt32LE(dataAt - at, at);
-      page.writeUInt32LE(key.length, at + 4);
-      page.writeBigUInt64LE(BigInt(mark), at + 8);
+      dataViewOf(page).setUint32(at, dataAt - at, true);
+      dataViewOf(page).setUint32(at + 4, key.length, true);
+      dataViewOf(page).setBigUint64(at + 8, BigInt(mark), true);
     }
     page.set(key, dataAt);
     if (value !== undefined) page.set(value, dataAt + key.length);

@@ -2,6 +2,8 @@
 //
 // W1. The meta pages come first and name the root, which is written last; so the rows are gone over twice, and must be the same both times.
 // W2. Every page below the high-water mark is in use: nothing is free.
+
+import { allocBytes, type Bytes, dataViewOf, encodeUTF8 } from "@lenj/base/bytes";
 import { BoltError } from "./errors.js";
 import { bucketHeaderBytes, defaultPageSizeBytes, pageFlag, pageHeaderBytes, writePageHeader } from "./layout.js";
 import { encodeMetaPage } from "./meta.js";
@@ -37,10 +39,10 @@ export async function planBoltFile(source: readonly BoltSourceBucket[], pageSize
 }
 
 /** The file's bytes, in order, one or more pages at a time. Throws BoltError ROWS_INVALID when the rows are not those of the plan. */
-export async function* boltFilePages(source: readonly BoltSourceBucket[], plan: BoltPlan): AsyncGenerator<Buffer, void, undefined> {
+export async function* boltFilePages(source: readonly BoltSourceBucket[], plan: BoltPlan): AsyncGenerator<Bytes, void, undefined> {
   const { pageSizeBytes, root, pages } = plan;
   for (const transaction of [2n, 1n]) yield encodeMetaPage({ pageSizeBytes, root, freelist: freelistPage, highWater: pages, transaction });
-  const freelist = Buffer.alloc(pageSizeBytes);
+  const freelist = allocBytes(pageSizeBytes);
   writePageHeader(freelist, { id: freelistPage, flags: pageFlag.freelist, count: 0, overflow: 0 });
   yield freelist;
   const sink = new CollectingSink(pageSizeBytes);
@@ -64,7 +66,7 @@ async function* buildBuckets(source: readonly BoltSourceBucket[], sink: PageSink
       for (const [key, value] of chunk) tree.add(key, value);
       yield;
     }
-    names.add(Buffer.from(bucket.name), tree.isEmpty ? emptyBucket() : bucketValue(tree.finish()), true);
+    names.add(encodeUTF8(bucket.name), tree.isEmpty ? emptyBucket() : bucketValue(tree.finish()), true);
   }
   if (names.isEmpty) throw new BoltError("ROWS_INVALID", "Cannot write database: there is no bucket");
   return names.finish();
@@ -74,7 +76,7 @@ class CountingSink implements PageSink {
   next = firstTreePage;
   constructor(readonly pageSizeBytes: number) {}
 
-  add(pages: number, _encode: (id: number) => Buffer): number {
+  add(pages: number, _encode: (id: number) => Bytes): number {
     const id = this.next;
     this.next += pages;
     return id;
@@ -82,30 +84,30 @@ class CountingSink implements PageSink {
 }
 
 class CollectingSink extends CountingSink {
-  #ready: Buffer[] = [];
+  #ready: Bytes[] = [];
 
-  override add(pages: number, encode: (id: number) => Buffer): number {
+  override add(pages: number, encode: (id: number) => Bytes): number {
     const id = super.add(pages, encode);
     this.#ready.push(encode(id));
     return id;
   }
 
-  take(): Buffer[] {
+  take(): Bytes[] {
     const ready = this.#ready;
     this.#ready = [];
     return ready;
   }
 }
 
-function bucketValue(root: number): Buffer {
-  const value = Buffer.alloc(bucketHeaderBytes);
-  value.writeBigUInt64LE(BigInt(root), 0);
+function bucketValue(root: number): Bytes {
+  const value = allocBytes(bucketHeaderBytes);
+  dataViewOf(value).setBigUint64(0, BigInt(root), true);
   return value;
 }
 
 /** A bucket without entries has no page of its own. */
-function emptyBucket(): Buffer {
-  const value = Buffer.alloc(bucketHeaderBytes + pageHeaderBytes);
+function emptyBucket(): Bytes {
+  const value = allocBytes(bucketHeaderBytes + pageHeaderBytes);
   writePageHeader(value.subarray(bucketHeaderBytes), { id: 0, flags: pageFlag.leaf, count: 0, overflow: 0 });
   return value;
 }

@@ -2,6 +2,7 @@
 //
 // A key is held as a latin-1 string: one character a byte, so that string order is byte order, maps and trees compare without copying,
 // and a short key costs less than half of a Buffer. Conversions happen at the edge, in this file only.
+import { type Bytes, decodeLatin1, encodeLatin1 } from "@lenj/base/bytes";
 
 /** A key's bytes, one character each. */
 export type Key = string;
@@ -10,12 +11,11 @@ export type Key = string;
 export const endOfKeys: Key = "\u0100";
 
 export function keyFromBytes(bytes: Uint8Array, start = 0, end = bytes.length): Key {
-  const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  return buffer.toString("latin1", start, end);
+  return decodeLatin1(bytes, start, end);
 }
 
-export function keyToBytes(key: Key): Buffer {
-  return Buffer.from(key, "latin1");
+export function keyToBytes(key: Key): Bytes {
+  return encodeLatin1(key);
 }
 
 /** One key (`end` undefined), or the half-open interval [start, end). */

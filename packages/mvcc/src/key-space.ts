@@ -8,6 +8,7 @@
 // K4. After a restart the current revision is never below what it was (the scheduled compaction counts, too).
 // Source: etcd server/storage/mvcc (kvstore, kvstore_txn, kvstore_compaction).
 import { invariant } from "@lenj/base";
+import { encodeLatin1 } from "@lenj/base/bytes";
 import type { Backend } from "./backend.js";
 import { DeferredDeletion } from "./deferred-deletion.js";
 import { MvccError } from "./errors.js";
@@ -28,7 +29,7 @@ export interface KeySpaceOptions {
 
 const defaultCacheBytesMax = 16 * 1024 * 1024;
 const everyKey: KeyRange = { start: "", end: endOfKeys };
-const metaKey = (name: string): Uint8Array => Buffer.from(name, "latin1");
+const metaKey = (name: string): Uint8Array => encodeLatin1(name);
 const scheduledCompactKey = metaKey("scheduledCompactRev");
 const finishedCompactKey = metaKey("finishedCompactRev");
 

@@ -10,6 +10,7 @@ export type {
   ConfChangeSingle,
   ConfChangeType,
   ConfState,
+  ElectionEvent,
   Entry,
   EntryType,
   HardState,

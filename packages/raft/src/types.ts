@@ -239,11 +239,30 @@ export type ProposeOutcome =
 /** What became of a read request. "accepted": a ReadState with its context follows, unless leadership changes first (ask again after a time). */
 export type ReadIndexOutcome = "accepted" | "noLeader" | "tooManyReads";
 
+/** "ignored": the member sent no response. */
+export type VoteDecision =
+  | { readonly outcome: "granted" }
+  | { readonly outcome: "rejected" | "ignored"; readonly reason: "alreadyVoted" | "hasLeader" | "logBehind" | "staleTerm" };
+
+/**
+ * What a member did in an election. "role": its role or term changed, or it learned who leads.
+ * The `term` of a pre-vote is the one that the candidate would start.
+ */
+export type ElectionEvent<Member = MemberID> = { readonly term: Term } & (
+  | { readonly type: "role"; readonly role: Role; readonly leader: Member; readonly lastIndex: LogIndex; readonly lastTerm: Term }
+  /** It decided on a request for its vote. */
+  | ({ readonly type: "vote"; readonly isPreVote: boolean; readonly candidate: Member } & VoteDecision)
+  /** As a candidate, it counted a response or its own vote. */
+  | { readonly type: "tally"; readonly isPreVote: boolean; readonly voter: Member; readonly isGranted: boolean }
+);
+
 export interface RaftConfig {
   readonly id: MemberID;
   readonly storage: RaftStorage;
   readonly random: Random;
   readonly logger?: Logger;
+  /** Called synchronously, before the change is durable. It must not call the node. */
+  readonly onElectionEvent?: (event: ElectionEvent) => void;
   /** Index the state machine has applied, on restart. Default: the index before `storage.firstIndex()`. */
   readonly applied?: LogIndex;
   /** Ticks without a leader before campaigning; each wait is drawn from [electionTicks, 2 * electionTicks). Default 10. */

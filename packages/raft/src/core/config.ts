@@ -11,6 +11,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
   const electionTicks = config.electionTicks ?? 10;
   const resolved: ResolvedConfig = {
     logger: silentLogger,
+    onElectionEvent: () => {},
     heartbeatTicks: 1,
     preVote: true,
     checkQuorum: true,

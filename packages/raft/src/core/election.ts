@@ -1,7 +1,7 @@
 import { invariant } from "@lenj/base";
 import { voterIDs } from "../confchange/membership.js";
 import { quorumVote } from "../quorum/joint.js";
-import type { LogIndex, MemberID, Term, VoteMessage, VoteRespMessage } from "../types.js";
+import type { LogIndex, MemberID, Term, VoteDecision, VoteMessage, VoteRespMessage } from "../types.js";
 import { noMember } from "../types.js";
 import type { RaftCore } from "./raft-core.js";
 import type { CandidateRole } from "./role.js";
@@ -45,7 +45,11 @@ export function onOwnVotePersisted(core: RaftCore): void {
 export function onVote(core: RaftCore, from: MemberID, granted: boolean): void {
   const role = core.role;
   invariant(role.name === "preCandidate" || role.name === "candidate", () => `vote counted by a ${role.name}`);
-  if (!role.votes.has(from)) role.votes.set(from, granted);
+  if (!role.votes.has(from)) {
+    role.votes.set(from, granted);
+    const isPreVote = role.name === "preCandidate";
+    core.config.onElectionEvent({ type: "tally", term: isPreVote ? core.term + 1 : core.term, isPreVote, voter: from, isGranted: granted });
+  }
   concludeElection(core, role);
 }
 
@@ -64,6 +68,8 @@ export function onVoteRequest(core: RaftCore, message: VoteMessage): void {
   const isFree = core.vote === from || (core.vote === noMember && core.leaderID === noMember) || (isPre && term > core.term);
   // Learners answer too: they may have been promoted without knowing it yet.
   const granted = isFree && core.rules.mayVoteFor(core.log.isUpToDate(message.index, message.logTerm));
+  const obstacle = core.vote === noMember ? "hasLeader" : "alreadyVoted";
+  reportVote(core, message, granted ? { outcome: "granted" } : { outcome: "rejected", reason: isFree ? "logBehind" : obstacle });
   const answer: VoteRespMessage = {
     type: isPre ? "preVoteResp" : "voteResp",
     from: core.id,
@@ -78,6 +84,10 @@ export function onVoteRequest(core: RaftCore, message: VoteMessage): void {
     core.vote = from;
   }
   core.sendAfterPersist(answer);
+}
+
+export function reportVote(core: RaftCore, { type, term, from }: VoteMessage, decision: VoteDecision): void {
+  core.config.onElectionEvent({ type: "vote", term, isPreVote: type === "preVote", candidate: from, ...decision });
 }
 
 /**

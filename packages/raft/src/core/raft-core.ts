@@ -191,6 +191,18 @@ export class RaftCore {
     }
   }
 
+  reportRole(): void {
+    const { term, role, leaderID, log } = this;
+    this.config.onElectionEvent({
+      type: "role",
+      term,
+      role: role.name,
+      leader: leaderID,
+      lastIndex: log.lastIndex(),
+      lastTerm: log.lastTerm(),
+    });
+  }
+
   #enterTerm(term: Term): void {
     invariant(term >= this.term, () => `R1: term would go back from ${this.term} to ${term}`);
     if (term !== this.term) {
@@ -201,6 +213,7 @@ export class RaftCore {
   }
 
   #logTransition(before: Role): void {
+    this.reportRole();
     if (before === this.role.name && before === "follower") return;
     this.#logger.info("Changed raft role", { member: this.id.toString(), before, role: this.role.name, term: this.term });
   }

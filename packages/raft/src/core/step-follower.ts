@@ -67,7 +67,9 @@ function onLeaderHeard(core: RaftCore, role: FollowerRole, leaderID: bigint): vo
     () => `Election Safety: term ${core.term} has leaders ${role.leaderID} and ${leaderID}`,
   );
   core.restartElectionTimer();
+  const isNew = role.leaderID !== leaderID;
   role.leaderID = leaderID;
+  if (isNew) core.reportRole();
 }
 
 /** AppendEntries, §5.3. */

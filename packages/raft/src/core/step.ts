@@ -2,7 +2,7 @@
 
 import { unreachable } from "@lenj/base";
 import type { Message } from "../types.js";
-import { commitNews, maybeCommitByVote, onVoteRequest } from "./election.js";
+import { commitNews, maybeCommitByVote, onVoteRequest, reportVote } from "./election.js";
 import { keepsLeasePromise } from "./leader-lease.js";
 import type { RaftCore } from "./raft-core.js";
 import { stepCandidate } from "./step-candidate.js";
@@ -46,7 +46,10 @@ function onHigherTerm(core: RaftCore, message: Message): boolean {
   const { type, term, from } = message;
   if (type === "vote" || type === "preVote") {
     // §4.2.3 of the thesis: a member that hears a leader does not help to unseat it, unless that leader asked for it.
-    if (keepsLeasePromise(core) && !message.transfer) return false;
+    if (keepsLeasePromise(core) && !message.transfer) {
+      reportVote(core, message, { outcome: "ignored", reason: "hasLeader" });
+      return false;
+    }
   }
   // Pre-votes talk about a term that has not begun.
   if (type === "preVote" || (type === "preVoteResp" && !message.reject)) return true;
@@ -59,6 +62,8 @@ function onHigherTerm(core: RaftCore, message: Message): boolean {
 function onLowerTerm(core: RaftCore, message: Message): void {
   const { type, from } = message;
   const { checkQuorum, preVote } = core.config;
+  if (type === "vote" || type === "preVote")
+    reportVote(core, message, { outcome: type === "vote" ? "ignored" : "rejected", reason: "staleTerm" });
   if ((checkQuorum || preVote) && (type === "heartbeat" || type === "app" || type === "snap")) {
     // We cannot disrupt the old leader by campaigning (it ignores votes within its lease, or we pre-vote), so tell it our term: else a
     // member that came back with a higher term could never rejoin.

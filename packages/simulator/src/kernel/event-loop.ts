@@ -1,5 +1,5 @@
-import { createHash } from "node:crypto";
 import { SeededRandom, type Timer } from "@lenj/base";
+import { createHash } from "@lenj/base/hash";
 import { settled } from "@lenj/cluster/simulation";
 
 interface Scheduled {
@@ -64,13 +64,13 @@ export class EventLoop {
   }
 
   runUntil(endMs: number): void {
-    for (let run = this.#next(endMs); run !== undefined; run = this.#next(endMs)) run();
+    for (let run = this.takeNext(endMs); run !== undefined; run = this.takeNext(endMs)) run();
     this.nowMs = endMs;
   }
 
   /** As runUntil, for events whose work goes on in promises: all of it is over before the next event begins. Ends early when told so. */
   async runSettledUntil(endMs: number, isOver: () => boolean): Promise<void> {
-    for (let run = this.#next(endMs); run !== undefined; run = this.#next(endMs)) {
+    for (let run = this.takeNext(endMs); run !== undefined; run = this.takeNext(endMs)) {
       run();
       await settled();
       if (isOver()) return;
@@ -80,7 +80,7 @@ export class EventLoop {
   }
 
   /** Takes the next event that is due, and moves time to it. */
-  #next(endMs: number): (() => void) | undefined {
+  takeNext(endMs: number): (() => void) | undefined {
     for (let next = this.#heap[0]; next !== undefined && next.atMs <= endMs; next = this.#heap[0]) {
       this.#pop();
       if (next.run === undefined) continue;
@@ -90,6 +90,12 @@ export class EventLoop {
       return next.run;
     }
     return undefined;
+  }
+
+  /** Moves time forward, but not past the next event. */
+  skipTo(timeMs: number): void {
+    while (this.#heap.length > 0 && this.#heap[0]?.run === undefined) this.#pop();
+    this.nowMs = Math.max(this.nowMs, Math.min(timeMs, this.#heap[0]?.atMs ?? timeMs));
   }
 
   traceHash(): string {

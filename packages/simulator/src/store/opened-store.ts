@@ -5,7 +5,16 @@
 // S2. Observers hear of what leaves the replica at the moment it leaves; they report violations and never throw into the store.
 import { type Logger, SeededRandom } from "@lenj/base";
 import type { ConfChange, Ready } from "@lenj/raft";
-import { LeaseKeeper, MembershipChanges, type OpenedData, openData, type PeerAddress, type PeerCounts, Replica } from "@lenj/store/testing";
+import {
+  LeaseKeeper,
+  MembershipChanges,
+  type OpenedData,
+  openData,
+  type PeerAddress,
+  type PeerCounts,
+  Replica,
+  type ReplicaConfig,
+} from "@lenj/store/testing";
 import type { Network } from "../kernel/consensus/network.js";
 import type { ObservedMember } from "../kernel/consensus/raft-invariants.js";
 import type { SimulatedProcess, SkewedClock } from "../kernel/process.js";
@@ -21,8 +30,12 @@ export const maxRequestBytes = 1_572_864;
 
 export interface MemberServices {
   readonly network: Network;
-  readonly options: StoreOptions;
-  readonly observer: StoreObserver;
+  readonly options: Pick<StoreOptions, "snapshotCount" | "catchUpEntries" | "leaseCheckpointEverySeconds" | "corruptCheckMs">;
+  /** In place of the simulator's settings. */
+  readonly replica?: Partial<ReplicaConfig>;
+  readonly observer: StoreObserver | undefined;
+  /** Takes over from the member when its process has failed. */
+  readonly onFailed?: (error: unknown) => void;
   readonly hooks: BugHooks;
   readonly logger: Logger;
   readonly peerAt: (url: string) => Peer | undefined;
@@ -63,7 +76,7 @@ export async function openStore(member: Owner, process: SimulatedProcess, clock:
     logger,
     counts: member.counts,
     logBegin: () => data.memoryLog.firstIndex() - 1,
-    onSent: (message) => observer.onMessageSent(member, message),
+    onSent: (message) => observer?.onMessageSent(member, message),
   });
   const replica = new Replica(
     {
@@ -77,6 +90,7 @@ export async function openStore(member: Owner, process: SimulatedProcess, clock:
       deferredKeysMin: 1,
       catchUpEntries: options.catchUpEntries,
       initialPeers: known(),
+      ...member.services.replica,
     },
     { clock, nextTurn: (run) => void process.after(0, run), random, logger, transport, ...data },
   );
@@ -104,6 +118,7 @@ export async function closeStore({ replica, transport, leases, log, backend }: O
 /** To be done before it starts. */
 export function observeReplica(replica: Replica, member: Owner): void {
   const { observer } = member.services;
+  if (observer === undefined) return;
   const { node } = replica;
   const ready = node.ready.bind(node);
   node.ready = (): Ready => {

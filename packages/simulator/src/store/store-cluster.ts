@@ -1,8 +1,8 @@
-import { ConfChangeContext } from "@lenj/proto/raft";
 import type { ConfChange, ConfState, MemberID } from "@lenj/raft";
 import type { PeerAddress } from "@lenj/store/testing";
 import { Network } from "../kernel/consensus/network.js";
 import type { EventLoop } from "../kernel/event-loop.js";
+import { addVoter } from "./add-voter.js";
 import type { Coverage } from "./checkers/coverage.js";
 import type { StoreObserver } from "./checkers/store-observer.js";
 import { SimulatedDisk } from "./environment/simulated-disk.js";
@@ -26,14 +26,7 @@ export class StoreCluster {
   ) {
     this.network = new Network(loop, options, (message) => this.member(message.to)?.receive(message) ?? false);
     const ids = Array.from({ length: options.members }, (_, i) => BigInt(i + 1));
-    const first = ids.map((id): ConfChange => {
-      const member = { id, peerUrls: [firstURL(id)], name: `${id}`, clientUrls: [], isLearner: false };
-      return {
-        transition: "auto",
-        changes: [{ type: "addVoter", memberID: id }],
-        context: ConfChangeContext.encode({ requestId: 0n, member, promote: false, learnersMax: 0 }).finish(),
-      };
-    });
+    const first = ids.map((id) => addVoter({ id, peerUrls: [firstURL(id)], name: `${id}`, clientUrls: [], isLearner: false }));
     for (const id of ids) this.#add(id, firstURL(id), first);
   }
 

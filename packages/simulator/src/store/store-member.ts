@@ -3,7 +3,7 @@
 // Owns:  the process while it runs, the way calls reach its services.
 // Not:   what is open in it (opened-store); the disk's content, which outlives a crash (SimulatedDisk); links (Network).
 import { SeededRandom } from "@lenj/base";
-import type { RpcCall } from "@lenj/grpc";
+import type { RpcCall, RpcMethod } from "@lenj/grpc";
 import type { FetchStateRequest, SnapshotChunk, SnapshotReply } from "@lenj/proto/raft";
 import type { ConfChange, MemberID, MemoryLog, Message, RaftNode } from "@lenj/raft";
 import { isStoreError, StoreError } from "@lenj/store/core";
@@ -44,11 +44,16 @@ const txnOpsMax = 128;
 /** Answers one method: request and call, or a stream. */
 export type Handler = (first: unknown, second?: unknown) => unknown;
 
+interface ServedMethod {
+  readonly method: RpcMethod;
+  readonly handler: Handler | undefined;
+}
+
 export class StoreMember implements Peer {
   #process: SimulatedProcess | undefined;
   #clock: SkewedClock | undefined;
   #service: InService<OpenedStore> | undefined;
-  #handlers: ReadonlyMap<string, Handler> | undefined;
+  #handlers: ReadonlyMap<string, ServedMethod> | undefined;
   #context: ServiceContext | undefined;
   #states: StateReceiver | undefined;
   readonly #streams = new Set<{ close(): void }>();
@@ -113,11 +118,10 @@ export class StoreMember implements Peer {
     return this.#opened === undefined || this.disk.isStateDamaged ? undefined : digestState(this.#opened.state);
   }
 
-  start(): void {
+  start(process = new SimulatedProcess(this.disk.loop)): void {
     const { loop } = this.disk;
     if (!this.canRun || this.#process?.isAlive === true) return;
     loop.trace(`start ${this.id}`);
-    const process = new SimulatedProcess(loop);
     this.boots += 1;
     this.#process = process;
     this.#clock = new SkewedClock(process, this.clockRate, loop.between(0, 1_000_000));
@@ -126,7 +130,7 @@ export class StoreMember implements Peer {
   }
 
   crash(): void {
-    if (this.#process?.isAlive !== true) return;
+    if (this.#process === undefined) return;
     this.disk.loop.trace(`crash ${this.id}`);
     this.#stop(this.#process);
     this.disk.crash();
@@ -175,20 +179,25 @@ export class StoreMember implements Peer {
   }
 
   /** Asks one of the services, as a client's connection would; false when nobody listens. */
-  serve(path: string, ask: (handler: Handler, call: RpcCall) => void, refuse: (error: unknown) => void): boolean {
+  serve(
+    path: string,
+    ask: (handler: Handler, call: RpcCall, method: RpcMethod) => void,
+    refuse: (error: unknown) => void,
+    metadata: Readonly<Record<string, string>> = {},
+  ): boolean {
     const process = this.#process;
     if (process === undefined || !this.isUp) return false;
     process.run(() => {
-      const handler = this.#handlers?.get(path);
-      if (handler === undefined || this.#context === undefined) return;
-      const call = callAt(path);
+      const served = this.#handlers?.get(path);
+      if (served?.handler === undefined || this.#context === undefined) return;
+      const call = callAt(path, metadata);
       try {
         checkCall(this.#context, call);
       } catch (error) {
         refuse(error);
         return;
       }
-      ask(handler, call);
+      ask(served.handler, call, served.method);
     });
     return true;
   }
@@ -307,12 +316,12 @@ export class StoreMember implements Peer {
     this.#handlers ??= this.#serveWith(this.#clock as SkewedClock, new SeededRandom(this.disk.loop.random.uint32()));
     observeReplica(replica, this);
     hooks.onOpened(replica, backend);
-    observer.onRestart(this);
+    observer?.onRestart(this);
     replica.start();
     leases.start();
   }
 
-  #serveWith(clock: SkewedClock, random: SeededRandom): ReadonlyMap<string, Handler> {
+  #serveWith(clock: SkewedClock, random: SeededRandom): ReadonlyMap<string, ServedMethod> {
     const replica = forwardTo(() => this.#running().replica);
     const context: ServiceContext = {
       replica,
@@ -332,9 +341,11 @@ export class StoreMember implements Peer {
     };
     this.#context = context;
     const methods = clientServices(context).flatMap(({ definition, handlers }) =>
-      Object.entries(definition).map(([name, { path }]) => [path, handlers[name] as Handler | undefined] as const),
+      Object.entries(definition).map(
+        ([name, method]) => [method.path, { method, handler: handlers[name] as Handler | undefined }] as const,
+      ),
     );
-    return new Map(methods.filter((method): method is readonly [string, Handler] => method[1] !== undefined));
+    return new Map(methods);
   }
 
   #running(): OpenedStore {
@@ -364,14 +375,16 @@ export class StoreMember implements Peer {
     loop.trace(`failed ${this.id} ${String(error)}`);
     this.#stop(process);
     this.disk.crash();
-    if (isStoreError(error, "MEMBER_NOT_FOUND")) {
+    if (this.services.onFailed !== undefined) {
+      this.services.onFailed(error);
+    } else if (isStoreError(error, "MEMBER_NOT_FOUND")) {
       this.isGone = true;
     } else if (isOutOfSpace(error)) {
       loop.after(restartAfterFailureMs, () => this.start());
     } else if (this.disk.isLogDamaged && isStoreError(error, "DATA_DAMAGED")) {
       this.isLost = true;
     } else {
-      this.services.observer.report(new Violation("Recovery", `member ${this.id} failed: ${describeError(error)}`));
+      this.services.observer?.report(new Violation("Recovery", `member ${this.id} failed: ${describeError(error)}`));
     }
   }
 }
@@ -380,7 +393,7 @@ function isOutOfSpace(error: unknown): boolean {
   return error instanceof Error && (error.message.includes("No space left on device") || isOutOfSpace(error.cause));
 }
 
-function describeError(error: unknown): string {
+export function describeError(error: unknown): string {
   return error instanceof Error ? `${error.message}${error.cause === undefined ? "" : ` (${describeError(error.cause)})`}` : String(error);
 }
 
@@ -389,10 +402,10 @@ function attempt<T>(ask: () => T | Promise<T>): Promise<T> {
   return new Promise((resolve) => resolve(ask()));
 }
 
-function callAt(path: string): RpcCall {
+function callAt(path: string, metadata: Readonly<Record<string, string>>): RpcCall {
   return {
     path,
-    metadata: { fields: [], get: () => undefined },
+    metadata: { fields: Object.entries(metadata).flat(), get: (name) => metadata[name] },
     peer: { address: "simulated:1", commonName: undefined },
     signal: new AbortController().signal,
     sendHeaders: () => {},

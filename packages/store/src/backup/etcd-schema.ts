@@ -11,6 +11,8 @@
 //   meta              consistent_index, term       8 bytes each; scheduledCompactRev, finishedCompactRev: a revision; confState: JSON
 //
 // Source: etcd server/storage/schema, server/lease/leasepb; the shape is that of 3.5, which 3.4 and 3.6 read, too.
+
+import { allocBytes, type Bytes, copyBytes, decodeUTF8, encodeHex, encodeUTF8, writeBigUint64 } from "@lenj/base/bytes";
 import { decodeMain, encodeRevision, isTombstone, readUint64, revisionBytes, type Table, writeUint64 } from "@lenj/mvcc";
 import { etcdserverpb, leasepb } from "@lenj/proto/etcd";
 import { MemberRecord } from "@lenj/proto/raft";
@@ -40,7 +42,7 @@ const clusterVersion = "3.4.0";
 const tombstoneMark = 0x74;
 const removedMemberMark = 0x72;
 const nothing = new Uint8Array(0);
-const text = (value: string): Buffer => Buffer.from(value);
+const text = (value: string): Bytes => encodeUTF8(value);
 
 /** First byte of a row's key in the `auth` table. */
 const authRow = { enabled: 0x65, revision: 0x76, user: 0x75, role: 0x72 } as const;
@@ -52,7 +54,7 @@ export const bucketSources: Readonly<Record<Exclude<BucketName, "cluster" | "met
     auth: { table: "auth", toEtcd: authSettingToEtcd },
     authRoles: { table: "auth", toEtcd: ([key, value]) => (key[0] === authRow.role ? [key.subarray(1), value] : undefined) },
     authUsers: { table: "auth", toEtcd: ([key, value]) => (key[0] === authRow.user ? [key.subarray(1), value] : undefined) },
-    key: { table: "key", toEtcd: ([key, value]) => [isTombstone(value) ? Buffer.from([...key, tombstoneMark]) : key, value] },
+    key: { table: "key", toEtcd: ([key, value]) => [isTombstone(value) ? copyBytes([...key, tombstoneMark]) : key, value] },
     lease: { table: "lease", toEtcd: ([key, value]) => [key, encodeLease(key, value)] },
     members: { table: "members", toEtcd: ([key, value]) => (key.length === 8 ? memberToEtcd(value) : undefined) },
     members_removed: {
@@ -74,7 +76,7 @@ export interface StateMarks {
 }
 
 export function marksOfTable(rows: readonly Row[]): StateMarks {
-  const values = new Map(rows.map(([key, value]) => [Buffer.from(key).toString(), value]));
+  const values = new Map(rows.map(([key, value]) => [decodeUTF8(key), value]));
   const applied = values.get("applied");
   const { index, term } = applied === undefined ? { index: 0, term: 0 } : decodeApplied(applied);
   const counter = (name: string): number => {
@@ -102,7 +104,7 @@ export function metaRows(marks: StateMarks, members: readonly MemberRecord[]): R
 }
 
 export function marksOfBucket(rows: readonly Row[]): StateMarks {
-  const values = new Map(rows.map(([key, value]) => [Buffer.from(key).toString(), value]));
+  const values = new Map(rows.map(([key, value]) => [decodeUTF8(key), value]));
   const read = (name: string, size: number, missing: number): number => {
     const value = values.get(name);
     if (value === undefined || value.length === 0) return missing;
@@ -120,21 +122,21 @@ export function marksOfBucket(rows: readonly Row[]): StateMarks {
 
 /** A row that moves the revision of a database on without changing a key: the deletion of a key that never was. */
 export function revisionRow(main: number): Row {
-  return [Buffer.from([...encodeRevision(main, 0), tombstoneMark]), nothing];
+  return [copyBytes([...encodeRevision(main, 0), tombstoneMark]), nothing];
 }
 
 /** Which table takes a row of one of etcd's buckets, and as what; undefined for what does not carry over into a new cluster. */
 export function rowFromEtcd(bucket: string, [key, value]: Row): { readonly table: Table; readonly row: Row } | undefined {
-  const prefixed = (prefix: number): Uint8Array => Buffer.from([prefix, ...key]);
+  const prefixed = (prefix: number): Uint8Array => copyBytes([prefix, ...key]);
   switch (bucket) {
     case "key":
       if (key.length !== revisionBytes && !(key.length === revisionBytes + 1 && key[revisionBytes] === tombstoneMark))
-        throw new StoreError("DATA_DAMAGED", `Cannot read snapshot: ${Buffer.from(key).toString("hex")} is not a revision`);
+        throw new StoreError("DATA_DAMAGED", `Cannot read snapshot: ${encodeHex(key)} is not a revision`);
       return { table: "key", row: [key.subarray(0, revisionBytes), value] };
     case "lease":
       return { table: "lease", row: [key, decodeLease(value)] };
     case "alarm":
-      return { table: "alarm", row: [encodeAlarm(etcdserverpb.AlarmMember.decode(Buffer.from(key))), nothing] };
+      return { table: "alarm", row: [encodeAlarm(etcdserverpb.AlarmMember.decode(copyBytes(key))), nothing] };
     case "authUsers":
       return { table: "auth", row: [prefixed(authRow.user), value] };
     case "authRoles":
@@ -153,7 +155,7 @@ function authSettingToEtcd([key, value]: Row): Row | undefined {
 }
 
 function authSettingFromEtcd([key, value]: Row): { readonly table: Table; readonly row: Row } | undefined {
-  const name = Buffer.from(key).toString();
+  const name = decodeUTF8(key);
   if (name === "authEnabled") return { table: "auth", row: [Uint8Array.of(authRow.enabled), value] };
   return name === "authRevision" ? { table: "auth", row: [Uint8Array.of(authRow.revision), value] } : undefined;
 }
@@ -163,8 +165,8 @@ function decodeAlarm(key: Uint8Array): etcdserverpb.AlarmMember {
 }
 
 function encodeAlarm({ memberID, alarm }: etcdserverpb.AlarmMember): Uint8Array {
-  const bytes = Buffer.alloc(9);
-  bytes.writeBigUInt64BE(memberID, 0);
+  const bytes = allocBytes(9);
+  writeBigUint64(bytes, memberID, 0);
   bytes[8] = alarm;
   return bytes;
 }
@@ -205,7 +207,7 @@ function encodeLease(id: Uint8Array, record: Uint8Array): Uint8Array {
 }
 
 function decodeLease(value: Uint8Array): Uint8Array {
-  const { TTL, RemainingTTL } = leasepb.Lease.decode(Buffer.from(value));
+  const { TTL, RemainingTTL } = leasepb.Lease.decode(copyBytes(value));
   const record = new Uint8Array(16);
   writeUint64(record, 0, Math.max(0, TTL));
   writeUint64(record, 8, Math.max(0, RemainingTTL));

@@ -4,7 +4,9 @@
 // B1. Everything comes from one view: what is in it was applied, and nothing after it is.
 // B2. The rows are gone over twice, to know the file's size and shape before its first byte; memory does not grow with the data.
 // Source: etcd server/etcdserver/api/v3rpc/maintenance.go (Snapshot).
-import { createHash } from "node:crypto";
+
+import { type Bytes, compareBytes, concatBytes } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
 import { type BoltRow, type BoltSourceBucket, boltFilePages, planBoltFile } from "@lenj/bbolt";
 import { decodeMain, type Table } from "@lenj/mvcc";
 import { MemberRecord } from "@lenj/proto/raft";
@@ -15,7 +17,7 @@ import { bucketNames, bucketSources, clusterRows, marksOfTable, metaRows, type R
 const chunkBytes = 32 * 1024;
 
 export interface SnapshotChunk {
-  readonly blob: Buffer;
+  readonly blob: Bytes;
   /** Bytes of the database still to come after this chunk. */
   readonly remainingBytes: number;
 }
@@ -68,7 +70,7 @@ async function* mapped(rows: AsyncIterable<readonly Row[]>, toEtcd: ToEtcd): Asy
 }
 
 async function* sorted(rows: AsyncIterable<readonly Row[]>, toEtcd: ToEtcd): AsyncGenerator<readonly BoltRow[]> {
-  yield (await all(mapped(rows, toEtcd))).sort(([a], [b]) => Buffer.compare(a, b));
+  yield (await all(mapped(rows, toEtcd))).sort(([a], [b]) => compareBytes(a, b));
 }
 
 /** A restore may have moved the revision past the last change; etcd 3.4 takes its revision from the last row. */
@@ -96,18 +98,18 @@ async function* abortable(rows: AsyncIterable<readonly Row[]>, signal: AbortSign
   }
 }
 
-async function* rechunk(pages: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let waiting: Buffer[] = [];
+async function* rechunk(pages: AsyncIterable<Bytes>): AsyncGenerator<Bytes> {
+  let waiting: Bytes[] = [];
   let bytes = 0;
   for await (const page of pages) {
     waiting.push(page);
     bytes += page.length;
     if (bytes < chunkBytes) continue;
-    const whole = Buffer.concat(waiting);
+    const whole = concatBytes(waiting);
     let at = 0;
     for (; at + chunkBytes <= whole.length; at += chunkBytes) yield whole.subarray(at, at + chunkBytes);
     waiting = [whole.subarray(at)];
     bytes = whole.length - at;
   }
-  if (bytes > 0) yield Buffer.concat(waiting);
+  if (bytes > 0) yield concatBytes(waiting);
 }

@@ -3,6 +3,8 @@
 // V1. Both change through the log only. Undecided ("") until the first leader has asked the members what they run.
 // V2. A downgrade goes one minor version down, from the cluster's version; nothing else is a target.
 // Source: etcd server/etcdserver/version.
+
+import { allocBytes, decodeLatin1, encodeLatin1 } from "@lenj/base/bytes";
 import type { Backend } from "@lenj/mvcc";
 import { StoreError } from "./errors.js";
 
@@ -15,7 +17,7 @@ export interface Downgrade {
   readonly targetVersion: string;
 }
 
-const rowKey = (name: string): Uint8Array => Buffer.from(name, "latin1");
+const rowKey = (name: string): Uint8Array => encodeLatin1(name);
 const versionKey = rowKey("clusterVersion");
 const downgradeKey = rowKey("downgradeTarget");
 
@@ -27,7 +29,7 @@ export class ClusterVersion {
 
   /** Takes back what is stored. */
   load(): void {
-    const text = (key: Uint8Array): string => Buffer.from(this.backend.get("meta", key) ?? []).toString("latin1");
+    const text = (key: Uint8Array): string => decodeLatin1(this.backend.get("meta", key) ?? allocBytes(0));
     this.#version = text(versionKey);
     const targetVersion = text(downgradeKey);
     this.#downgrade = { isEnabled: targetVersion !== "", targetVersion };
@@ -44,12 +46,12 @@ export class ClusterVersion {
 
   setVersion(version: string): void {
     this.#version = version;
-    this.backend.put("meta", versionKey, Buffer.from(version, "latin1"));
+    this.backend.put("meta", versionKey, encodeLatin1(version));
   }
 
   setDowngrade(isEnabled: boolean, targetVersion: string): void {
     this.#downgrade = { isEnabled, targetVersion: isEnabled ? targetVersion : "" };
-    this.backend.put("meta", downgradeKey, Buffer.from(this.#downgrade.targetVersion, "latin1"));
+    this.backend.put("meta", downgradeKey, encodeLatin1(this.#downgrade.targetVersion));
   }
 
   /** Throws what speaks against going down to `targetVersion` now. */

@@ -2,6 +2,8 @@
 //
 // Layout: version (1 byte), member (8), request number (6), then an etcdserverpb.InternalRaftRequest. Member and number together are
 // unique per request, so that the member that asked finds who waits for the answer; others only apply.
+
+import { allocUninitialized, asBytes, type Bytes, writeBigUint64, writeUint48 } from "@lenj/base/bytes";
 import { sizeOfField, writeField } from "@lenj/base/wire";
 import { readUint64, writeUint64 } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
@@ -47,10 +49,10 @@ export function encodeCommand(memberID: bigint, requestNumber: number, command: 
   const { put } = command;
   const isPlainPut = put !== undefined && command.header === undefined && isPlain(put);
   const body = isPlainPut ? undefined : etcdserverpb.InternalRaftRequest.encode({ ID: 0n, ...command }).finish();
-  const bytes = Buffer.allocUnsafe(headerBytes + (body?.length ?? sizeOfPlainPut(put as etcdserverpb.PutRequest)));
+  const bytes = allocUninitialized(headerBytes + (body?.length ?? sizeOfPlainPut(put as etcdserverpb.PutRequest)));
   bytes[0] = layoutVersion;
-  bytes.writeBigUInt64BE(memberID, 1);
-  bytes.writeUIntBE(requestNumber, 9, 6);
+  writeBigUint64(bytes, memberID, 1);
+  writeUint48(bytes, requestNumber, 9);
   if (body !== undefined) bytes.set(body, headerBytes);
   else writePlainPut(bytes, put as etcdserverpb.PutRequest);
   return bytes;
@@ -79,7 +81,7 @@ function writePlainPut(bytes: Uint8Array, { key, value }: etcdserverpb.PutReques
 }
 
 /** Empty fields are omitted. */
-const sizeOfBytes = ({ length }: Buffer): number => (length === 0 ? 0 : sizeOfField(length));
+const sizeOfBytes = ({ length }: Bytes): number => (length === 0 ? 0 : sizeOfField(length));
 
 export interface CommandHeader {
   readonly memberID: bigint;
@@ -98,7 +100,7 @@ export function decodeCommandHeader(bytes: Uint8Array): CommandHeader {
 }
 
 export function decodeCommandBody(bytes: Uint8Array): Command {
-  return etcdserverpb.InternalRaftRequest.decode(Buffer.from(bytes.buffer, bytes.byteOffset + headerBytes, bytes.byteLength - headerBytes));
+  return etcdserverpb.InternalRaftRequest.decode(asBytes(bytes).subarray(headerBytes));
 }
 
 /** Applied index and its term, as stored with the data. */

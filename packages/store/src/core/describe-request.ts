@@ -1,4 +1,6 @@
 // Requests as the log names them: what was asked of which keys, and how large it was. Never values, passwords or tokens.
+
+import { decodeLatin1 } from "@lenj/base/bytes";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { Command } from "./command.js";
 
@@ -63,7 +65,7 @@ function rangeText(request: { readonly key: Uint8Array; readonly rangeEnd: Uint8
 
 /** Printable, whatever bytes it has, and of bounded length. */
 function keyText(key: Uint8Array): string {
-  const text = Buffer.from(key.buffer, key.byteOffset, Math.min(key.length, textMax)).toString("latin1");
+  const text = decodeLatin1(key, 0, textMax);
   const shown = text.replace(/[^\x20-\x7e]/g, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`);
   return key.length > textMax ? `${shown}...` : shown;
 }

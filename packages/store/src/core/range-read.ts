@@ -1,5 +1,7 @@
 // Range as clients see it: sorting, filters and limits on top of the key space's plain read.
 // Source: etcd server/etcdserver/txn/range.go.
+
+import { compareBytes } from "@lenj/base/bytes";
 import {
   decodeKeyValue,
   type EncodedKeyValue,
@@ -83,9 +85,9 @@ function comparison(target: etcdserverpb.RangeRequest_SortTarget): (a: KeyValue,
     case SortTarget.MOD:
       return (a, b) => a.modRevision - b.modRevision;
     case SortTarget.VALUE:
-      return (a, b) => Buffer.compare(a.value, b.value);
+      return (a, b) => compareBytes(a.value, b.value);
     default:
-      return (a, b) => Buffer.compare(a.key, b.key);
+      return (a, b) => compareBytes(a.key, b.key);
   }
 }
 

@@ -3,6 +3,8 @@
 // X1. Everything that can fail is checked for the whole chosen path before its first write, on the state before the transaction:
 //     a transaction happens in full or not at all, and the same way on every member.
 // Source: etcd server/etcdserver/txn/txn.go.
+
+import { compareBytes } from "@lenj/base/bytes";
 import { decodeKeyValue, type KeySpace, type KeyValue, keyFromBytes, keyRangeFromWire, MvccError, type WriteTransaction } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { DeleteRangeAnswer, OpAnswer, PutAnswer, TxnAnswer } from "./answers.js";
@@ -128,7 +130,7 @@ function compareTarget(compare: etcdserverpb.Compare, kv: KeyValue): number {
   const union = compare.targetUnion;
   switch (compare.target) {
     case CompareTarget.VALUE:
-      return Buffer.compare(kv.value, union?.$case === "value" ? union.value : missing.value);
+      return compareBytes(kv.value, union?.$case === "value" ? union.value : missing.value);
     case CompareTarget.CREATE:
       return kv.createRevision - Number(union?.$case === "createRevision" ? union.value : 0n);
     case CompareTarget.MOD:

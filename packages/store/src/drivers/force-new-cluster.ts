@@ -12,7 +12,7 @@ import type { Identity } from "./identity.js";
 import { levelFolder } from "./level/level-folder.js";
 import { openData } from "./level/open-data.js";
 import { hasIncoming, partialStates } from "./peer/snapshot-files.js";
-import { quarantineFile } from "./quarantine.js";
+import { quarantineFile } from "./quarantine-file.js";
 
 type ForceParts = Pick<StartParts, "clock" | "logger"> & {
   readonly config: Pick<StartParts["config"], "name" | "dataDir" | "initialMembers">;

@@ -5,6 +5,7 @@
 // A1. Committed entries are applied in order, each exactly once; the applied index travels with the data.
 // A2. Nobody is answered before all that was committed together is applied, and its watchers are told.
 import { type Clock, invariant } from "@lenj/base";
+import { copyBytes } from "@lenj/base/bytes";
 import type { KeyEvent, WatchHub } from "@lenj/mvcc";
 import { ConfChangeContext } from "@lenj/proto/raft";
 import { decodeConfChange, type Entry, type RaftNode } from "@lenj/raft";
@@ -135,7 +136,7 @@ export class Applier {
   #applyMembership(entry: Entry, batch: AppliedBatch): () => void {
     const { memberID, node, proposals, state } = this.parts;
     const change = decodeConfChange(entry.data);
-    const context = ConfChangeContext.decode(Buffer.from(change.context));
+    const context = ConfChangeContext.decode(copyBytes(change.context));
     const pending = proposals.takeMembership(context);
     if (pending !== undefined) batch.add(pending, entry.index);
     const single = change.changes[0];

@@ -6,6 +6,7 @@
 // R3. A read is released when the applied index reaches the round's index, not before.
 // Source: etcd server/etcdserver/v3_server.go (linearizableReadLoop).
 import type { Clock, Random, Timer } from "@lenj/base";
+import { allocBytes, copyBytes, equalBytes, readUint48, writeUint48 } from "@lenj/base/bytes";
 import type { RaftNode, ReadState } from "@lenj/raft";
 import { StoreError } from "../core/errors.js";
 
@@ -96,9 +97,9 @@ export class ReadPoints {
     if (asking === undefined) return;
     this.#dropOverdue(asking.waiters);
     this.#counter += 1;
-    const context = Buffer.alloc(this.#prefix.length + 6);
+    const context = allocBytes(this.#prefix.length + 6);
     context.set(this.#prefix, 0);
-    context.writeUIntBE(this.#counter, this.#prefix.length, 6);
+    writeUint48(context, this.#counter, this.#prefix.length);
     this.node().readIndex(context);
     this.#retry?.cancel();
     this.#retry = this.clock.after(retryMs, () => {
@@ -110,9 +111,9 @@ export class ReadPoints {
 
   /** 0 for a context of an earlier run of this member. */
   #counterOf(context: Uint8Array): number {
-    const bytes = Buffer.from(context);
+    const bytes = copyBytes(context);
     const { length } = this.#prefix;
-    return bytes.length === length + 6 && bytes.subarray(0, length).equals(this.#prefix) ? bytes.readUIntBE(length, 6) : 0;
+    return bytes.length === length + 6 && equalBytes(bytes.subarray(0, length), this.#prefix) ? readUint48(bytes, length) : 0;
   }
 
   #dropOverdue(waiters: Waiter[]): void {

@@ -18,6 +18,7 @@ import type { StateMachine } from "../core/state-machine.js";
 import { Applier } from "./applier.js";
 import { CatchUp } from "./catch-up.js";
 import { DeletionWriter } from "./deletion-writer.js";
+import { ElectionJournal } from "./election-journal.js";
 import { FirstQuorum } from "./first-quorum.js";
 import { bestSuccessor, waitWhile } from "./hand-over.js";
 import { KnownPeers } from "./known-peers.js";
@@ -38,6 +39,7 @@ const removedText = "the member has been permanently removed from the cluster";
 export class Replica {
   readonly node: RaftNode;
   readonly watches: WatchHub;
+  readonly journal: ElectionJournal;
   readonly #proposals: Proposals;
   readonly #reads: ReadPoints;
   readonly #applier: Applier;
@@ -140,6 +142,7 @@ export class Replica {
       ...(config.deferredKeysMin === undefined ? {} : { keysMin: config.deferredKeysMin }),
       onFailed: (error) => this.#fail(error),
     });
+    this.journal = new ElectionJournal(clock, () => state.members.list());
     this.node = new RaftNode({
       id: config.memberID,
       storage: memoryLog,
@@ -148,6 +151,7 @@ export class Replica {
       applied: applied.index,
       electionTicks: config.electionTicks,
       heartbeatTicks: 1,
+      onElectionEvent: (event) => this.journal.append(event),
     });
     const { memberID, initialPeers = [] } = config;
     this.peers = new KnownPeers({ memberID, initialPeers, members: () => state.members, transport: parts.transport });

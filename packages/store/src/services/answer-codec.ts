@@ -1,6 +1,8 @@
 // Answers as etcd's response messages, key-value pairs copied in the encoding that they already have.
 // Field numbers are those of proto/etcd/rpc.proto and kv.proto.
 // Written directly into a buffer of the computed size; `npm run bench -- codec` compares this with protobufjs and ts-proto.
+
+import { allocBytes, allocUninitialized, type Bytes, concatBytes, copyBytes } from "@lenj/base/bytes";
 import { sizeOfField, sizeOfNumber, writeField } from "@lenj/base/wire";
 import type { EncodedKeyValue, KeyEvent } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
@@ -8,7 +10,7 @@ import type { DeleteRangeAnswer, OpAnswer, PutAnswer, RangeAnswer, TxnAnswer } f
 
 export type Header = etcdserverpb.ResponseHeader;
 
-export function encodeRange({ values, more, count }: RangeAnswer, header: Header): Buffer {
+export function encodeRange({ values, more, count }: RangeAnswer, header: Header): Bytes {
   const bytes = begin(header, sizeOfAll(values) + sizeOfNumber(Number(more)) + sizeOfNumber(count));
   const at = writeAll(bytes, afterHeader(bytes), 2, values);
   writeNumber(bytes, writeNumber(bytes, at, 3, Number(more)), 4, count);
@@ -19,27 +21,27 @@ export function encodeRange({ values, more, count }: RangeAnswer, header: Header
 export function encodeRangeChunk(
   values: readonly EncodedKeyValue[],
   last: { readonly answer: RangeAnswer; readonly header: Header } | undefined,
-): Buffer {
+): Bytes {
   return encodeField(1, [last === undefined ? encodeField(2, values) : encodeRange({ ...last.answer, values }, last.header)]);
 }
 
-export function encodePut({ previous }: PutAnswer, header: Header): Buffer {
+export function encodePut({ previous }: PutAnswer, header: Header): Bytes {
   if (previous === undefined) return begin(header, 0);
   const bytes = begin(header, sizeOfBytes(previous));
   writeBytes(bytes, afterHeader(bytes), 2, previous);
   return bytes;
 }
 
-export function encodeDeleteRange({ deleted, previous }: DeleteRangeAnswer, header: Header): Buffer {
+export function encodeDeleteRange({ deleted, previous }: DeleteRangeAnswer, header: Header): Bytes {
   return encodeNumberAndList(header, deleted, previous);
 }
 
-export function encodeTxn({ succeeded, responses }: TxnAnswer, header: Header): Buffer {
+export function encodeTxn({ succeeded, responses }: TxnAnswer, header: Header): Bytes {
   return encodeNumberAndList(header, Number(succeeded), responses.map(encodeOp));
 }
 
 /** As fields 2 and 3. */
-function encodeNumberAndList(header: Header, number: number, list: readonly Uint8Array[]): Buffer {
+function encodeNumberAndList(header: Header, number: number, list: readonly Uint8Array[]): Bytes {
   const bytes = begin(header, sizeOfNumber(number) + sizeOfAll(list));
   writeAll(bytes, writeNumber(bytes, afterHeader(bytes), 2, number), 3, list);
   return bytes;
@@ -63,7 +65,7 @@ function encodeOp(answer: OpAnswer): Uint8Array {
 /** mvccpb.Event. `previous` as far as it is wanted and still there. */
 export function encodeEvent({ type, value }: KeyEvent, previous: EncodedKeyValue | undefined): Uint8Array {
   const kind = Number(type === "delete");
-  const bytes = Buffer.allocUnsafe(sizeOfNumber(kind) + sizeOfBytes(value) + (previous === undefined ? 0 : sizeOfBytes(previous)));
+  const bytes = allocUninitialized(sizeOfNumber(kind) + sizeOfBytes(value) + (previous === undefined ? 0 : sizeOfBytes(previous)));
   const at = writeBytes(bytes, writeNumber(bytes, 0, 1, kind), 2, value);
   if (previous !== undefined) writeBytes(bytes, at, 3, previous);
   return bytes;
@@ -78,29 +80,27 @@ export interface WatchMessage {
   readonly cancelReason?: string;
 }
 
-export function encodeWatch({ watchID, ...rest }: WatchMessage, header: Header): Buffer {
+export function encodeWatch({ watchID, ...rest }: WatchMessage, header: Header): Bytes {
   const { WatchResponse } = etcdserverpb;
-  return Buffer.from(WatchResponse.encode(WatchResponse.fromPartial({ ...rest, header, watchId: watchID })).finish());
+  return copyBytes(WatchResponse.encode(WatchResponse.fromPartial({ ...rest, header, watchId: watchID })).finish());
 }
 
 /** Events are encoded. `isFragment`: more of their revision follow. */
-export function encodeEvents(watchID: number, events: readonly Uint8Array[], isFragment: boolean, header: Header): Buffer {
+export function encodeEvents(watchID: number, events: readonly Uint8Array[], isFragment: boolean, header: Header): Bytes {
   const restBytes = sizeOfNumber(Number(isFragment)) + sizeOfAll(events);
   // A client may choose any ID, and one below zero is no number for this file.
   const bytes =
-    watchID < 0
-      ? Buffer.concat([encodeWatch({ watchID }, header), Buffer.alloc(restBytes)])
-      : begin(header, sizeOfNumber(watchID) + restBytes);
+    watchID < 0 ? concatBytes([encodeWatch({ watchID }, header), allocBytes(restBytes)]) : begin(header, sizeOfNumber(watchID) + restBytes);
   if (watchID > 0) writeNumber(bytes, afterHeader(bytes), 2, watchID);
   writeAll(bytes, writeNumber(bytes, bytes.length - restBytes, 7, Number(isFragment)), 11, events);
   return bytes;
 }
 
 /** A message with its header, which is shorter than 128 bytes, and room for the rest. */
-function begin(header: Header, restBytes: number): Buffer {
+function begin(header: Header, restBytes: number): Bytes {
   const ids = encodeIDs(header);
   const size = ids.length + sizeOfNumber(header.revision) + sizeOfNumber(header.raftTerm);
-  const bytes = Buffer.allocUnsafe(2 + size + restBytes);
+  const bytes = allocUninitialized(2 + size + restBytes);
   bytes[0] = lengthDelimited(1);
   bytes[1] = size;
   for (let at = 0; at < ids.length; at += 1) bytes[2 + at] = ids[at] as number;
@@ -108,7 +108,7 @@ function begin(header: Header, restBytes: number): Buffer {
   return bytes;
 }
 
-const afterHeader = (bytes: Buffer): number => 2 + (bytes[1] as number);
+const afterHeader = (bytes: Bytes): number => 2 + (bytes[1] as number);
 
 const noBytes: Uint8Array = new Uint8Array(0);
 /** Those of the last answer, which the next one has too. */
@@ -122,8 +122,8 @@ function encodeIDs({ clusterId, memberId }: Header): Uint8Array {
 }
 
 /** A message of one field. */
-function encodeField(field: number, values: readonly Uint8Array[]): Buffer {
-  const bytes = Buffer.allocUnsafe(sizeOfAll(values));
+function encodeField(field: number, values: readonly Uint8Array[]): Bytes {
+  const bytes = allocUninitialized(sizeOfAll(values));
   writeAll(bytes, 0, field, values);
   return bytes;
 }
@@ -138,17 +138,17 @@ function sizeOfAll(values: readonly Uint8Array[]): number {
   return size;
 }
 
-function writeNumber(into: Buffer, at: number, field: number, value: number): number {
+function writeNumber(into: Bytes, at: number, field: number, value: number): number {
   return value === 0 ? at : writeField(into, at, field * 8, value);
 }
 
-function writeBytes(into: Buffer, at: number, field: number, value: Uint8Array): number {
+function writeBytes(into: Bytes, at: number, field: number, value: Uint8Array): number {
   const start = writeField(into, at, lengthDelimited(field), value.length);
   into.set(value, start);
   return start + value.length;
 }
 
-function writeAll(into: Buffer, from: number, field: number, values: readonly Uint8Array[]): number {
+function writeAll(into: Bytes, from: number, field: number, values: readonly Uint8Array[]): number {
   let at = from;
   for (const value of values) at = writeBytes(into, at, field, value);
   return at;

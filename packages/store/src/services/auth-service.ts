@@ -3,13 +3,14 @@
 // Passwords are hashed and compared here, before the log: no entry carries one (CVE-2021-28235), and members that apply an entry have
 // nothing slow to do.
 
+import { dataViewOf } from "@lenj/base/bytes";
 import type { RpcCall, RpcHandlers } from "@lenj/grpc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
+import { hashPassword, isPassword } from "#passwords";
 import type { AuthenticateAnswer } from "../core/answers.js";
 import { authorizeRoleGet, authorizeUserGet } from "../core/auth/authorize.js";
 import type { Command } from "../core/command.js";
 import { StoreError } from "../core/errors.js";
-import { hashPassword, isPassword } from "../drivers/auth/passwords.js";
 import type { ServiceContext } from "./context.js";
 
 /** Times that a password is compared again because users changed meanwhile. */
@@ -102,9 +103,9 @@ async function authenticate(
 
 /** One letter for two bytes each. */
 function randomLetters(bytes: Uint8Array): string {
-  const buffer = Buffer.from(bytes);
+  const view = dataViewOf(bytes);
   return Array.from(
-    { length: buffer.length / 2 },
-    (_unused, position) => tokenLetters[buffer.readUInt16BE(position * 2) % tokenLetters.length],
+    { length: bytes.length / 2 },
+    (_unused, position) => tokenLetters[view.getUint16(position * 2) % tokenLetters.length],
   ).join("");
 }

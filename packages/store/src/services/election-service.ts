@@ -1,6 +1,7 @@
 // v3electionpb.Election: leader election for clients that leave the waiting to the server.
 // Source: etcd server/etcdserver/api/v3election.
 
+import { type Bytes, copyBytes, equalBytes } from "@lenj/base/bytes";
 import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/grpc";
 import { decodeKeyValue, type KeyValue, keyFromBytes } from "@lenj/mvcc";
 import { etcdserverpb, type mvccpb, type v3electionpb } from "@lenj/proto/etcd";
@@ -21,7 +22,7 @@ export function electionService(context: ServiceContext): RpcHandlers {
       const place = await queue.enter(prefix, request);
       let revision: number | undefined;
       try {
-        if (!place.value.equals(request.value)) await proclaim(queue, { ...place, rev: place.createRevision }, request.value);
+        if (!equalBytes(place.value, request.value)) await proclaim(queue, { ...place, rev: place.createRevision }, request.value);
         revision = await queue.waitForHead(prefix, place);
       } catch (error) {
         await queue.abandon(place);
@@ -58,8 +59,8 @@ export function electionService(context: ServiceContext): RpcHandlers {
 /** Sets the leader's value while the key is the one it was elected with. Returns the revision. */
 async function proclaim(
   queue: KeyQueue,
-  leader: { readonly key: Buffer; readonly rev: number; readonly lease: bigint },
-  value: Buffer,
+  leader: { readonly key: Bytes; readonly rev: number; readonly lease: bigint },
+  value: Bytes,
 ): Promise<number> {
   const put = etcdserverpb.PutRequest.fromPartial({ key: leader.key, value, lease: await queue.leaseOf(leader.lease) });
   const answer = await queue.kv.txn(
@@ -71,7 +72,7 @@ async function proclaim(
 }
 
 interface Observed {
-  readonly prefix: Buffer;
+  readonly prefix: Bytes;
   readonly stream: RpcServerStream<v3electionpb.LeaderResponse>;
 }
 
@@ -97,7 +98,7 @@ async function observe(context: ServiceContext, queue: KeyQueue, { prefix, strea
 
 async function firstPut(
   context: ServiceContext,
-  { prefix, startRevision, signal }: { readonly prefix: Buffer; readonly startRevision: number; readonly signal: AbortSignal },
+  { prefix, startRevision, signal }: { readonly prefix: Bytes; readonly startRevision: number; readonly signal: AbortSignal },
 ): Promise<KeyValue> {
   const range = { start: keyFromBytes(prefix), end: keyFromBytes(prefixEnd(prefix)) };
   for await (const { events } of keyEvents(context, { range, startRevision, signal })) {
@@ -108,5 +109,5 @@ async function firstPut(
 }
 
 function wireKeyValue(kv: KeyValue): mvccpb.KeyValue {
-  return { ...kv, key: Buffer.from(kv.key), value: Buffer.from(kv.value) };
+  return { ...kv, key: copyBytes(kv.key), value: copyBytes(kv.value) };
 }

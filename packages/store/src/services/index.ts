@@ -1,5 +1,6 @@
 // etcd's services for clients, put on a driver.
 
+import type { Bytes } from "@lenj/base/bytes";
 import type { RpcCall, RpcDriver, RpcHandlers, RpcService } from "@lenj/grpc";
 import { etcdserverpb, healthpb, v3electionpb, v3lockpb } from "@lenj/proto/etcd";
 import { StoreError } from "../core/errors.js";
@@ -62,7 +63,7 @@ export function checkCall({ replica }: Pick<ServiceContext, "replica">, call: Rp
 function withEncodedResponses(service: object, methods: readonly string[]): RpcService {
   const entries = Object.entries(service as RpcService).map(([name, method]) => [
     name,
-    methods.includes(name) ? { ...method, responseSerialize: (bytes: Buffer) => bytes } : method,
+    methods.includes(name) ? { ...method, responseSerialize: (bytes: Bytes) => bytes } : method,
   ]);
   return Object.fromEntries(entries) as RpcService;
 }

@@ -5,6 +5,7 @@
 //     (etcd issue 11456).
 // Source: etcd client/v3/concurrency (key.go, mutex.go, election.go).
 
+import { allocBytes, type Bytes, concatBytes, copyBytes, encodeUTF8 } from "@lenj/base/bytes";
 import type { RpcCall } from "@lenj/grpc";
 import { decodeKeyValue, type KeyValue, keyFromBytes } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
@@ -21,11 +22,11 @@ const { RangeRequest_SortOrder: SortOrder, RangeRequest_SortTarget: SortTarget }
 
 /** A client's place. */
 export interface Place {
-  readonly key: Buffer;
+  readonly key: Bytes;
   readonly createRevision: number;
   readonly lease: bigint;
   /** Of the key as it is stored. */
-  readonly value: Buffer;
+  readonly value: Bytes;
   /** Revision of the answer that says so. */
   readonly revision: number;
 }
@@ -38,9 +39,9 @@ export class KeyQueue {
   ) {}
 
   /** Takes a place, or finds the one that this lease has already. A lease of 0 is replaced by a new one. */
-  async enter(prefix: Buffer, options: { readonly lease: bigint; readonly value: Buffer }): Promise<Place> {
+  async enter(prefix: Bytes, options: { readonly lease: bigint; readonly value: Bytes }): Promise<Place> {
     const lease = await this.leaseOf(options.lease);
-    const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
+    const key = concatBytes([prefix, encodeUTF8(lease.toString(16))]);
     const put = etcdserverpb.PutRequest.fromPartial({ key, value: options.value, lease });
     const answer = await this.kv.txn(
       {
@@ -53,11 +54,11 @@ export class KeyQueue {
     const { revision } = answer;
     if (answer.succeeded) return { key, lease, value: options.value, createRevision: revision, revision };
     const found = decodeKeyValue((answer.responses[0] as RangeAnswer).values[0] as Uint8Array);
-    return { key, lease, value: Buffer.from(found.value), createRevision: found.createRevision, revision };
+    return { key, lease, value: copyBytes(found.value), createRevision: found.createRevision, revision };
   }
 
   /** Resolves, with the revision at which that was seen, when the place is at the head; undefined when it is lost. */
-  async waitForHead(prefix: Buffer, place: Place): Promise<number | undefined> {
+  async waitForHead(prefix: Bytes, place: Place): Promise<number | undefined> {
     for (;;) {
       const { key, revision } = await this.#newestBefore(prefix, place.createRevision);
       if (key === undefined) break;
@@ -70,7 +71,7 @@ export class KeyQueue {
 
   /** Gives the place up. Also after the call was canceled: whoever waits behind must not wait for a lease to run out. */
   async leave(place: Pick<Place, "key" | "createRevision">): Promise<TxnAnswer> {
-    const value = { key: place.key, rangeEnd: Buffer.alloc(0), prevKv: false };
+    const value = { key: place.key, rangeEnd: allocBytes(0), prevKv: false };
     return this.kv.txn(
       {
         compare: [createRevisionIs(place.key, place.createRevision)],
@@ -87,7 +88,7 @@ export class KeyQueue {
   }
 
   /** The oldest key under the prefix. */
-  async head(prefix: Buffer): Promise<{ readonly kv: KeyValue | undefined; readonly revision: number }> {
+  async head(prefix: Bytes): Promise<{ readonly kv: KeyValue | undefined; readonly revision: number }> {
     const answer = await this.kv.range(byAge(prefix, SortOrder.ASCEND, 0), this.call);
     const found = answer.values[0];
     return { kv: found === undefined ? undefined : decodeKeyValue(found), revision: answer.revision };
@@ -97,7 +98,7 @@ export class KeyQueue {
     return lease === 0n ? (await grantLease(this.context, { ID: 0n, TTL: sessionTTLSeconds }, this.call)).id : lease;
   }
 
-  async #newestBefore(prefix: Buffer, createRevision: number): Promise<{ key: Uint8Array | undefined; revision: number }> {
+  async #newestBefore(prefix: Bytes, createRevision: number): Promise<{ key: Uint8Array | undefined; revision: number }> {
     const answer = await this.kv.range(byAge(prefix, SortOrder.DESCEND, createRevision - 1), this.call);
     const found = answer.values[0];
     return { key: found === undefined ? undefined : decodeKeyValue(found).key, revision: answer.revision };
@@ -110,7 +111,7 @@ export class KeyQueue {
   }
 }
 
-export function createRevisionIs(key: Buffer, revision: number): etcdserverpb.Compare {
+export function createRevisionIs(key: Bytes, revision: number): etcdserverpb.Compare {
   return etcdserverpb.Compare.fromPartial({
     key,
     target: etcdserverpb.Compare_CompareTarget.CREATE,
@@ -119,7 +120,7 @@ export function createRevisionIs(key: Buffer, revision: number): etcdserverpb.Co
 }
 
 /** The first key under a prefix when sorted by create revision; of those created up to a revision (0: all). */
-function byAge(prefix: Buffer, sortOrder: etcdserverpb.RangeRequest_SortOrder, maxCreateRevision: number): etcdserverpb.RangeRequest {
+function byAge(prefix: Bytes, sortOrder: etcdserverpb.RangeRequest_SortOrder, maxCreateRevision: number): etcdserverpb.RangeRequest {
   return etcdserverpb.RangeRequest.fromPartial({
     key: prefix,
     rangeEnd: prefixEnd(prefix),
@@ -131,14 +132,14 @@ function byAge(prefix: Buffer, sortOrder: etcdserverpb.RangeRequest_SortOrder, m
 }
 
 /** The prefixes here end in a slash, so that the next byte always exists. */
-export function prefixEnd(prefix: Buffer): Buffer {
-  const end = Buffer.from(prefix);
+export function prefixEnd(prefix: Bytes): Bytes {
+  const end = copyBytes(prefix);
   end[end.length - 1] = (end.at(-1) as number) + 1;
   return end;
 }
 
-export function prefixOf(name: Buffer): Buffer {
-  return Buffer.concat([name, Buffer.from("/")]);
+export function prefixOf(name: Bytes): Bytes {
+  return concatBytes([name, encodeUTF8("/")]);
 }
 
 type UnaryHandler = (request: never, call: RpcCall) => Promise<unknown>;

@@ -1,5 +1,6 @@
 // etcdserverpb.KV.
 
+import type { Bytes } from "@lenj/base/bytes";
 import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/grpc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
 import { encodeDeleteRange, encodePut, encodeRange, encodeTxn } from "./answer-codec.js";
@@ -15,7 +16,7 @@ export function kvService(context: ServiceContext): RpcHandlers {
       const answer = await kv.range(request, call);
       return encodeRange(answer, header(answer.revision));
     },
-    rangeStream: (request: etcdserverpb.RangeRequest, stream: RpcServerStream<Buffer>) => rangeStream(context, request, stream),
+    rangeStream: (request: etcdserverpb.RangeRequest, stream: RpcServerStream<Bytes>) => rangeStream(context, request, stream),
     put: async (request: etcdserverpb.PutRequest, call: RpcCall) => {
       const answer = await kv.put(request, call);
       return encodePut(answer, header(answer.revision));

@@ -1,5 +1,6 @@
 // etcdserverpb.Lease: grants and revocations through the log; how long a lease has left only the leader knows.
 
+import { readBigUint64 } from "@lenj/base/bytes";
 import type { RpcCall, RpcDuplexStream, RpcHandlers } from "@lenj/grpc";
 import { keyToBytes } from "@lenj/mvcc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
@@ -92,7 +93,7 @@ export async function grantLease(
   // As upstream: one and a half election timeouts, in whole seconds.
   const ttlSecondsMin = Math.ceil((1.5 * replica.config.electionTicks * replica.config.heartbeatMs) / 1_000);
   // 63 bits, so that the number is positive in every language.
-  const id = request.ID === 0n ? Buffer.from(random.bytes(8)).readBigUInt64BE() & 0x7fff_ffff_ffff_ffffn || 1n : request.ID;
+  const id = request.ID === 0n ? readBigUint64(random.bytes(8)) & 0x7fff_ffff_ffff_ffffn || 1n : request.ID;
   const leaseGrant = { ID: id, TTL: Math.max(ttlSecondsMin, request.TTL) };
   return (await replica.propose({ ...access.headerOf(call), leaseGrant })) as LeaseGrantAnswer;
 }

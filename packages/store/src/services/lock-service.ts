@@ -4,6 +4,7 @@
 // create revision in the same transaction.
 // Source: etcd server/etcdserver/api/v3lock.
 
+import { allocBytes } from "@lenj/base/bytes";
 import type { RpcCall, RpcHandlers } from "@lenj/grpc";
 import { etcdserverpb, type v3lockpb } from "@lenj/proto/etcd";
 import { StoreError } from "../core/errors.js";
@@ -18,7 +19,7 @@ export function lockService(context: ServiceContext): RpcHandlers {
     lock: async (request: v3lockpb.LockRequest, call: RpcCall): Promise<v3lockpb.LockResponse> => {
       const queue = new KeyQueue(context, kv, call);
       const prefix = prefixOf(request.name);
-      const place = await queue.enter(prefix, { lease: request.lease, value: Buffer.alloc(0) });
+      const place = await queue.enter(prefix, { lease: request.lease, value: allocBytes(0) });
       let revision: number | undefined;
       try {
         revision = await queue.waitForHead(prefix, place);

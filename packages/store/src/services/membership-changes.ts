@@ -4,8 +4,10 @@
 // G1. Checks come in upstream's order, so that the same mistake gets the same answer.
 // G2. What cannot change between proposal and commit is checked here; what can is checked by every member when it applies the entry.
 // Source: etcd server/etcdserver/server.go (AddMember, RemoveMember, UpdateMember, PromoteMember).
-import { createHash } from "node:crypto";
+
 import type { Clock, Logger } from "@lenj/base";
+import { readBigUint64 } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
 import type { ConfChangeType } from "@lenj/raft";
 import { isStoreError, StoreError, type StoreErrorCode } from "../core/errors.js";
 import type { MemberRecord } from "../core/membership.js";
@@ -146,9 +148,10 @@ const quorum = (voters: number): number => Math.floor(voters / 2) + 1;
 
 /** A member's identity: the first eight bytes of a hash over its peer URLs and a salt (the cluster's token, or the time it was added). */
 export function memberIDOf(peerURLs: readonly string[], salt: string): bigint {
-  return createHash("sha1")
-    .update([...peerURLs].sort().join(""))
-    .update(salt)
-    .digest()
-    .readBigUInt64BE();
+  return readBigUint64(
+    createHash("sha1")
+      .update([...peerURLs].sort().join(""))
+      .update(salt)
+      .digest(),
+  );
 }

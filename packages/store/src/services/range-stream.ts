@@ -7,6 +7,8 @@
 // R4. The right to read is looked at again for each piece.
 // Source: etcd server/etcdserver/v3_server.go (RangeStream), 3.7.
 
+import { nextTurn } from "@lenj/base";
+import type { Bytes } from "@lenj/base/bytes";
 import type { RpcServerStream } from "@lenj/grpc";
 import { type EncodedKeyValue, keyRangeFromWire } from "@lenj/mvcc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
@@ -14,14 +16,13 @@ import { authorizeRange } from "../core/auth/authorize.js";
 import { StoreError } from "../core/errors.js";
 import { hasRevisionFilter, hasSortOrder, withoutValue } from "../core/range-read.js";
 import { checkRange } from "../core/request-checks.js";
-import { nextTurn } from "../drivers/next-turn.js";
 import { encodeRangeChunk } from "./answer-codec.js";
 import type { ServiceContext } from "./context.js";
 import { PacedStream } from "./paced-stream.js";
 
 const firstPieceKeys = 10;
 
-export function rangeStream(context: ServiceContext, request: etcdserverpb.RangeRequest, stream: RpcServerStream<Buffer>): void {
+export function rangeStream(context: ServiceContext, request: etcdserverpb.RangeRequest, stream: RpcServerStream<Bytes>): void {
   checkRange(request);
   if (hasSortOrder(request)) throw new StoreError("UNIMPLEMENTED", "RangeStream does not support custom sort orders");
   if (hasRevisionFilter(request)) throw new StoreError("UNIMPLEMENTED", "RangeStream does not support revision filters");
@@ -31,7 +32,7 @@ export function rangeStream(context: ServiceContext, request: etcdserverpb.Range
   );
 }
 
-async function sendPieces(context: ServiceContext, request: etcdserverpb.RangeRequest, stream: RpcServerStream<Buffer>): Promise<void> {
+async function sendPieces(context: ServiceContext, request: etcdserverpb.RangeRequest, stream: RpcServerStream<Bytes>): Promise<void> {
   const { replica, access, header, maxRequestBytes } = context;
   const paced = new PacedStream(stream);
   if (!request.serializable) await replica.linearizable();
@@ -64,7 +65,7 @@ async function sendPieces(context: ServiceContext, request: etcdserverpb.RangeRe
     start = next;
     limit = nextLimit(limit, bytesOf(piece), maxRequestBytes);
     // Reading on at once would keep everybody else waiting while the client is fast.
-    await new Promise<void>(nextTurn);
+    await nextTurn(context.clock);
   }
 }
 

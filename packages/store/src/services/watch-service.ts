@@ -7,6 +7,7 @@
 // Source: etcd server/etcdserver/api/v3rpc/watch.go.
 
 import type { Timer } from "@lenj/base";
+import { type Bytes, compareBytes, copyBytes } from "@lenj/base/bytes";
 import type { RpcDuplexStream, RpcHandlers } from "@lenj/grpc";
 import { type KeyEvent, keyRangeFromWire, type Watcher, type WatchSink } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
@@ -15,7 +16,7 @@ import { goErrorText, StoreError } from "../core/errors.js";
 import { encodeEvent, encodeEvents, encodeWatch, type Header, type WatchMessage } from "./answer-codec.js";
 import type { ServiceContext } from "./context.js";
 
-type WatchCall = RpcDuplexStream<etcdserverpb.WatchRequest, Buffer>;
+type WatchCall = RpcDuplexStream<etcdserverpb.WatchRequest, Bytes>;
 
 const { WatchCreateRequest_FilterType: FilterType } = etcdserverpb;
 const progressIntervalMs = 600_000;
@@ -137,11 +138,11 @@ class WatchStream implements WatchSink {
   #create(request: etcdserverpb.WatchCreateRequest): void {
     const { watches, state } = this.context.replica;
     // An empty key means all keys: a single zero byte is the first possible one.
-    const key = request.key.length === 0 ? Buffer.from([0]) : request.key;
+    const key = request.key.length === 0 ? copyBytes([0]) : request.key;
     const isReversed =
       request.rangeEnd.length > 0 &&
       !(request.rangeEnd.length === 1 && request.rangeEnd[0] === 0) &&
-      Buffer.compare(key, request.rangeEnd) >= 0;
+      compareBytes(key, request.rangeEnd) >= 0;
     const asked = Number(request.watchId);
     const isDuplicate = asked !== 0 && this.#isTaken(asked);
     const refusal = request.startRevision < 0 ? compactedReason : this.#refusal({ key, rangeEnd: request.rangeEnd });

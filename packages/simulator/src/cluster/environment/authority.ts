@@ -2,16 +2,7 @@
 // machine's time.
 import { generateKeyPairSync } from "node:crypto";
 import type { ControllerPorts } from "@lenj/cluster/control-plane";
-
-/** A real one, which ran out before any run begins. */
-export const certificate = `-----BEGIN CERTIFICATE-----
-MIHPMIGCAgEBMAUGAytlcDAUMRIwEAYDVQQDDAlzaW11bGF0b3IwHhcNMDAwMTAx
-MDAwMDAwWhcNMDEwMTAxMDAwMDAwWjAUMRIwEAYDVQQDDAlzaW11bGF0b3IwKjAF
-BgMrZXADIQDcNkeWLVm2qeEK7x/YMhUo9PpBODGARfkT6vKiYKAZpDAFBgMrZXAD
-QQARK+ee9rNmOpWUq62FoF11ZANkwyUpePpIbbAwK9NwCSD4iagl+m0PZanrsSlD
-fAK7NePu7tpEYPHE58BssLoL
------END CERTIFICATE-----
-`;
+import { certificate } from "../../kernel/certificate.js";
 
 /** A request that holds its subject's name, and nothing else. */
 export const requestOf = (commonName: string): string =>

@@ -1,3 +1,4 @@
+import { decodeLatin1 } from "@lenj/base/bytes";
 import { encodeRevision, endOfKeys, type KeyRange } from "@lenj/mvcc";
 import type { StateMachine } from "@lenj/store/core";
 
@@ -13,8 +14,8 @@ export function digestState(state: StateMachine): string {
   space.index.visit(everything, Number.MAX_SAFE_INTEGER, (entry, position) => {
     const main = entry.history[position] as number;
     const row = space.backend.get("key", encodeRevision(main, entry.history[position + 1] as number));
-    const value = row === undefined ? "missing" : Buffer.from(row).toString("latin1");
-    const cached = entry.latest === undefined ? value : Buffer.from(entry.latest).toString("latin1");
+    const value = row === undefined ? "missing" : decodeLatin1(row);
+    const cached = entry.latest === undefined ? value : decodeLatin1(entry.latest);
     const visible = entry.history.filter((_, at) => (entry.history[at - (at % 2)] as number) > space.compactRevision);
     lines.push(
       `${entry.key} ${main} ${entry.createRevision} ${entry.version} ${entry.lease} ${String(visible)} ${value} ${cached === value}`,

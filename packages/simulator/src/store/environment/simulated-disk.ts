@@ -1,3 +1,4 @@
+import { decodeLatin1, encodeHex, encodeLatin1 } from "@lenj/base/bytes";
 import type { StateName } from "@lenj/proto/raft";
 import {
   type DataFolder,
@@ -32,6 +33,8 @@ export class SimulatedDisk {
   fsyncMs: () => number;
   /** Writes fail while it is. */
   isFull = false;
+  /** The same with an I/O error. */
+  isBroken = false;
   /** A bit of the log was flipped: what reads it refuses to go on. */
   isLogDamaged = false;
   /** What was done to the state, as long as it is there. */
@@ -116,12 +119,12 @@ export class SimulatedDisk {
 
   write(write: DiskWrite): void {
     this.#pending.add(write);
-    const willFail = this.isFull;
+    const failure = this.isFull ? "No space left on device" : this.isBroken ? "Input/output error" : undefined;
     this.loop.after(this.fsyncMs(), () => {
       if (!this.#pending.delete(write)) return;
-      if (willFail) {
+      if (failure !== undefined) {
         if (this.loop.chance(250)) write.store();
-        write.onDone(new Error("IO error: No space left on device"));
+        write.onDone(new Error(`IO error: ${failure}`));
         return;
       }
       write.store();
@@ -149,7 +152,7 @@ export class SimulatedDisk {
     rows.set(key, damaged);
     if (name === "log") this.isLogDamaged = true;
     else this.#damage = { key, value: damaged };
-    return `${name} ${Buffer.from(key, "latin1").toString("hex")}`;
+    return `${name} ${encodeHex(encodeLatin1(key))}`;
   }
 
   /** Changes a stored text, checksum included, so that no read notices. False when it is not there. */
@@ -163,9 +166,9 @@ export class SimulatedDisk {
 
   #rewrite(name: string, before: string, after: string): void {
     const database = new LevelDatabase(engineOver(this.#databases.state), this.label);
-    const key = Buffer.from(name, "latin1");
-    const value = database.get(key) as Buffer;
-    value.write(after, value.indexOf(before, 0, "latin1"), "latin1");
+    const key = encodeLatin1(name);
+    const value = database.get(key) as Uint8Array;
+    value.set(encodeLatin1(after), decodeLatin1(value).indexOf(before));
     void database.write([{ type: "put", key, value }]);
   }
 
@@ -179,12 +182,12 @@ export class SimulatedDisk {
   }
 }
 
-const hasText = (row: Uint8Array | undefined, text: string): boolean => row !== undefined && Buffer.from(row).includes(text, 0, "latin1");
+const hasText = (row: Uint8Array | undefined, text: string): boolean => row !== undefined && decodeLatin1(row).includes(text);
 
 /** Past the disk: what it is given is there at once. */
 function engineOver(rows: Rows): StorageEngine {
   return {
-    getSync: (key: Uint8Array) => rows.get(Buffer.from(key).toString("latin1"))?.slice(),
+    getSync: (key: Uint8Array) => rows.get(decodeLatin1(key))?.slice(),
     batch: (operations: readonly WriteOperation[]) => {
       store(rows, operations);
       return Promise.resolve();

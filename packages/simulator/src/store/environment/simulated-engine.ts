@@ -4,6 +4,7 @@
 //     by LevelDB's own checksum).
 // E2. Batches given without waiting for the one before may become durable in any order.
 // E3. After a failed write everything fails until the database is opened anew; the failed batch may turn out to be there.
+import { decodeLatin1, encodeLatin1 } from "@lenj/base/bytes";
 import type { DatabaseView, EngineIterator, EngineRange, StorageEngine, WriteOperation } from "@lenj/store/testing";
 
 /** Rows by key, one character a byte. */
@@ -24,8 +25,6 @@ export interface EngineHost {
   readonly isAlive: boolean;
 }
 
-const nameOf = (key: Uint8Array): string => Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("latin1");
-
 export class SimulatedEngine implements StorageEngine {
   #failure: Error | undefined;
 
@@ -36,7 +35,7 @@ export class SimulatedEngine implements StorageEngine {
   ) {}
 
   getSync(key: Uint8Array): Uint8Array | undefined {
-    return this.rows.get(nameOf(key));
+    return this.rows.get(decodeLatin1(key));
   }
 
   batch(operations: readonly WriteOperation[]): Promise<void> {
@@ -57,10 +56,10 @@ export class SimulatedEngine implements StorageEngine {
   }
 
   iterator({ gte, lt, snapshot }: EngineRange): EngineIterator {
-    const [low, high] = [nameOf(gte), nameOf(lt)];
+    const [low, high] = [decodeLatin1(gte), decodeLatin1(lt)];
     const rows = snapshot instanceof View ? snapshot.rows : this.rows;
     const names = [...rows.keys()].filter((name) => name >= low && name < high).sort();
-    const found = names.map((name): [Uint8Array, Uint8Array] => [Buffer.from(name, "latin1"), rows.get(name) as Uint8Array]);
+    const found = names.map((name): [Uint8Array, Uint8Array] => [encodeLatin1(name), rows.get(name) as Uint8Array]);
     let at = 0;
     return {
       nextv: (size) => {
@@ -101,8 +100,8 @@ class View implements DatabaseView {
 
 export function store(rows: Rows, operations: readonly WriteOperation[]): void {
   for (const operation of operations) {
-    const name = nameOf(operation.key);
-    if (operation.type === "put") rows.set(name, Uint8Array.from(operation.value));
+    const name = decodeLatin1(operation.key);
+    if (operation.type === "put") rows.set(name, new Uint8Array(operation.value));
     else rows.delete(name);
   }
 }

@@ -6,6 +6,8 @@
 // U2. While authentication is on, user root exists and has role root.
 // U3. A user's roles are in byte order, each at most once.
 // Source: etcd server/auth/store.go and range_perm_cache.go.
+
+import { allocBytes, asBytes, compareBytes, copyBytes, decodeBase64, decodeUTF8, encodeUTF8, equalBytes } from "@lenj/base/bytes";
 import { type Backend, type KeyRange, keyRangeFromWire, readUint64, writeUint64 } from "@lenj/mvcc";
 import { authpb, type etcdserverpb } from "@lenj/proto/etcd";
 import { StoreError } from "../errors.js";
@@ -22,7 +24,7 @@ export const nobody: AuthIdentity = { username: "", revision: 0 };
 
 export const rootName = "root";
 const { Permission_Type: PermissionType } = authpb;
-const rootPermission: authpb.Permission = { permType: PermissionType.READWRITE, key: Buffer.alloc(0), rangeEnd: Buffer.from([0]) };
+const rootPermission: authpb.Permission = { permType: PermissionType.READWRITE, key: allocBytes(0), rangeEnd: copyBytes([0]) };
 
 export type Access = "read" | "write";
 type MergedPermissions = Readonly<Record<Access, KeyIntervals>>;
@@ -52,7 +54,7 @@ export class AuthState {
 
   /** Takes one stored row back after a restart. */
   load(key: Uint8Array, value: Uint8Array): void {
-    const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+    const bytes = asBytes(value);
     if (key[0] === enabledKey[0]) this.#isEnabled = value[0] === 1;
     else if (key[0] === revisionKey[0]) this.#revision = readUint64(value, 0);
     else if (key[0] === userPrefix) this.#keepUser(authpb.User.decode(bytes));
@@ -93,8 +95,8 @@ export class AuthState {
     if (request.name === "") throw new StoreError("USER_EMPTY");
     if (this.#users.has(request.name)) throw new StoreError("USER_EXISTS");
     const options = request.options ?? { noPassword: false };
-    const password = Buffer.from(options.noPassword ? "" : request.hashedPassword, "base64");
-    this.#putUser({ name: Buffer.from(request.name), password, roles: [], options });
+    const password = decodeBase64(options.noPassword ? "" : request.hashedPassword);
+    this.#putUser({ name: encodeUTF8(request.name), password, roles: [], options });
     this.#commit();
   }
 
@@ -108,7 +110,7 @@ export class AuthState {
 
   changePassword(request: etcdserverpb.AuthUserChangePasswordRequest): void {
     const user = this.checkUser(request.name);
-    const password = Buffer.from(user.options?.noPassword === true ? "" : request.hashedPassword, "base64");
+    const password = decodeBase64(user.options?.noPassword === true ? "" : request.hashedPassword);
     this.#putUser({ ...user, password });
     this.#commit();
   }
@@ -144,7 +146,7 @@ export class AuthState {
   addRole(name: string): void {
     if (name === "") throw new StoreError("ROLE_EMPTY");
     if (this.#roles.has(name)) throw new StoreError("ROLE_EXISTS");
-    this.#putRole({ name: Buffer.from(name), keyPermission: [] });
+    this.#putRole({ name: encodeUTF8(name), keyPermission: [] });
     this.#commit();
   }
 
@@ -168,7 +170,7 @@ export class AuthState {
     if (!isValidPermissionRange(perm.key, perm.rangeEnd)) throw new StoreError("INVALID_AUTH_MGMT");
     const role = this.#role(name);
     const keyPermission = [...role.keyPermission.filter((other) => !isSameRange(other, perm)), perm].sort(
-      (a, b) => Buffer.compare(a.key, b.key) || Buffer.compare(a.rangeEnd, b.rangeEnd),
+      (a, b) => compareBytes(a.key, b.key) || compareBytes(a.rangeEnd, b.rangeEnd),
     );
     this.#putRole({ ...role, keyPermission });
     this.#commit();
@@ -228,21 +230,21 @@ export class AuthState {
   }
 
   #keepUser(user: authpb.User): void {
-    this.#users.set(user.name.toString(), user);
+    this.#users.set(decodeUTF8(user.name), user);
   }
 
   #keepRole(role: authpb.Role): void {
-    this.#roles.set(role.name.toString(), role);
+    this.#roles.set(decodeUTF8(role.name), role);
   }
 
   #putUser(user: authpb.User): void {
     this.#keepUser(user);
-    this.backend.put("auth", rowKey(userPrefix, user.name.toString()), authpb.User.encode(user).finish());
+    this.backend.put("auth", rowKey(userPrefix, decodeUTF8(user.name)), authpb.User.encode(user).finish());
   }
 
   #putRole(role: authpb.Role): void {
     this.#keepRole(role);
-    this.backend.put("auth", rowKey(rolePrefix, role.name.toString()), authpb.Role.encode(role).finish());
+    this.backend.put("auth", rowKey(rolePrefix, decodeUTF8(role.name)), authpb.Role.encode(role).finish());
   }
 
   #setEnabled(isEnabled: boolean): void {
@@ -260,13 +262,13 @@ export class AuthState {
 }
 
 function rowKey(prefix: number, name: string): Uint8Array {
-  return Uint8Array.of(prefix, ...Buffer.from(name));
+  return Uint8Array.of(prefix, ...encodeUTF8(name));
 }
 
 function isSameRange(a: Pick<authpb.Permission, "key" | "rangeEnd">, b: Pick<authpb.Permission, "key" | "rangeEnd">): boolean {
-  return a.key.equals(b.key) && a.rangeEnd.equals(b.rangeEnd);
+  return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
 }
 
 function inByteOrder(names: readonly string[]): string[] {
-  return [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+  return [...names].sort((a, b) => compareBytes(encodeUTF8(a), encodeUTF8(b)));
 }

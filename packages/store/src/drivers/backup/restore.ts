@@ -10,23 +10,15 @@
 import { existsSync, readdirSync } from "node:fs";
 import { basename } from "node:path";
 import type { Clock } from "@lenj/base";
-import { decodeMain, writeUint64 } from "@lenj/mvcc";
-import { MemberRecord } from "@lenj/proto/raft";
-import { marksOfBucket, type Row, rowFromEtcd, type StateMarks } from "../../backup/etcd-schema.js";
 import { type ReplayOptions, replayArchive } from "../../backup/replay.js";
 import { type InitialMember, parseInitialCluster, type StoreConfig } from "../../config.js";
 import { StoreError } from "../../core/errors.js";
-import { Membership } from "../../core/membership.js";
 import { renameDurably } from "../durable-files.js";
 import { createIdentity } from "../identity.js";
-import { LevelBackend } from "../level/level-backend.js";
 import { levelFolder } from "../level/level-folder.js";
-import { LevelLog } from "../level/level-log.js";
+import { writeLog, writeState } from "./restored-data.js";
 import { SnapshotFile } from "./snapshot-file.js";
 import { isStaging, stage, unmarkStaging } from "./staging.js";
-
-/** The log of a restored cluster goes on after entries that never were, one a member, as if it had just been founded. */
-const restoredTerm = 1;
 
 export interface RestoreOptions {
   readonly snapshotPath: string;
@@ -83,8 +75,20 @@ export async function writeMember(
   member: Pick<StoreConfig, "name" | "clusterToken" | "initialMembers">,
   options: StateOptions,
 ): Promise<RestoreResult> {
-  const revision = await writeState(folder, snapshot, member.initialMembers, options);
-  await writeLog(folder, member.initialMembers);
+  const { replay } = options;
+  const members = member.initialMembers.map(({ id, name, peerURLs }) => ({
+    id,
+    name,
+    peerUrls: [...peerURLs],
+    clientUrls: [],
+    isLearner: false,
+  }));
+  const revision = await writeState(levelFolder(folder), snapshot.reader, members, {
+    ...options,
+    label: folder,
+    replay: replay && ((backend, marks, flush) => replayArchive(backend, marks, replay, flush)),
+  });
+  await writeLog(levelFolder(folder), members);
   return { revision, ...createIdentity(folder, member) };
 }
 
@@ -106,90 +110,4 @@ function checkedMembers(options: RestoreOptions): InitialMember[] {
   if (unlisted !== undefined)
     throw refuse(`--initial-advertise-peer-urls has ${unlisted} but missing from --initial-cluster=${options.initialCluster.join(",")}`);
   return members;
-}
-
-/** Returns the revision that the restored store stands at. */
-async function writeState(
-  folder: string,
-  snapshot: SnapshotFile,
-  members: readonly InitialMember[],
-  options: StateOptions,
-): Promise<number> {
-  const backend = await LevelBackend.open(await levelFolder(folder).open("state"), options.clock);
-  let failure: Error | undefined;
-  backend.onFailure = (error) => {
-    failure = error;
-  };
-  const flush = async (): Promise<void> => {
-    await backend.flush();
-    if (failure !== undefined) throw new StoreError("DATA_DAMAGED", `Cannot write ${folder}`, { cause: failure });
-  };
-  try {
-    const last = await copyRows(snapshot, backend, flush);
-    const marks = marksOfBucket(await metaOf(snapshot));
-    let revision = writeMarks(backend, marks, last);
-    if (options.replay !== undefined) revision = await replayArchive(backend, marks, options.replay, flush);
-    if (options.bumpRevision > 0) {
-      revision += options.bumpRevision;
-      putCounter(backend, "scheduledCompactRev", revision);
-    }
-    const membership = new Membership(backend);
-    for (const { id, name, peerURLs } of members)
-      membership.put(MemberRecord.fromPartial({ id, name, peerUrls: [...peerURLs], clientUrls: [], isLearner: false }));
-    backend.setApplied(members.length, restoredTerm);
-    await flush();
-    return revision;
-  } finally {
-    await backend.close();
-  }
-}
-
-/** Everything that carries over, a congested backend at a time. Returns the main revision of the last change. */
-async function copyRows(snapshot: SnapshotFile, backend: LevelBackend, flush: () => Promise<void>): Promise<number> {
-  let last = 1;
-  for await (const { name, bucket } of snapshot.reader.buckets()) {
-    const bucketName = name.toString();
-    for await (const entries of snapshot.reader.entries(bucket)) {
-      for (const { key, value } of entries) {
-        const carried = rowFromEtcd(bucketName, [key, value]);
-        if (carried === undefined) continue;
-        backend.put(carried.table, ...carried.row);
-        if (carried.table === "key") last = decodeMain(key);
-      }
-      if (backend.isCongested) await flush();
-    }
-  }
-  return last;
-}
-
-async function metaOf(snapshot: SnapshotFile): Promise<Row[]> {
-  const bucket = await snapshot.reader.bucket("meta");
-  const rows: Row[] = [];
-  if (bucket === undefined) throw new StoreError("DATA_DAMAGED", "Cannot read snapshot: it has no bucket meta");
-  for await (const entries of snapshot.reader.entries(bucket)) for (const { key, value } of entries) rows.push([key, value]);
-  return rows;
-}
-
-/** The compaction marks. Returns the revision, which follows from them and the last change. */
-function writeMarks(backend: LevelBackend, marks: StateMarks, lastMain: number): number {
-  const scheduled = Math.max(marks.scheduledCompactRevision, marks.finishedCompactRevision);
-  if (scheduled >= 0) putCounter(backend, "scheduledCompactRev", scheduled);
-  if (marks.finishedCompactRevision >= 0) putCounter(backend, "finishedCompactRev", marks.finishedCompactRevision);
-  return Math.max(lastMain, scheduled);
-}
-
-function putCounter(backend: LevelBackend, name: string, counter: number): void {
-  const value = new Uint8Array(8);
-  writeUint64(value, 0, counter);
-  backend.put("meta", Buffer.from(name), value);
-}
-
-async function writeLog(folder: string, members: readonly InitialMember[]): Promise<void> {
-  const { log } = await LevelLog.open(await levelFolder(folder).open("log"));
-  try {
-    const previous = { index: members.length, term: restoredTerm };
-    await log.reset(previous, { term: restoredTerm, vote: 0n, commit: previous.index });
-  } finally {
-    await log.close();
-  }
 }

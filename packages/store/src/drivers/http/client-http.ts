@@ -2,6 +2,7 @@
 // Source: etcd server/embed/serve.go and server/etcdserver/api/etcdhttp.
 
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
+import { type JournalReader, journalPath } from "@lenj/base/journal";
 import { requestURL } from "@lenj/component-base";
 import type { Registry } from "prom-client";
 import { storeVersion } from "../../services/context.js";
@@ -10,7 +11,7 @@ import { checkHealth, type HealthState, healthChecks, runChecks } from "./health
 import { applyWebRules, type WebRules } from "./web-rules.js";
 
 export interface ClientHTTPOptions {
-  readonly replica: HealthState;
+  readonly replica: HealthState & { readonly journal: JournalReader };
   readonly metrics: Registry;
   readonly web: WebRules;
   /** Absent at addresses that are for metrics only. */
@@ -30,6 +31,11 @@ export function clientHTTP(options: ClientHTTPOptions): RequestListener {
 
 async function answer(options: ClientHTTPOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { pathname, searchParams } = requestURL(request);
+  if (pathname === journalPath && request.method === "GET") {
+    const page = options.replica.journal.read(searchParams.get("cursor"));
+    response.writeHead(200, { "content-type": "application/json" }).end(JSON.stringify(page));
+    return;
+  }
   const [, asked = "", name, ...rest] = pathname.split("/");
   // etcd has no /healthz; every process of a cluster answers it, and means what /livez means.
   const endpoint = asked === "healthz" ? "livez" : asked;

@@ -8,6 +8,16 @@
 // B3. Each group leaves a numbered mark. A gap among the last marks means that the database lost a write in the middle; then it is not used.
 
 import { type Clock, invariant, type Timer } from "@lenj/base";
+import {
+  allocUninitialized,
+  type Bytes,
+  compareBytes,
+  concatBytes,
+  decodeLatin1,
+  encodeUTF8,
+  readBigUint64,
+  writeBigUint64,
+} from "@lenj/base/bytes";
 import type { Backend, KeySpace, Table } from "@lenj/mvcc";
 import { decodeApplied, encodeApplied } from "../../core/command.js";
 import { StoreError } from "../../core/errors.js";
@@ -30,7 +40,7 @@ const tablePrefix: Readonly<Record<Table, number>> = {
   auth: 0x75,
 };
 const markPrefix = 0x67;
-const appliedKey = Buffer.from("applied");
+const appliedKey = encodeUTF8("applied");
 
 type Overlay = Map<string, { readonly key: Uint8Array; readonly value: Uint8Array | undefined }>;
 
@@ -83,7 +93,7 @@ export class LevelBackend implements Backend {
     if (table === "key") return this.revisions.get(key);
     const full = fullKey(table, key);
     if (this.#pending.size > 0 || this.#writing !== undefined) {
-      const name = full.toString("latin1");
+      const name = decodeLatin1(full);
       const found = this.#pending.get(name) ?? this.#writing?.get(name);
       if (found !== undefined) return found.value;
     }
@@ -120,7 +130,7 @@ export class LevelBackend implements Backend {
   }
 
   /** Stored rows of a table, key without prefix. Only what is durable: call flush() before. */
-  async *rows(table: Table, view?: DatabaseView): AsyncGenerator<readonly (readonly [key: Buffer, value: Buffer])[], void, undefined> {
+  async *rows(table: Table, view?: DatabaseView): AsyncGenerator<readonly (readonly [key: Bytes, value: Bytes])[], void, undefined> {
     const prefix = tablePrefix[table];
     for await (const chunk of this.database.rows(Uint8Array.of(prefix), Uint8Array.of(prefix + 1), view)) {
       const rows: Row[] = [];
@@ -163,14 +173,14 @@ export class LevelBackend implements Backend {
   }: {
     readonly view?: DatabaseView;
     readonly after?: Uint8Array;
-  } = {}): AsyncGenerator<readonly (readonly [key: Buffer, value: Buffer])[], void, undefined> {
+  } = {}): AsyncGenerator<readonly (readonly [key: Bytes, value: Bytes])[], void, undefined> {
     const begin = after.length === 0 ? after : successorOf(after);
     for await (const chunk of this.database.rows(begin, Uint8Array.of(0xff), view)) {
       const rows = chunk.flatMap(([key, value]): Row[] => {
         if (!isPageKey(key)) return key[0] === markPrefix || key[0] === pageListPrefix ? [] : [[key, value]];
         return rowsOfPage(value)
           .map(([revision, row]): Row => [fullKey("key", revision), row])
-          .filter(([full]) => full.compare(after) > 0);
+          .filter(([full]) => compareBytes(full, after) > 0);
       });
       for (let from = 0; from < rows.length; from += rowsPerChunk) yield rows.slice(from, from + rowsPerChunk);
     }
@@ -210,7 +220,7 @@ export class LevelBackend implements Backend {
     invariant(!this.#closed, () => "backend is closed");
     if (table !== "key") {
       const full = fullKey(table, key);
-      this.#pending.set(full.toString("latin1"), { key: full, value });
+      this.#pending.set(decodeLatin1(full), { key: full, value });
     } else if (value === undefined) this.revisions.pending.drop(key);
     else this.revisions.pending.put(key, value);
     this.#pendingBytes += key.length + (value?.length ?? 0);
@@ -276,8 +286,8 @@ export function appliedRow(index: number, term: number): { readonly key: Uint8Ar
   return { key: fullKey("meta", appliedKey), value: encodeApplied(index, term) };
 }
 
-function fullKey(table: Table, key: Uint8Array): Buffer {
-  const full = Buffer.allocUnsafe(key.length + 1);
+function fullKey(table: Table, key: Uint8Array): Bytes {
+  const full = allocUninitialized(key.length + 1);
   full[0] = tablePrefix[table];
   full.set(key, 1);
   return full;
@@ -288,12 +298,12 @@ function* chained<Item>(...parts: readonly Iterable<Item>[]): Generator<Item, vo
 }
 
 /** The next key in order. */
-const successorOf = (key: Uint8Array): Buffer => Buffer.concat([key, Uint8Array.of(0)]);
+const successorOf = (key: Uint8Array): Bytes => concatBytes([key, Uint8Array.of(0)]);
 
-function markKey(mark: number): Buffer {
-  const key = Buffer.allocUnsafe(9);
+function markKey(mark: number): Bytes {
+  const key = allocUninitialized(9);
   key[0] = markPrefix;
-  key.writeBigUInt64BE(BigInt(mark), 1);
+  writeBigUint64(key, BigInt(mark), 1);
   return key;
 }
 
@@ -302,7 +312,7 @@ async function checkMarks(database: LevelDatabase): Promise<number> {
   let last = 0;
   for await (const chunk of database.rows(Uint8Array.of(markPrefix), Uint8Array.of(markPrefix + 1))) {
     for (const [key] of chunk) {
-      const mark = Number(key.readBigUInt64BE(1));
+      const mark = Number(readBigUint64(key, 1));
       if (last !== 0 && mark !== last + 1) {
         throw new StoreError("DATA_DAMAGED", `Cannot use ${database.location}: group ${last + 1} of its writes is missing`);
       }

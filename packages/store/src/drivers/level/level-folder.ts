@@ -1,5 +1,6 @@
 import { completeFolder, dropIncoming, hasIncoming, installIncoming } from "../peer/snapshot-files.js";
-import { isStateUnusable, noteRefilled, quarantineFile } from "../quarantine.js";
+import { isStateUnusable, noteRefilled } from "../quarantine.js";
+import { quarantineFile } from "../quarantine-file.js";
 import { LevelDatabase } from "./level-database.js";
 import type { DataFolder } from "./open-data.js";
 

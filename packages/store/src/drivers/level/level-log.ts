@@ -7,12 +7,14 @@
 //     means that the log is damaged, and it is not used.
 // G3. Entries stand in rows of several; where each row begins is known in memory. A row that loses its end is written anew, one that loses
 //     its beginning stays until all of it is cut.
+
+import { allocBytes, type Bytes, encodeUTF8, readBigUint64, writeBigUint64 } from "@lenj/base/bytes";
 import type { Entry, HardState } from "@lenj/raft";
 import { StoreError } from "../../core/errors.js";
 import type { LevelDatabase, WriteOperation } from "./level-database.js";
 import { decodeRow, encodeRows, indexOfRow, rowKey, rowsEnd } from "./log-rows.js";
 
-const headKey = Buffer.from("h");
+const headKey = encodeUTF8("h");
 /** 1 had a row for each entry. */
 const headLayoutVersion = 2;
 const headBytes = 1 + 8 * 6;
@@ -183,8 +185,8 @@ function missingEntry(database: LevelDatabase, index: number): StoreError {
   return new StoreError("DATA_DAMAGED", `Cannot use ${database.location}: log entry ${index} is missing`);
 }
 
-function encodeHead(head: Head): Buffer {
-  const bytes = Buffer.alloc(headBytes);
+function encodeHead(head: Head): Bytes {
+  const bytes = allocBytes(headBytes);
   bytes[0] = headLayoutVersion;
   const { hardState, previousIndex, previousTerm, lastIndex } = head;
   const numbers = [
@@ -195,15 +197,15 @@ function encodeHead(head: Head): Buffer {
     BigInt(previousTerm),
     BigInt(lastIndex),
   ];
-  for (const [position, value] of numbers.entries()) bytes.writeBigUInt64BE(value, 1 + position * 8);
+  for (const [position, value] of numbers.entries()) writeBigUint64(bytes, value, 1 + position * 8);
   return bytes;
 }
 
-function decodeHead(bytes: Buffer): Head {
+function decodeHead(bytes: Bytes): Head {
   if (bytes.length !== headBytes || bytes[0] !== headLayoutVersion) {
     throw new StoreError("DATA_DAMAGED", `Cannot read the log's head: layout version is ${bytes[0]}, must be ${headLayoutVersion}`);
   }
-  const at = (position: number): bigint => bytes.readBigUInt64BE(1 + position * 8);
+  const at = (position: number): bigint => readBigUint64(bytes, 1 + position * 8);
   return {
     hardState: { term: Number(at(0)), vote: at(1), commit: Number(at(2)) },
     previousIndex: Number(at(3)),

@@ -1,4 +1,6 @@
 // Changes of the key table that go to disk together. Its rows stand in one buffer: a hundred thousand are no work for the garbage collector.
+
+import { allocBytes, allocUnpooled, type Bytes } from "@lenj/base/bytes";
 import { type Revision, recordHeadBytes, revisionAt, writeRecord } from "./revision-records.js";
 
 /** In the place of where a record begins. */
@@ -10,7 +12,7 @@ export class RevisionGroup {
   #length = 0;
 
   /** `records`: room that it may write to; replaced when it is too small. */
-  constructor(public records: Buffer = Buffer.alloc(0)) {}
+  constructor(public records: Bytes = allocBytes(0)) {}
 
   get isEmpty(): boolean {
     return this.#places.size === 0;
@@ -19,8 +21,8 @@ export class RevisionGroup {
   put(key: Uint8Array, row: Uint8Array): void {
     const needed = this.#length + recordHeadBytes + row.length;
     if (needed > this.records.length) {
-      const larger = Buffer.allocUnsafeSlow(2 * needed);
-      this.records.copy(larger, 0, 0, this.#length);
+      const larger = allocUnpooled(2 * needed);
+      larger.set(this.records.subarray(0, this.#length));
       this.records = larger;
     }
     this.#note(revisionAt(key, 0), this.#length);

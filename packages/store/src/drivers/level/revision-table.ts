@@ -8,6 +8,7 @@
 //     of keys is that of revisions.
 // R3. Pages are this member's affair: readers, hashes, backups and peers get rows.
 import { invariant } from "@lenj/base";
+import { allocUninitialized, type Bytes, concatBytes } from "@lenj/base/bytes";
 import { encodeRevision, type KeySpace, revisionBytes } from "@lenj/mvcc";
 import type { LevelDatabase, Row, WriteOperation } from "./level-database.js";
 import { dropped, RevisionGroup } from "./revision-group.js";
@@ -44,9 +45,9 @@ interface Run {
 export class RevisionTable {
   #pending = new RevisionGroup();
   #writing: RevisionGroup | undefined;
-  #room: Buffer | undefined;
+  #room: Bytes | undefined;
   /** Lists, watchers that catch up and compactions read neighbours one after the other. */
-  #lastRead: { readonly page: Page; readonly records: Buffer | undefined } | undefined;
+  #lastRead: { readonly page: Page; readonly records: Bytes | undefined } | undefined;
 
   private constructor(
     private readonly database: LevelDatabase,
@@ -119,10 +120,10 @@ export class RevisionTable {
     for (const page of pages) {
       const records = this.#read(page);
       invariant(records !== undefined, () => `the page through revision ${page.last.main} is listed but not stored`);
-      const kept: Buffer[] = [];
+      const kept: Bytes[] = [];
       for (let at = 0; at < records.length; at = endOfRecord(records, at))
         if (group.placeOf(revisionAt(records, at)) !== dropped) kept.push(records.subarray(at, endOfRecord(records, at)));
-      if (kept.length > 0) yield { type: "put", key: pageKey(page), value: Buffer.concat(kept) };
+      if (kept.length > 0) yield { type: "put", key: pageKey(page), value: concatBytes(kept) };
       else {
         emptied.add(page);
         yield { type: "del", key: pageKey(page) };
@@ -132,7 +133,7 @@ export class RevisionTable {
     if (emptied.size > 0) this.pages = this.pages.filter((page) => !emptied.has(page));
   }
 
-  #add(records: Buffer, { first, last, end }: Run): WriteOperation[] {
+  #add(records: Bytes, { first, last, end }: Run): WriteOperation[] {
     const page = { first: revisionAt(records, first), last: revisionAt(records, last) };
     const newest = this.pages.at(-1)?.last;
     invariant(
@@ -147,7 +148,7 @@ export class RevisionTable {
     ];
   }
 
-  #read(page: Page): Buffer | undefined {
+  #read(page: Page): Bytes | undefined {
     if (this.#lastRead?.page !== page) this.#lastRead = { page, records: this.database.get(pageKey(page)) };
     return this.#lastRead.records;
   }
@@ -168,13 +169,13 @@ export class RevisionTable {
 export const isPageKey = (key: Uint8Array): boolean => key[0] === revisionPrefix && key.length === revisionBytes + 2;
 
 /** Keys without prefix; views. */
-export function rowsOfPage(records: Buffer): Row[] {
+export function rowsOfPage(records: Bytes): Row[] {
   const rows: Row[] = [];
   for (let at = 0; at < records.length; at = endOfRecord(records, at)) rows.push([keyOfRecord(records, at), rowOfRecord(records, at)]);
   return rows;
 }
 
-export function loadPage(records: Buffer, space: Pick<KeySpace, "loadFrom">): void {
+export function loadPage(records: Bytes, space: Pick<KeySpace, "loadFrom">): void {
   for (let at = 0; at < records.length; ) {
     const { main, sub } = revisionAt(records, at);
     const end = endOfRecord(records, at);
@@ -192,14 +193,14 @@ function addToRuns(runs: Run[], at: number, end: number): void {
 }
 
 /** Who keeps it keeps no page with it. */
-const copyOfRow = (records: Buffer, at: number): Uint8Array => new Uint8Array(rowOfRecord(records, at));
+const copyOfRow = (records: Bytes, at: number): Uint8Array => new Uint8Array(rowOfRecord(records, at));
 
-const rowKey = (revision: Revision): Buffer => storedKey(revisionPrefix, revision, 0);
-const pageKey = ({ last }: Page): Buffer => storedKey(revisionPrefix, last, 1);
-const listKey = ({ last }: Page): Buffer => storedKey(pageListPrefix, last, 0);
+const rowKey = (revision: Revision): Bytes => storedKey(revisionPrefix, revision, 0);
+const pageKey = ({ last }: Page): Bytes => storedKey(revisionPrefix, last, 1);
+const listKey = ({ last }: Page): Bytes => storedKey(pageListPrefix, last, 0);
 
-function storedKey(prefix: number, { main, sub }: Revision, zeros: 0 | 1): Buffer {
-  const key = Buffer.allocUnsafe(1 + revisionBytes + zeros);
+function storedKey(prefix: number, { main, sub }: Revision, zeros: 0 | 1): Bytes {
+  const key = allocUninitialized(1 + revisionBytes + zeros);
   key[0] = prefix;
   key[key.length - 1] = 0;
   key.set(encodeRevision(main, sub), 1);

@@ -5,6 +5,7 @@
 // I2. What a transfer goes on from is read back from its rows: each batch is on disk before the next is written, and rows come in key order.
 // I3. The complete state exists only with every row on disk and the checksum of them all right.
 import type { Logger } from "@lenj/base";
+import type { Bytes } from "@lenj/base/bytes";
 import type { SnapshotTrailer, StateName, StatePosition } from "@lenj/proto/raft";
 import { isStoreError } from "../../core/errors.js";
 import type { LevelDatabase } from "../level/level-database.js";
@@ -68,7 +69,7 @@ export class IncomingState {
   }
 
   /** Resolves once these rows are on disk. */
-  async write(chunk: Buffer): Promise<void> {
+  async write(chunk: Bytes): Promise<void> {
     const rows = decodeRows(chunk);
     await this.database.write(rows.map(([key, value]) => ({ type: "put", key, value })));
     this.position = advance(this.position, rows, chunk);

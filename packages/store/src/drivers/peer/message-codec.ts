@@ -1,4 +1,6 @@
 // The seldom messages of the core in the form of the wire (lenj.raft.v1), and back: votes, snapshots, hand-overs. All others: plain-messages.ts.
+
+import { allocBytes } from "@lenj/base/bytes";
 import { MessageType, Message as WireMessage, type SnapshotMetadata as WireSnapshot } from "@lenj/proto/raft";
 import type { Message, SnapshotMetadata } from "@lenj/raft";
 import { StoreError } from "../../core/errors.js";
@@ -6,7 +8,7 @@ import type { PlainMessage } from "./plain-messages.js";
 
 export type SeldomMessage = Exclude<Message, PlainMessage>;
 
-const noBytes = Buffer.alloc(0);
+const noBytes = allocBytes(0);
 
 const wireType: Readonly<Record<SeldomMessage["type"], MessageType>> = {
   vote: MessageType.MESSAGE_TYPE_VOTE,

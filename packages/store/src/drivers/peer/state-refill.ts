@@ -5,17 +5,13 @@
 //     it waits, which for raft is a member that is down. The leader confirms that it leads before it sends, so that what it sends reaches
 //     at least as far as the log of the asking member had been cut.
 // F2. Who leads may have joined since this member last heard of anybody: peers that do not lead are asked who the members are now.
-import type { ChannelCredentials, Client } from "@grpc/grpc-js";
 import type { Clock, Logger } from "@lenj/base";
-import { type FetchStateRequest, PeerClient, type SnapshotChunk } from "@lenj/proto/raft";
+import type { FetchStateRequest, SnapshotChunk } from "@lenj/proto/raft";
 import type { PeerAddress } from "../../replica/ports.js";
 import { IncomingState, type PartialStates } from "./incoming-state.js";
-import { clusterInfoOf } from "./peer-client.js";
-import { peerChannelOptions } from "./peer-link.js";
 
 const firstPauseMs = 250;
 const longestPauseMs = 5_000;
-const membersTimeoutMs = 1_000;
 
 /** A peer that is asked for its state. */
 export interface StateSource {
@@ -124,24 +120,6 @@ async function fetchFrom(url: string, { clusterID, memberID, partials, connect, 
     signal.removeEventListener("abort", close);
     source.close();
   }
-}
-
-/** The real way. */
-export function grpcStateSource(url: string, credentials: (target: string, isSecure: boolean) => ChannelCredentials): StateSource {
-  const { host, protocol } = new URL(url);
-  const client = new PeerClient(host, credentials(host, protocol === "https:"), peerChannelOptions(host));
-  let call: ReturnType<PeerClient["fetchState"]> | undefined;
-  return {
-    fetch: (request) => (call = client.fetchState(request)),
-    members: async (clusterID) => {
-      const { clusterId, members } = await clusterInfoOf(client, membersTimeoutMs);
-      return clusterId === clusterID ? members.map(({ id, peerUrls }) => ({ id, peerURLs: peerUrls })) : [];
-    },
-    close: () => {
-      call?.cancel();
-      (client as unknown as Client).close();
-    },
-  };
 }
 
 /** What a fetch before this one left. */

@@ -3,33 +3,35 @@
 // T1. Checksum and size are those of all rows in key order, however they are cut into chunks. Where a transfer goes on is a fact about rows
 //     that are on the receiver's disk, not a number that somebody kept beside them.
 // T2. The sender goes on only where the receiver's rows have the checksum of its own up to the same key; otherwise from the beginning.
-import { crc32 } from "node:zlib";
+
+import { allocBytes, type Bytes, compareBytes, concatBytes, copyBytes, equalBytes, readUint32, writeUint32 } from "@lenj/base/bytes";
+import { crc32 } from "@lenj/base/crc32";
 import type { SnapshotChunk, StatePosition } from "@lenj/proto/raft";
 import type { LevelBackend } from "../level/level-backend.js";
 import type { HeldState } from "./held-states.js";
 
 export type StateRows = readonly (readonly [key: Uint8Array, value: Uint8Array])[];
 
-export const stateBegin: StatePosition = { sizeBytes: 0, crc32: 0, lastKey: Buffer.alloc(0) };
+export const stateBegin: StatePosition = { sizeBytes: 0, crc32: 0, lastKey: allocBytes(0) };
 
 /** One chunk of rows: for each, key length and value length in four bytes each, then both. */
-export function encodeRows(rows: StateRows): Buffer {
-  return Buffer.concat(
+export function encodeRows(rows: StateRows): Bytes {
+  return concatBytes(
     rows.flatMap(([key, value]) => {
-      const head = Buffer.alloc(8);
-      head.writeUInt32BE(key.length, 0);
-      head.writeUInt32BE(value.length, 4);
+      const head = allocBytes(8);
+      writeUint32(head, key.length, 0);
+      writeUint32(head, value.length, 4);
       return [head, key, value];
     }),
   );
 }
 
 /** Throws RangeError for what is no chunk of whole rows. */
-export function decodeRows(chunk: Buffer): (readonly [key: Buffer, value: Buffer])[] {
-  const rows: (readonly [Buffer, Buffer])[] = [];
+export function decodeRows(chunk: Bytes): (readonly [key: Bytes, value: Bytes])[] {
+  const rows: (readonly [Bytes, Bytes])[] = [];
   for (let at = 0; at < chunk.length; ) {
-    const valueAt = at + 8 + chunk.readUInt32BE(at);
-    const end = valueAt + chunk.readUInt32BE(at + 4);
+    const valueAt = at + 8 + readUint32(chunk, at);
+    const end = valueAt + readUint32(chunk, at + 4);
     if (end > chunk.length) throw new RangeError("it ends within a row");
     rows.push([chunk.subarray(at + 8, valueAt), chunk.subarray(valueAt, end)]);
     at = end;
@@ -38,11 +40,11 @@ export function decodeRows(chunk: Buffer): (readonly [key: Buffer, value: Buffer
 }
 
 export function advance({ sizeBytes, crc32: crc, lastKey }: StatePosition, rows: StateRows, encoded = encodeRows(rows)): StatePosition {
-  return { sizeBytes: sizeBytes + encoded.length, crc32: crc32(encoded, crc), lastKey: Buffer.from(rows.at(-1)?.[0] ?? lastKey) };
+  return { sizeBytes: sizeBytes + encoded.length, crc32: crc32(encoded, crc), lastKey: copyBytes(rows.at(-1)?.[0] ?? lastKey) };
 }
 
 export function isSamePosition(one: StatePosition, other: StatePosition): boolean {
-  return one.sizeBytes === other.sizeBytes && one.crc32 === other.crc32 && one.lastKey.equals(other.lastKey);
+  return one.sizeBytes === other.sizeBytes && one.crc32 === other.crc32 && equalBytes(one.lastKey, other.lastKey);
 }
 
 /** Where to go on for a receiver that says it holds the rows through `claimed`. */
@@ -56,7 +58,7 @@ export async function resumePosition(
   let position = stateBegin;
   for await (const rows of backend.allRows({ view })) {
     signal.throwIfAborted();
-    const shared = rows.filter(([key]) => Buffer.compare(key, claimed.lastKey) <= 0);
+    const shared = rows.filter(([key]) => compareBytes(key, claimed.lastKey) <= 0);
     if (shared.length > 0) position = advance(position, shared);
     if (shared.length < rows.length || position.sizeBytes > claimed.sizeBytes) break;
   }

@@ -1,0 +1,3 @@
+import { unavailableInBrowser } from "@lenj/base";
+
+export const openLevelEngine = (location: string): never => unavailableInBrowser(`open the LevelDB database ${location}`);
