@@ -3,13 +3,14 @@
 // Owns:  every part it creates; close() ends them all.
 // Not:   listeners (see server.ts), flags and files (see main.ts).
 
-import { setMaxListeners } from "node:events";
 import type { ResourceDeclaration } from "@lenj/apimachinery";
 import { generateUID } from "@lenj/apimachinery";
 import { createSchemaRegistry } from "@lenj/apimachinery/schema";
 import { type Clock, delay, startDeadline, TaskGroup } from "@lenj/base";
+import { allowListeners } from "@lenj/base/listeners";
 import type { HealthChecks } from "@lenj/component-base";
 import type { Registry } from "prom-client";
+import { kubeletSummaries, socketRelay } from "#network";
 import { AdmissionChain } from "./admission/chain.js";
 import { createAdmission } from "./admission/index.js";
 import { Aggregator } from "./aggregation/aggregator.js";
@@ -23,7 +24,6 @@ import { flowControlHook } from "./bootstrap/flow-control-objects.js";
 import { systemObjectHooks } from "./bootstrap/system-objects.js";
 import type { CacheFreshness } from "./core/feed.js";
 import { CustomResources, definitionExtension } from "./custom/definitions.js";
-import { kubeletSummaries } from "./drivers/outbound/kubelet-summary.js";
 import { ApiFaults } from "./faults/api-faults.js";
 import { withFaultRoute } from "./faults/fault-route.js";
 import { actionHandlers } from "./handlers/actions.js";
@@ -32,6 +32,7 @@ import { DirectWriter } from "./handlers/direct-writer.js";
 import type { HandlerContext } from "./handlers/handler-context.js";
 import { ManagedFieldsTracker } from "./handlers/managed-fields.js";
 import { createNamespaceExtension } from "./handlers/namespaces.js";
+import { WriteJournal } from "./handlers/write-journal.js";
 import { UsageReader } from "./metrics-api/usage-reader.js";
 import { runHooks } from "./post-start-hooks.js";
 import { createProxies } from "./proxy/subresource-proxies.js";
@@ -51,6 +52,7 @@ import type { ServedResources } from "./resources/served-resources.js";
 import { StoreFeed } from "./resources/store-feed.js";
 import { createDocumentHandler } from "./rest/documents.js";
 import { RESTFront } from "./rest/front.js";
+import { withJournalRoute } from "./rest/journal-route.js";
 import { AddressAllocator } from "./services/address-allocator.js";
 import { PortAllocator } from "./services/port-allocator.js";
 import { createServiceExtension, type ServiceAllocators } from "./services/service-extension.js";
@@ -60,6 +62,7 @@ import type { APIServerSettings, ServerContext } from "./settings.js";
 export { parseIPRange } from "./core/ip-range.js";
 export { parsePortRange } from "./core/port-bitmap.js";
 export type { WebhookCaller, WebhookTarget } from "./core/webhook.js";
+export type { Relay, RelayOptions, RelayTarget } from "./proxy/relay.js";
 export type { InterceptedRequest, InterceptedWatch, Interceptor } from "./request/interception.js";
 export type { APIServerSettings, ServerContext } from "./settings.js";
 
@@ -96,7 +99,7 @@ const extensionConnectTimeoutMs = 5_000;
 
 export async function createAPIServer(settings: APIServerSettings, context: ServerContext): Promise<APIServer> {
   const { clock, logger, random, health, metrics } = context;
-  const { storage, keyRoot } = settings;
+  const { storage, keyRoot, relay = socketRelay } = settings;
   const schemas = createSchemaRegistry(settings.schemaTable);
   const codec = new SchemaCodec({
     schemas,
@@ -134,6 +137,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     codec,
     storage,
     interceptors: new Interceptors(),
+    journal: new WriteJournal(clock),
     admission: new AdmissionChain(settings.admission.plugins ?? admission.plugins),
     managedFields: new ManagedFieldsTracker({ resources, clock }),
     reviews: auth.reviews,
@@ -143,7 +147,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
       ["metrics.k8s.io/nodes", usage.nodes],
       ["metrics.k8s.io/pods", usage.pods],
     ]),
-    proxies: createProxies(reader, settings.kubelets),
+    proxies: createProxies(reader, settings.kubelets, relay),
   };
   const writer = new DirectWriter(handlerContext);
   const ranges = new ServiceRanges(settings.serviceRanges, reader);
@@ -177,6 +181,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     newAuditID: () => generateUID(random),
   });
   const aggregator = new Aggregator({
+    relay,
     reader,
     writer,
     clock,
@@ -189,6 +194,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     resources,
     remote: () => aggregator.versions,
     openapi: createOpenAPISource({
+      clock,
       registry: schemas,
       resources,
       loadDescriptions: settings.loadDescriptions,
@@ -200,11 +206,12 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     serverAddress: () => `${settings.advertiseAddress}:${port}`,
     wellKnown: auth.documents,
   });
+  const routes = withJournalRoute(documents, handlerContext.journal);
   const rest = new RESTFront({
     context: handlerContext,
     pipeline,
     aggregator,
-    nonResource: settings.apiFaults === undefined ? documents : withFaultRoute(documents, faults, settings.apiFaults),
+    nonResource: settings.apiFaults === undefined ? routes : withFaultRoute(routes, faults, settings.apiFaults),
   });
   let isStopping = false;
   let endReports = (): void => {};
@@ -212,7 +219,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   registerHealth(health, settings, { clock, feed, isStopping: () => isStopping });
   const tasks = new TaskGroup();
   // One listener a background loop is no leak.
-  setMaxListeners(0, tasks.signal);
+  allowListeners(tasks.signal);
   const newUID = (): string => generateUID(random);
   new CustomResources({ live, reader, writer, clock, logger, schemas, webhooks: timedWebhooks, newUID }).start(tasks);
   aggregator.start(tasks);

@@ -1,7 +1,9 @@
 // An ApiClient on an api-server of the same process: the calls of its gRPC service without a wire, so with the same identity, rights,
 // admission and rules, and objects that nobody else holds.
-import { Metadata, type MethodDefinition } from "@grpc/grpc-js";
+import type { MethodDefinition } from "@grpc/grpc-js";
+import { allocBytes } from "@lenj/base/bytes";
 import type { ApiClient, Discovery, DiscoveryClient } from "@lenj/client";
+import { causeHeader, formatCause, type WriteCause } from "@lenj/client/cause";
 import {
   apiErrorFromServiceError,
   type GroupDiscoveryList,
@@ -20,6 +22,8 @@ import { CallFailure } from "./grpc/service-errors.js";
 export interface InProcessUser {
   readonly name: string;
   readonly groups?: readonly string[];
+  /** The User-Agent. Default: `name`. */
+  readonly agent?: string;
 }
 
 /** Messages of a watch or list that may wait for a slow reader. */
@@ -27,7 +31,7 @@ const bufferedMessagesMax = 16;
 
 /** `user` is trusted like the subject of a client certificate. Reads `machine`, the name that existing callers pass. */
 export function createInProcessClient(server: Pick<APIServer, "machine" | "pipeline">, user: InProcessUser): ApiClient {
-  return new ResourceServiceClient(new InProcessTransport(server, user), user.name);
+  return new ResourceServiceClient(new InProcessTransport(server, user), user.agent ?? user.name);
 }
 
 /** What the server serves, without its documents. */
@@ -44,22 +48,23 @@ export function createInProcessDiscovery({ machine }: Pick<APIServer, "machine">
 
 type Handler = (request: unknown, call: RpcCall) => unknown;
 
-class InProcessTransport implements ResourceTransport {
+export class InProcessTransport implements ResourceTransport {
   readonly #handlers: ResourceHandlers;
   readonly #about: Pick<RpcCall, "metadata" | "peer" | "sendHeaders">;
 
   constructor(server: Pick<APIServer, "machine" | "pipeline">, user: InProcessUser) {
     this.#handlers = createResourceService(server.machine, server.pipeline);
-    const certificate = { verified: true, commonName: user.name, organizations: [...(user.groups ?? [])], raw: Buffer.alloc(0) };
+    const certificate = { verified: true, commonName: user.name, organizations: [...(user.groups ?? [])], raw: allocBytes(0) };
     const peer: GrpcPeer = { address: "127.0.0.1:0", commonName: user.name, certificate };
+    const { agent = user.name } = user;
     this.#about = {
       peer,
-      metadata: { fields: ["user-agent", user.name], get: (name) => (name === "user-agent" ? user.name : undefined) },
+      metadata: { fields: ["user-agent", agent], get: (name) => (name === "user-agent" ? agent : undefined) },
       sendHeaders: () => {},
     };
   }
 
-  unary<Req, Res>(method: MethodDefinition<Req, Res>, request: Req, signal: AbortSignal | undefined): Promise<Res> {
+  unary<Req, Res>(method: MethodDefinition<Req, Res>, request: Req, signal: AbortSignal | undefined, cause?: WriteCause): Promise<Res> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const call = new AbortController();
@@ -68,7 +73,9 @@ class InProcessTransport implements ResourceTransport {
         reject(signal?.reason as Error);
       };
       signal?.addEventListener("abort", onAbort, { once: true });
-      const answer = this.#handler(method)(request, { ...this.#about, path: method.path, signal: call.signal }) as Promise<Res>;
+      const own = this.#about.metadata;
+      const metadata = cause === undefined ? own : { ...own, fields: [...(own.fields ?? []), causeHeader, formatCause(cause)] };
+      const answer = this.#handler(method)(request, { ...this.#about, metadata, path: method.path, signal: call.signal }) as Promise<Res>;
       answer.then(
         (response) => {
           signal?.removeEventListener("abort", onAbort);
@@ -113,8 +120,7 @@ class InProcessTransport implements ResourceTransport {
 
 function apiErrorOf(error: unknown): Error {
   if (!(error instanceof CallFailure)) return apiErrorFromServiceError(error as Error);
-  const metadata = new Metadata();
-  for (const [name, value] of error.fields) metadata.add(name, value);
+  const metadata = { get: (wanted: string) => error.fields.filter(([name]) => name === wanted).map(([, value]) => value) };
   return apiErrorFromServiceError(Object.assign(new Error(error.details), { code: error.code, details: error.details, metadata }));
 }
 

@@ -16,6 +16,7 @@ import type { BuildFacts } from "./core/version.js";
 import type { WebhookCaller } from "./core/webhook.js";
 import type { ComponentCheck } from "./handlers/component-status.js";
 import type { AskKubelet } from "./metrics-api/usage-reader.js";
+import type { Relay } from "./proxy/relay.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
 import type { CacheReader } from "./resources/cache-reader.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
@@ -59,6 +60,8 @@ export interface APIServerSettings {
   readonly kubelets: KubeletAccess;
   /** In place of the kubelets themselves, where nodes have none. */
   readonly askKubelet?: AskKubelet;
+  /** Carries logs, exec, proxies and aggregated APIs. Default: sockets. */
+  readonly relay?: Relay | undefined;
   /** Whose health `componentstatuses` tells, by name. */
   readonly components?: ReadonlyMap<string, ComponentCheck>;
   /** Default: none is called, which fails what asks for one. */

@@ -1,6 +1,7 @@
 // Who may approve and sign certificate requests, and what nobody may ask for: a right for each signer, besides the right to write.
 // Source: plugin/pkg/admission/certificates, pkg/certauthorization.
 import { newForbidden } from "@lenj/apimachinery";
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { certificatesv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
@@ -45,7 +46,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     const { spec } = (write.object ?? {}) as CSR;
     if (!isAbout(write, "") || spec?.signerName !== CLIENT_SIGNER) return;
     const { parseSigningRequest } = await import("@lenj/component-base/pki");
-    const request = await parseSigningRequest(Buffer.from(spec.request, "base64").toString("utf8")).catch((error: Error) => {
+    const request = await parseSigningRequest(decodeUTF8(decodeBase64(spec.request))).catch((error: Error) => {
       throw newForbidden(write.resource, write.name, `failed to parse CSR: ${error.message}`);
     });
     if (request.organizations.includes("system:masters"))

@@ -1,5 +1,7 @@
 // Claims and ingresses that name no class get the cluster's default one.
 // Source: plugin/pkg/admission/storage/storageclass/setdefault, plugin/pkg/admission/network/defaultingressclass.
+
+import { compareStrings } from "@lenj/base";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import type { AdmissionDependencies, AdmissionPlugin } from "./ports.js";
@@ -45,5 +47,5 @@ export function defaultIngressClass({ reader }: AdmissionDependencies): Admissio
 
 function newestDefault(all: readonly KubeObject[], annotation: string): string | undefined {
   const marked = all.filter((candidate) => candidate.metadata?.annotations?.[annotation] === "true");
-  return marked.sort((a, b) => ((a.metadata?.creationTimestamp ?? "") > (b.metadata?.creationTimestamp ?? "") ? -1 : 1))[0]?.metadata?.name;
+  return marked.sort((a, b) => compareStrings(b.metadata?.creationTimestamp ?? "", a.metadata?.creationTimestamp ?? ""))[0]?.metadata?.name;
 }

@@ -2,6 +2,7 @@
 // Source: pkg/apis/resource/validation validateCELSelector.
 import { type FieldError, FieldPath, invalid, semanticEqual, tooLong } from "@lenj/apimachinery";
 import { createDeviceEnvironment } from "@lenj/apimachinery/cel";
+import { utf8Length } from "@lenj/base/bytes";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import { compileExpression } from "./expressions/conditions.js";
@@ -36,7 +37,7 @@ function mistakesIn(selectors: readonly resourcev1.DeviceSelector[] = [], path: 
   return selectors.flatMap(({ cel }, position) => {
     const at = path.index(position).child("cel", "expression");
     const expression = cel?.expression ?? "";
-    if (Buffer.byteLength(expression) > bytesMax) return [tooLong(at, bytesMax)];
+    if (utf8Length(expression) > bytesMax) return [tooLong(at, bytesMax)];
     const { error } = compileExpression(expression, environment, "bool");
     return error === undefined ? [] : [invalid(at, expression, error)];
   });

@@ -1,4 +1,6 @@
 // A node asks for certificates in its own name only. Source: noderestriction admitCSR (1.31 and later).
+
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { certificatesv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import type { AdmissionOperation } from "./ports.js";
@@ -17,7 +19,7 @@ export async function checkNodeCSR(
   try {
     // Loaded when the first node asks: most servers never need it.
     const { readSigningRequest } = await import("@lenj/component-base/pki");
-    ({ commonName } = await readSigningRequest(Buffer.from(spec?.request ?? "", "base64").toString("utf8")));
+    ({ commonName } = await readSigningRequest(decodeUTF8(decodeBase64(spec?.request ?? ""))));
   } catch (error) {
     refuse(`unable to parse csr: ${(error as Error).message}`);
   }

@@ -6,10 +6,11 @@
 // Source: k8s.io/kube-aggregator pkg/apiserver/handler_proxy.go, pkg/controllers/status/remote.
 import { formatTime, semanticEqual } from "@lenj/apimachinery";
 import { type Clock, delay, type Logger, startDeadline, type TaskGroup } from "@lenj/base";
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ObjectReader, UserInfo } from "../auth/ports.js";
-import { ask, forwardedHeaders, type RelayTarget, relayRequest, relayUpgrade } from "../drivers/http/relay.js";
 import type { DirectWriter } from "../handlers/direct-writer.js";
+import { forwardedHeaders, type Relay, type RelayTarget } from "../proxy/relay.js";
 import { endpointOfService } from "../proxy/service-location.js";
 import type { RequestRecord } from "../request/record.js";
 import type { Exchange } from "../rest/exchange.js";
@@ -25,6 +26,7 @@ const aggregator: UserInfo = { username: "system:kube-aggregator", groups: ["sys
 
 export interface AggregatorTools {
   readonly reader: ObjectReader;
+  readonly relay: Relay;
   readonly writer: DirectWriter;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -79,9 +81,9 @@ export class Aggregator {
     }
     const target = this.#targetOf(service, `${exchange.path}${exchange.rawQuery}`);
     const headers = identityHeaders(record.actor);
-    if (exchange.upgrade === undefined) await relayRequest(exchange, target, { signal, headers, dropped: isIdentity });
+    if (exchange.upgrade === undefined) await this.#tools.relay.request(exchange, target, { signal, headers, dropped: isIdentity });
     else
-      await relayUpgrade(exchange.upgrade, target, {
+      await this.#tools.relay.upgrade(exchange.upgrade, target, {
         ...forwardedHeaders(exchange.headers(), exchange.remoteAddress, isIdentity),
         ...headers,
       });
@@ -133,7 +135,7 @@ export class Aggregator {
       const deadline = startDeadline(clock, answerTimeoutMs, signal);
       try {
         const target = this.#targetOf(service, path);
-        const { code, text } = await ask(target, {
+        const { code, text } = await this.#tools.relay.get(target, {
           headers: { ...identityHeaders(aggregator), accept: "application/json" },
           signal: deadline.signal,
         });
@@ -166,7 +168,7 @@ export class Aggregator {
 
   /** Not every extension server describes its types. */
   async #openapiOf(service: APIService, name: string, signal: AbortSignal): Promise<string | undefined> {
-    const { code, text } = await ask(this.#targetOf(service, "/openapi/v3"), {
+    const { code, text } = await this.#tools.relay.get(this.#targetOf(service, "/openapi/v3"), {
       headers: { ...identityHeaders(aggregator), accept: "application/json" },
       signal,
     });
@@ -178,7 +180,7 @@ export class Aggregator {
   #targetOf({ spec }: APIService, path: string): RelayTarget {
     const { name = "", namespace = "", port = 443 } = spec?.service ?? {};
     const { client, connectTimeoutMs, reader } = this.#tools;
-    const ca = Buffer.from(spec?.caBundle ?? "", "base64").toString("utf8");
+    const ca = decodeUTF8(decodeBase64(spec?.caBundle ?? ""));
     return {
       scheme: "https",
       ...endpointOfService(reader, namespace, name, String(port)),

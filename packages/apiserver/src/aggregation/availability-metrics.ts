@@ -1,5 +1,5 @@
 // Which APIServices are unavailable, as their conditions say. Source: k8s.io/kube-aggregator pkg/controllers/status/metrics.
-import { Counter, Gauge, type Registry } from "prom-client";
+import { Counter, Gauge, type Registry } from "@lenj/component-base/metrics";
 import type { ObjectReader } from "../auth/ports.js";
 import type { APIService } from "./availability.js";
 

@@ -1,6 +1,6 @@
 import { formatTime } from "@lenj/apimachinery";
 import { ManualClock } from "@lenj/base/testing";
-import { privilegedGroupAuthorizer } from "./authorization/authorizers.js";
+import { privilegedGroupAuthorizer } from "./authorization/union.js";
 import { certificateAuthenticator, firstOf, parseStaticTokens } from "./index.js";
 import type { AuthenticationResult, Authenticator, Authorizer, AuthorizerAttributes, KubeObject, ReviewRequest } from "./ports.js";
 import { reviewHandlers } from "./reviews/handlers.js";

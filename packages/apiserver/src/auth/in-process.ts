@@ -1,8 +1,10 @@
 // Authentication and authorization of an api-server inside a test: client certificates only, and no files.
 import type { Clock } from "@lenj/base";
+import { privilegedGroupAuthorizer, unionOf } from "./authorization/union.js";
+import { NodeAuthorizer } from "./node/authorizer.js";
 import type { Authenticator, AuthModule, Authorizer, ObjectReader } from "./ports.js";
 import { RBACAuthorizer } from "./rbac/authorizer.js";
-import { createRolesHook, priorityClassesHook } from "./rbac/bootstrap.js";
+import { createRolesHook, namespacesHook, priorityClassesHook, rolesHook } from "./rbac/bootstrap.js";
 import { reviewHandlers } from "./reviews/handlers.js";
 
 const authenticator: Authenticator = {
@@ -11,6 +13,7 @@ const authenticator: Authenticator = {
       ? { outcome: "authenticated", user: { username: shown.commonName, groups: [...shown.organizations, "system:authenticated"] } }
       : { outcome: "none" },
 };
+const serviceAccounts = { check: async () => ({ outcome: "none" }) as const };
 const allowed = { decision: "allow", reason: "" } as const;
 
 export const alwaysAllowAuth: AuthModule = {
@@ -28,7 +31,6 @@ export function createRBACAuth(reader: ObjectReader, clock: Clock): AuthModule {
     authorize: (attributes) => (attributes.user.groups.includes("system:masters") ? allowed : rbac.authorize(attributes)),
     rulesFor: (user, namespace) => rbac.rulesFor(user, namespace),
   };
-  const serviceAccounts = { check: async () => ({ outcome: "none" }) as const };
   return {
     authenticator,
     authorizer,
@@ -37,5 +39,21 @@ export function createRBACAuth(reader: ObjectReader, clock: Clock): AuthModule {
     // Components are administrators here, and their roles would only slow the start.
     hooks: [priorityClassesHook, createRolesHook(({ name }) => !/^system:(controller:|kube-|node|certificates|:)/.test(name))],
     close: async () => rbac.close(),
+  };
+}
+
+/** As `--authorization-mode=Node,RBAC`, with all bootstrap roles. */
+export function createNodeAndRBACAuth(reader: ObjectReader, clock: Clock): AuthModule {
+  const indexed = [new NodeAuthorizer(reader), new RBACAuthorizer(reader)];
+  const authorizer = unionOf(() => [privilegedGroupAuthorizer, ...indexed]);
+  return {
+    authenticator,
+    authorizer,
+    reviews: reviewHandlers({ authenticator, serviceAccounts, authorizer, audiences: [], clock }),
+    documents: [],
+    hooks: [namespacesHook, priorityClassesHook, rolesHook],
+    close: async () => {
+      for (const one of indexed) one.close();
+    },
   };
 }

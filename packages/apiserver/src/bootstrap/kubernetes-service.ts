@@ -7,6 +7,7 @@
 
 import { cloneJSON, isStatusError, semanticEqual } from "@lenj/apimachinery";
 import { type Clock, delay, type Logger } from "@lenj/base";
+import { encodeUTF8 } from "@lenj/base/bytes";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { GroupResource, KubeObject, ObjectReader, ObjectWriter } from "../auth/ports.js";
 import { isGlobalUnicast, parseIP } from "../core/ip-range.js";
@@ -81,7 +82,7 @@ export class KubernetesService {
 
   async #renewLease(): Promise<void> {
     const { storage, address } = this.#options;
-    const value = Buffer.from(
+    const value = encodeUTF8(
       JSON.stringify({ kind: "Endpoints", apiVersion: "v1", metadata: {}, subsets: [{ addresses: [{ ip: address }] }] }),
     );
     const { record } = await storage.get(this.#leaseKey);

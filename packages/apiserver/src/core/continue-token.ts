@@ -1,4 +1,5 @@
 // The opaque token that leads to a list's next page. Source: k8s.io/apiserver pkg/storage/continue.go.
+import { decodeBase64, decodeUTF8, encodeBase64URL, encodeUTF8 } from "@lenj/base/bytes";
 
 export interface ContinueToken {
   /** The revision that all pages show; -1: whatever is newest (the rest of a list whose revision was compacted). */
@@ -34,10 +35,10 @@ export function decodeContinueToken(token: string): ContinueToken {
 }
 
 function base64urlEncode(text: string): string {
-  return Buffer.from(text, "utf8").toString("base64url");
+  return encodeBase64URL(encodeUTF8(text));
 }
 
 function base64urlDecode(text: string): string {
   if (!/^[A-Za-z0-9_=-]*$/.test(text)) throw new Error("not base64url");
-  return Buffer.from(text, "base64url").toString("utf8");
+  return decodeUTF8(decodeBase64(text));
 }

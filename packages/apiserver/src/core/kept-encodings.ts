@@ -4,6 +4,7 @@
 // K1. Those that were made long ago go first, half of all at a time; who asks again makes them anew.
 // K2. An object that nobody has any more takes its encodings with it.
 // K3. Small ones lie together in slabs: each on its own costs the collector as much as a large one. They go together, too (K1).
+import { allocBytes, allocUnpooled, type Bytes, encodeUTF8, utf8Length, writeUTF8 } from "@lenj/base/bytes";
 
 /** Bytes of encodings kept at most, of all objects together. */
 export const keptEncodingsBytesMax = 256 * 1024 * 1024;
@@ -20,7 +21,7 @@ export class KeptEncodings {
   #older: WeakRef<Encodings>[] = [];
   #newer: WeakRef<Encodings>[] = [];
   #newerBytes = 0;
-  #slab = Buffer.alloc(0);
+  #slab = allocBytes(0);
 
   constructor(bytesMax = keptEncodingsBytesMax) {
     this.#bytesMax = bytesMax;
@@ -36,22 +37,22 @@ export class KeptEncodings {
     return kept;
   }
 
-  #pack(bytes: Uint8Array): Buffer {
+  #pack(bytes: Uint8Array): Bytes {
     const place = this.#reserve(bytes.length);
     place.set(bytes);
     return place;
   }
 
-  #packText(text: string): Buffer {
-    const length = Buffer.byteLength(text);
-    if (length > packedBytesMax) return Buffer.from(text);
+  #packText(text: string): Bytes {
+    const length = utf8Length(text);
+    if (length > packedBytesMax) return encodeUTF8(text);
     const place = this.#reserve(length);
-    place.write(text);
+    writeUTF8(place, text, 0);
     return place;
   }
 
-  #reserve(length: number): Buffer {
-    if (this.#slab.length < length) this.#slab = Buffer.allocUnsafeSlow(slabBytes);
+  #reserve(length: number): Bytes {
+    if (this.#slab.length < length) this.#slab = allocUnpooled(slabBytes);
     const place = this.#slab.subarray(0, length);
     this.#slab = this.#slab.subarray(length);
     return place;

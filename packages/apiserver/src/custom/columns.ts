@@ -4,6 +4,7 @@ import {
   type ColumnDefinition,
   compileJSONPath,
   formatAge,
+  isTime,
   JSONPathError,
   type JSONPathQuery,
   type KubernetesObject,
@@ -64,6 +65,6 @@ function cellOf(type: ColumnDefinition["type"], value: unknown, nowMs: number): 
       return typeof value === "boolean" ? value : null;
     case "date":
       if (typeof value !== "string") return null;
-      return Number.isNaN(Date.parse(value)) ? "<invalid>" : formatAge(value, nowMs);
+      return isTime(value) ? formatAge(value, nowMs) : "<invalid>";
   }
 }

@@ -1,6 +1,6 @@
 // One served version of a custom resource as a declaration, the form in which built-in kinds are described.
 // Source: k8s.io/apiextensions-apiserver pkg/registry/customresource, pkg/apiserver/customresource_handler.go.
-import { createHash } from "node:crypto";
+
 import {
   compareKubeVersions,
   compileJSONPath,
@@ -19,6 +19,8 @@ import {
   withStatus,
 } from "@lenj/apimachinery";
 import { type CustomResourceRules, finalizerWarnings, stringifyExactJSON, withoutBigints } from "@lenj/apimachinery/schema";
+import { encodeBase64 } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import { printerTable } from "./columns.js";
 
@@ -93,7 +95,7 @@ function withoutMetadata({ metadata: _metadata, ...rest }: KubernetesObject): ob
 
 /** Source: k8s.io/apiserver pkg/endpoints/discovery/storageversionhash.go. */
 function storageVersionHash({ group, version, kind }: GroupVersionKind): string {
-  return createHash("sha256").update(`${group}/${version}/${kind}`).digest().subarray(0, 8).toString("base64");
+  return encodeBase64(createHash("sha256").update(`${group}/${version}/${kind}`).digest().subarray(0, 8));
 }
 
 function deprecationOf({ spec }: Definition, { name }: DefinitionVersion): string {

@@ -1,5 +1,6 @@
 // How a lab's supervisor changes the API faults of a running server. The path exists only with --api-faults.
 import { newBadRequest } from "@lenj/apimachinery";
+import { decodeUTF8 } from "@lenj/base/bytes";
 import { type ApiFaultSet, apiFaultsPath, parseApiFaultSet } from "@lenj/faults";
 import { forbidden } from "../request/forbidden.js";
 import type { NonResourceHandler } from "../rest/front.js";
@@ -18,7 +19,7 @@ export function withFaultRoute(others: NonResourceHandler, faults: ApiFaults, in
     // As for the lab API, neither RBAC nor impersonation grants this.
     if (!record.user.groups.includes(administrators))
       throw forbidden(record.attributesFor(record.user), `only the group ${administrators} can inject faults`);
-    const text = (await exchange.readBody(bodyLimitBytes)).toString();
+    const text = decodeUTF8(await exchange.readBody(bodyLimitBytes));
     try {
       const next = parseApiFaultSet(text);
       // A request that timed out may arrive after its successor.

@@ -1,6 +1,7 @@
 // Objects in messages: JSON, the Kubernetes envelope, or the kind's message alone.
 import { type GroupVersionKind, type KubernetesObject, newBadRequest, newRequestEntityTooLarge } from "@lenj/apimachinery";
 import { envelopeAround, stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { asBytes, type Bytes, concatBytes, encodeUTF8 } from "@lenj/base/bytes";
 import { ContentType, type Object as WireObject } from "@lenj/proto/lenj";
 import type { CachedObject } from "../core/cached-object.js";
 import type { WatchItem } from "../core/watch-cache.js";
@@ -20,14 +21,14 @@ export function contentTypeFor(context: HandlerContext, kind: GroupVersionKind, 
   return isBinary && context.codec.hasProtobuf(kind) ? accept : ContentType.CONTENT_TYPE_JSON;
 }
 
-export function encodeState(context: HandlerContext, call: Call, state: CachedObject, contentType: ContentType): Buffer {
+export function encodeState(context: HandlerContext, call: Call, state: CachedObject, contentType: ContentType): Bytes {
   const { declaration } = call.endpoint;
-  if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBuffer(stateProtobuf(context.codec, declaration, state));
-  if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBuffer(stateMessage(context.codec, declaration, state));
+  if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBytes(stateProtobuf(context.codec, declaration, state));
+  if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBytes(stateMessage(context.codec, declaration, state));
   return stateJSON(declaration, state);
 }
 
-export function encodeItem(context: HandlerContext, call: Call, item: WatchItem, contentType: ContentType): Buffer {
+export function encodeItem(context: HandlerContext, call: Call, item: WatchItem, contentType: ContentType): Bytes {
   if (item.type !== "BOOKMARK") return encodeState(context, call, item.state, contentType);
   const { declaration } = call.endpoint;
   return encodeDocument(context, bookmarkObject(declaration, item), declaration.gvk, contentType);
@@ -44,11 +45,11 @@ export function encodeOutcome(context: HandlerContext, call: Call, outcome: Outc
   return { contentType, data: encodeDocument(context, outcome.document, outcome.kind, contentType), warnings };
 }
 
-function encodeDocument(context: HandlerContext, document: object, kind: GroupVersionKind, contentType: ContentType): Buffer {
+function encodeDocument(context: HandlerContext, document: object, kind: GroupVersionKind, contentType: ContentType): Bytes {
   const object = document as KubernetesObject;
-  if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBuffer(context.codec.encodeProtobuf(object, kind));
-  if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBuffer(context.codec.encodeMessage(object, kind));
-  return Buffer.from(stringifyExactJSON(document));
+  if (contentType === ContentType.CONTENT_TYPE_PROTOBUF) return asBytes(context.codec.encodeProtobuf(object, kind));
+  if (contentType === ContentType.CONTENT_TYPE_MESSAGE) return asBytes(context.codec.encodeMessage(object, kind));
+  return encodeUTF8(stringifyExactJSON(document));
 }
 
 /** Throws StatusError. */
@@ -64,15 +65,11 @@ export function decodeObject(
   return decodeBody(call, { bytes, encoding }, about.kind, about.options);
 }
 
-function inEnvelope(message: Buffer, kind: GroupVersionKind): Buffer {
+function inEnvelope(message: Bytes, kind: GroupVersionKind): Bytes {
   const { head, tail } = envelopeAround(kind, message.length);
-  return Buffer.concat([head, message, tail]);
+  return concatBytes([head, message, tail]);
 }
 
 export function tooLarge(): Error {
   return newRequestEntityTooLarge(`limit is ${bodyLimitBytes}`);
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -1,5 +1,6 @@
 // Calls of gRPC on the server's one way of requests: what they are about, and how they end.
 import { newBadRequest, newMethodNotSupported, StatusError, type Verb } from "@lenj/apimachinery";
+import { type Bytes, encodeUTF8 } from "@lenj/base/bytes";
 import type { RpcCall, RpcFields, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ResourceRef } from "@lenj/proto/lenj";
@@ -21,7 +22,7 @@ export interface Addressing {
   readonly isTyped?: boolean;
   readonly fieldSelector?: string;
   readonly labelSelector?: string;
-  readonly options?: { readonly dryRun?: boolean } | Buffer | undefined;
+  readonly options?: { readonly dryRun?: boolean } | Bytes | undefined;
 }
 
 const noRef: ResourceRef = { group: "", version: "", resource: "", namespace: "", name: "", subresource: "" };
@@ -159,7 +160,7 @@ function begin(rpcCall: RpcCall, record: RequestRecord, code: number): void {
 }
 
 function fieldsOf({ answerHeaders, warnings }: RequestRecord): RpcFields {
-  return [...Object.entries(answerHeaders), ...[...warnings.texts].map((text) => [warningKey, Buffer.from(text)] as const)];
+  return [...Object.entries(answerHeaders), ...[...warnings.texts].map((text) => [warningKey, encodeUTF8(text)] as const)];
 }
 
 const methods: Readonly<Partial<Record<Verb, string>>> = {
@@ -177,7 +178,7 @@ function arrivalOf(rpcCall: RpcCall, request: Addressing, verb: Verb): Arrival {
   if (request.fieldSelector) query.set("fieldSelector", request.fieldSelector);
   if (request.labelSelector) query.set("labelSelector", request.labelSelector);
   const { options } = request;
-  const isDryRun = options !== undefined && !Buffer.isBuffer(options) && "dryRun" in options && options.dryRun === true;
+  const isDryRun = options !== undefined && "dryRun" in options && options.dryRun === true;
   if (isDryRun) query.set("dryRun", "All");
   return {
     info,

@@ -3,12 +3,13 @@
 // Source: googleapis google/rpc/status.proto and error_details.proto. Few fields, so they are written by hand.
 // Reflection describes them by proto/grpc/details/error_details.proto.
 import type { Status } from "@lenj/apimachinery";
+import type { Bytes } from "@lenj/base/bytes";
 import { finish, tag, Writer, wireType } from "@lenj/base/wire";
 
 /** Trailers have to stay small. */
 const causesMax = 20;
 
-export function encodeErrorDetails(code: number, status: Status): Buffer {
+export function encodeErrorDetails(code: number, status: Status): Bytes {
   const { details = {}, reason = "", message = "" } = status;
   const {
     causes = [],

@@ -1,5 +1,6 @@
 // lenj.api.v1.ResourceService on the handlers that REST uses too: the same identity, rights, admission and rules.
 import { type DeleteOptions, isJSONObject, newBadRequest, newDeleteSuccess, newMethodNotSupported, type Verb } from "@lenj/apimachinery";
+import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import type { ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import {
   ContentType,
@@ -167,12 +168,12 @@ const patchTypes: Readonly<Partial<Record<PatchRequest_Type, PatchType>>> = {
 async function applyPatch(
   context: HandlerContext,
   call: Call,
-  wire: { type: PatchRequest_Type; bytes: Buffer; force: boolean; options: WireWriteOptions },
+  wire: { type: PatchRequest_Type; bytes: Bytes; force: boolean; options: WireWriteOptions },
 ): Promise<Outcome> {
   const type = patchTypes[wire.type];
   if (type === undefined) throw newBadRequest(`unknown patch type ${wire.type}`);
   if (wire.bytes.length > bodyLimitBytes) throw tooLarge();
-  const text = wire.bytes.toString("utf8");
+  const text = decodeUTF8(wire.bytes);
   const isApply = type === "apply";
   const options = checkWriteOptions(
     { ...rawOptions(wire.options), isApply, force: isApply || wire.force ? wire.force : undefined },
@@ -202,11 +203,11 @@ async function* list(
   call: Call,
   options: ListOptions,
   accept: ContentType,
-): AsyncIterable<{ items: Buffer[]; contentType: ContentType; resourceVersion: string; continue: string; last: boolean }> {
+): AsyncIterable<{ items: Bytes[]; contentType: ContentType; resourceVersion: string; continue: string; last: boolean }> {
   const result = await listObjects(context, call, options);
   const resourceVersion = String(result.revision);
   const contentType = contentTypeFor(context, call.endpoint.declaration.gvk, accept);
-  let items: Buffer[] = [];
+  let items: Bytes[] = [];
   let sizeBytes = 0;
   for (const state of result.states) {
     const bytes = encodeState(context, call, state, contentType);
@@ -226,7 +227,7 @@ async function* watch(
   call: Call,
   options: ListOptions,
   accept: ContentType,
-): AsyncIterable<{ type: WatchEvent_Type; contentType: ContentType; data: Buffer }> {
+): AsyncIterable<{ type: WatchEvent_Type; contentType: ContentType; data: Bytes }> {
   const contentType = contentTypeFor(context, call.endpoint.declaration.gvk, accept);
   try {
     for await (const item of watchObjects(context, call, options))
@@ -235,7 +236,7 @@ async function* watch(
     if (call.signal.aborted) return;
     if (!isExpected(error))
       context.logger.error("Watch failed", { resource: call.endpoint.declaration.plural, auditID: call.auditID, error });
-    yield { type: WatchEvent_Type.ERROR, contentType: ContentType.CONTENT_TYPE_JSON, data: Buffer.from(JSON.stringify(statusOf(error))) };
+    yield { type: WatchEvent_Type.ERROR, contentType: ContentType.CONTENT_TYPE_JSON, data: encodeUTF8(JSON.stringify(statusOf(error))) };
   }
 }
 
@@ -258,7 +259,7 @@ function optionsOf(options: WireWriteOptions | undefined, kind: "CreateOptions" 
   return checkWriteOptions(rawOptions(options ?? emptyWriteOptions), kind, call.userAgent);
 }
 
-function deleteOptionsOf(context: HandlerContext, bytes: Buffer): DeleteOptions {
+function deleteOptionsOf(context: HandlerContext, bytes: Bytes): DeleteOptions {
   if (bytes.length === 0) return {};
   const { object } = context.codec.decode(bytes, "json", { group: "", version: "v1", kind: "DeleteOptions" });
   if (!isJSONObject(object)) throw newBadRequest("options must be an object");

@@ -1,14 +1,16 @@
 // Status objects as gRPC failures: the nearest code, the text, and the whole Status in a trailer.
-import { status as grpcStatus } from "@grpc/grpc-js";
+
 import type { Status } from "@lenj/apimachinery";
+import { encodeUTF8 } from "@lenj/base/bytes";
 import type { RpcFields, RpcStatus } from "@lenj/grpc";
+import { grpcStatus } from "@lenj/grpc/status";
 import { encodeErrorDetails } from "./error-details.js";
 
 const statusTrailer = "lenj-status-bin";
 /** Where the libraries of other languages look. */
 const detailsTrailer = "grpc-status-details-bin";
 
-const byCode: Readonly<Record<number, grpcStatus>> = {
+const byCode: Readonly<Record<number, number>> = {
   400: grpcStatus.INVALID_ARGUMENT,
   401: grpcStatus.UNAUTHENTICATED,
   403: grpcStatus.PERMISSION_DENIED,
@@ -45,7 +47,7 @@ export const connectionReset = (): CallFailure => new CallFailure(grpcStatus.UNA
 export function failureOf(status: Status, fields: RpcFields = []): CallFailure {
   const code = status.reason === "AlreadyExists" ? grpcStatus.ALREADY_EXISTS : (byCode[status.code] ?? grpcStatus.INTERNAL);
   return new CallFailure(code, status.message ?? "", [
-    [statusTrailer, Buffer.from(JSON.stringify(status))],
+    [statusTrailer, encodeUTF8(JSON.stringify(status))],
     [detailsTrailer, encodeErrorDetails(code, status)],
     ...fields,
   ]);

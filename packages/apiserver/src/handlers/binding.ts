@@ -28,7 +28,7 @@ export async function bindPod(context: HandlerContext, call: Call, body: Kuberne
   if (!target.name) errors.push(field.required("target.name"));
   if (errors.length > 0) throw newInvalid({ group: "", kind: "Binding" }, call.name, errors);
   const store = storeOf(call.endpoint.resource);
-  await store.update(
+  const result = await store.update(
     store.keyOf(call.namespace, call.name),
     (current) => {
       const { metadata = {}, spec, status = {}, ...rest } = current.object as corev1.Pod;
@@ -39,6 +39,7 @@ export async function bindPod(context: HandlerContext, call: Call, body: Kuberne
     },
     call.signal,
   );
+  context.journal.record(call, "update", result);
   return newSuccess(201);
 }
 

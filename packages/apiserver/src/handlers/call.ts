@@ -2,6 +2,7 @@
 
 import type { GroupResource, JSONValue, RequestContext, Verb } from "@lenj/apimachinery";
 import type { Clock, Logger, Random } from "@lenj/base";
+import { causeHeader } from "@lenj/client/cause";
 import type { AuditNotes } from "../audit/notes.js";
 import type { UserInfo } from "../auth/ports.js";
 import type { Warnings } from "../core/warnings.js";
@@ -20,6 +21,8 @@ export interface Call {
   readonly user: UserInfo;
   readonly userAgent: string;
   readonly auditID: string;
+  /** The `lenj-cause` header. */
+  readonly cause?: string | undefined;
   readonly signal: AbortSignal;
   readonly warnings: Warnings;
   readonly audit: AuditNotes;
@@ -44,6 +47,7 @@ export function callOf(record: RequestRecord, about: Pick<Call, "endpoint" | "na
     user: actor,
     userAgent,
     auditID,
+    cause: arrival.credentials.headers.get(causeHeader)?.[0],
     warnings,
     audit,
     intercepted: record.intercepted,

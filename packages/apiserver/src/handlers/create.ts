@@ -67,7 +67,9 @@ export async function createObject(
     const candidate = attempt === 1 ? object : cloneJSON(untouched);
     initializeNewObject(candidate, requestContext);
     try {
-      return await createOnce(call, candidate, { admitted, requestContext });
+      const state = await createOnce(call, candidate, { admitted, requestContext });
+      if (!options.dryRun) context.journal.record(call, "create", { state, change: "written" });
+      return state;
     } catch (error) {
       if (!isGenerated || !isStatusError(error, "AlreadyExists")) throw error;
       if (attempt >= generatedNameAttempts) throw newGenerateNameConflict(groupResourceOf(call), candidate.metadata?.name ?? "");

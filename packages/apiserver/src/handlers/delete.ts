@@ -47,6 +47,7 @@ export async function deleteObject(context: HandlerContext, call: Call, options:
     },
     call.signal,
   );
+  context.journal.record(call, "delete", { state, change });
   const warning = declaration.defaultDeletionWarning;
   if (warning !== undefined && (options.propagationPolicy ?? options.orphanDependents ?? null) === null) call.warnings.add(warning);
   if (change === "removed") await extension?.afterDelete?.(state.object);

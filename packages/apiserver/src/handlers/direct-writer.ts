@@ -1,6 +1,7 @@
 // Writes of the api-server itself, through the same handlers as everyone's.
-import { setMaxListeners } from "node:events";
+
 import { cloneJSON, type KubernetesObject, newNotFound } from "@lenj/apimachinery";
+import { allowListeners } from "@lenj/base/listeners";
 import { unaudited } from "../audit/notes.js";
 import type { GroupResource, KubeObject, ObjectWriter, UserInfo } from "../auth/ports.js";
 import { emptyListOptions } from "../core/list-options.js";
@@ -16,7 +17,7 @@ const self: UserInfo = { username: "system:apiserver", groups: ["system:masters"
 const options = { dryRun: false, fieldManager: "lenj-apiserver", fieldValidation: "Ignore" } as const;
 const neverAborted = new AbortController().signal;
 // One listener for each write that is under way is no leak.
-setMaxListeners(0, neverAborted);
+allowListeners(neverAborted);
 
 export class DirectWriter implements ObjectWriter {
   readonly #context: HandlerContext;

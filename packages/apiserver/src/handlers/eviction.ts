@@ -134,7 +134,7 @@ function blocked(causes: { reason: string; message: string }[], retryAfterSecond
 /** Says in the pod's status why it goes, for its owner. */
 async function markDisrupted(context: HandlerContext, call: Call): Promise<void> {
   const store = storeOf(call.endpoint.resource);
-  await store.update(
+  const result = await store.update(
     store.keyOf(call.namespace, call.name),
     (current) => {
       const pod = cloneJSON(current.object) as corev1.Pod;
@@ -154,4 +154,5 @@ async function markDisrupted(context: HandlerContext, call: Call): Promise<void>
     },
     call.signal,
   );
+  context.journal.record(call, "update", result);
 }

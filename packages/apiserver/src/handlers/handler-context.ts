@@ -12,6 +12,7 @@ import type { Exchange } from "../rest/exchange.js";
 import type { Answer } from "../rest/respond.js";
 import type { Call, HandlerTools, WriteOptions } from "./call.js";
 import type { ManagedFieldsTracker } from "./managed-fields.js";
+import type { WriteJournal } from "./write-journal.js";
 
 /** Does something to the object named by the call; returns the document to answer with. */
 export type ActionHandler = (context: HandlerContext, call: Call, body: KubernetesObject, options: WriteOptions) => Promise<object>;
@@ -23,6 +24,7 @@ export interface HandlerContext extends HandlerTools {
   readonly codec: ObjectCodec;
   readonly storage: ObjectStorage;
   readonly interceptors: Interceptors;
+  readonly journal: WriteJournal;
   readonly admission: AdmissionChain;
   readonly managedFields: ManagedFieldsTracker;
   /** Answers to create-only resources, by `<group>/<resource>[/<subresource>]`. */

@@ -88,6 +88,7 @@ export async function updateObject(context: HandlerContext, call: Call, request:
       return { state: new CachedObject(key, state.revision, object), isNew: false };
     }
     isCommitted = true;
+    context.journal.record(call, "update", { state, change });
     if (change === "removed") await extension?.afterDelete?.(state.object);
     return { state, isNew: false };
   } catch (error) {

@@ -1,5 +1,6 @@
 // Query parameters of writes. Source: k8s.io/apimachinery pkg/apis/meta/v1/validation.
 import { type FieldError, field, newInvalid } from "@lenj/apimachinery";
+import { decodeUTF8, encodeUTF8, utf8Length } from "@lenj/base/bytes";
 import type { WriteOptions } from "./call.js";
 
 const fieldManagerLengthMax = 128;
@@ -25,7 +26,7 @@ export function checkWriteOptions(raw: RawWriteOptions, kind: WriteOptionsKind, 
       errors.push(field.forbidden("force", "may not be specified for non-apply patch"));
     }
   }
-  if (Buffer.byteLength(raw.fieldManager) > fieldManagerLengthMax) errors.push(field.tooLong("fieldManager", fieldManagerLengthMax));
+  if (utf8Length(raw.fieldManager) > fieldManagerLengthMax) errors.push(field.tooLong("fieldManager", fieldManagerLengthMax));
   else if (!/^[\P{C}]*$/u.test(raw.fieldManager))
     errors.push(field.invalid("fieldManager", raw.fieldManager, "should only contain printable characters"));
   if (raw.dryRun.some((value) => value !== "All")) errors.push(field.notSupported("dryRun", raw.dryRun, ["All"]));
@@ -54,5 +55,5 @@ export function rawWriteOptions(query: URLSearchParams): RawWriteOptions {
 
 function defaultFieldManager(userAgent: string): string {
   const name = userAgent.split("/")[0] ?? "";
-  return name === "" ? "unknown" : Buffer.from(name).subarray(0, fieldManagerLengthMax).toString("utf8");
+  return name === "" ? "unknown" : decodeUTF8(encodeUTF8(name).subarray(0, fieldManagerLengthMax));
 }

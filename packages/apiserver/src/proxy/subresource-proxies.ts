@@ -2,11 +2,9 @@
 // Source: pkg/registry/core/{pod,node,service}/rest.
 import { newBadRequest, newGenericServerResponse } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { serveScriptedExec } from "#network";
 import type { ObjectReader } from "../auth/ports.js";
 import { isGlobalUnicast } from "../core/ip-range.js";
-import { forwardedHeaders, type RelayTarget, relayRequest, relayUpgrade } from "../drivers/http/relay.js";
-import { bearerProtocolPrefix } from "../drivers/http/web-socket-response.js";
-import { resolveHost } from "../drivers/outbound/resolve-host.js";
 import { admitWrite } from "../handlers/admit.js";
 import { getObject } from "../handlers/get.js";
 import type { ResourceRequest } from "../handlers/handler-context.js";
@@ -15,7 +13,8 @@ import { connectOptions } from "./connect-options.js";
 import { execPath, hostOf, kubeletOf, logPath, portForwardPath } from "./kubelet-location.js";
 import { validateLogOptions } from "./log-options.js";
 import { type ProxiedPath, splitProxiedPath } from "./proxied-path.js";
-import { type ExecScript, serveScriptedExec } from "./scripted-exec.js";
+import { bearerProtocolPrefix, forwardedHeaders, type Relay, type RelayTarget } from "./relay.js";
+import type { ExecScript } from "./scripted-exec.js";
 import { podOfService } from "./service-location.js";
 
 export interface KubeletAccess {
@@ -32,7 +31,7 @@ export interface KubeletAccess {
 export type ProxyHandler = (request: ResourceRequest) => Promise<void>;
 
 /** By `<group>/<resource>/<subresource>`. */
-export function createProxies(reader: ObjectReader, kubelets: KubeletAccess): ReadonlyMap<string, ProxyHandler> {
+export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, relay: Relay): ReadonlyMap<string, ProxyHandler> {
   const kubeletTarget = (nodeName: string, path: string): RelayTarget => {
     const node = reader.get<corev1.Node>({ group: "", resource: "nodes" }, undefined, nodeName);
     const { host, port } = kubeletOf(node, nodeName, kubelets.preferredAddressTypes);
@@ -46,7 +45,7 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess): Re
       const pod = await readPod(resource);
       const path = makePath(pod, resource.exchange.query);
       const node = hostOf(pod);
-      if (script === undefined) await relay(resource, kubeletTarget(node, path));
+      if (script === undefined) await connect(relay, resource, kubeletTarget(node, path));
       else await serveScriptedExec(script, pod, resource.exchange.query, resource.exchange.upgrade);
     };
   return new Map<string, ProxyHandler>([
@@ -74,7 +73,7 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess): Re
                 retryAfterSeconds: 0,
                 unexpected: true,
               });
-        await relayRequest(exchange, kubeletTarget(pod.spec.nodeName, path), { signal: call.signal, refusal });
+        await relay.request(exchange, kubeletTarget(pod.spec.nodeName, path), { signal: call.signal, refusal });
       },
     ],
     [
@@ -83,9 +82,9 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess): Re
         const { scheme, name, port } = splitName(resource.call.name, "https");
         if (await redirected(resource)) return;
         const target = kubeletTarget(name, restOf(resource));
-        const addresses = await resolveHost(target.host);
+        const addresses = await relay.resolveHost(target.host);
         if (!addresses.every(isGlobalUnicast)) throw newBadRequest("address not allowed");
-        await relay(resource, { ...target, scheme, port: port === "" ? target.port : Number(port) });
+        await connect(relay, resource, { ...target, scheme, port: port === "" ? target.port : Number(port) });
       },
     ],
     [
@@ -96,7 +95,7 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess): Re
         const pod = await readPod({ ...resource, call: { ...resource.call, name } });
         const host = pod.status?.podIP ?? "";
         const number = port === "" ? (pod.spec?.containers?.[0]?.ports?.[0]?.containerPort ?? 80) : portOfPod(pod, port);
-        await relay(resource, directTarget({ scheme, host, port: number }, resource, kubelets));
+        await connect(relay, resource, directTarget({ scheme, host, port: number }, resource, kubelets));
       },
     ],
     [
@@ -105,7 +104,7 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess): Re
         const { scheme, name, port } = splitName(resource.call.name);
         if (await redirected(resource)) return;
         const { host, port: number } = podOfService(reader, resource.call.namespace, name, port);
-        await relay(resource, directTarget({ scheme, host, port: number }, resource, kubelets));
+        await connect(relay, resource, directTarget({ scheme, host, port: number }, resource, kubelets));
       },
     ],
   ]);
@@ -116,7 +115,7 @@ async function readPod({ context, call }: ResourceRequest): Promise<corev1.Pod> 
   return (await getObject(context, { ...call, endpoint })).object as corev1.Pod;
 }
 
-async function relay(resource: ResourceRequest, target: RelayTarget): Promise<void> {
+async function connect(relay: Relay, resource: ResourceRequest, target: RelayTarget): Promise<void> {
   const { context, call, exchange } = resource;
   const { subresource, declaration } = call.endpoint;
   const proxied = subresource?.name === "proxy" ? pathOf(resource) : undefined;
@@ -126,7 +125,7 @@ async function relay(resource: ResourceRequest, target: RelayTarget): Promise<vo
   const connection = { operation: "CONNECT", object, oldObject: undefined, dryRun: false } as const;
   await (await admitWrite(context, call, connection)).validate();
   if (exchange.upgrade === undefined)
-    return relayRequest(exchange, target, { signal: call.signal, ...(proxied !== undefined && { pagePrefix: proxied.prefix }) });
+    return relay.request(exchange, target, { signal: call.signal, ...(proxied !== undefined && { pagePrefix: proxied.prefix }) });
   const headers = forwardedHeaders(exchange.headers(), exchange.remoteAddress);
   const protocols = headers["sec-websocket-protocol"];
   // The token that browsers send as a protocol was for this server.
@@ -136,7 +135,7 @@ async function relay(resource: ResourceRequest, target: RelayTarget): Promise<vo
       .map((part) => part.trim())
       .filter((part) => !part.startsWith(bearerProtocolPrefix))
       .join(", ");
-  await relayUpgrade(exchange.upgrade, target, headers);
+  await relay.upgrade(exchange.upgrade, target, headers);
 }
 
 /** `[scheme:]name[:port]`. */

@@ -1,5 +1,5 @@
 // Metrics of requests under upstream's names. Source: k8s.io/apiserver pkg/endpoints/metrics.
-import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { Counter, Gauge, Histogram, type Registry } from "@lenj/component-base/metrics";
 import { mediaTypeOf } from "../core/media-type.js";
 import type { RequestRecord } from "./record.js";
 

@@ -1,15 +1,16 @@
 // OpenAPI documents, built on first request without blocking other requests, and kept.
-import { createHash } from "node:crypto";
-import { promisify } from "node:util";
-import { gzip } from "node:zlib";
+
 import { OpenAPIDocuments } from "@lenj/apimachinery/openapi";
 import type { DescriptionTable, SchemaRegistry } from "@lenj/apimachinery/schema";
-import { KeyedLock } from "@lenj/base";
-import { inTurns } from "../drivers/http/slices.js";
+import { type Clock, KeyedLock, nextTurn } from "@lenj/base";
+import { concatBytes, encodeUTF8 } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
+import { compress } from "#gzip";
 import type { OpenAPISource, SwaggerEncoding } from "../rest/openapi-routes.js";
 import type { ServedResources } from "./served-resources.js";
 
 export interface OpenAPISettings {
+  readonly clock: Clock;
   readonly registry: SchemaRegistry;
   readonly resources: () => ServedResources;
   readonly loadDescriptions: () => Promise<DescriptionTable>;
@@ -22,8 +23,6 @@ interface Swagger {
   readonly hash: string;
 }
 
-const compress = promisify(gzip);
-
 /** Nothing is loaded or built before the first request for it. The documents follow the resources. */
 export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
   let source: OpenAPIDocuments | undefined;
@@ -33,7 +32,7 @@ export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
     const resources = settings.resources();
     if (resources === shown) return source;
     const declarations = resources.all.map(({ declaration }) => declaration);
-    await inTurns(source.prepare(declarations));
+    await inTurns(settings.clock, source.prepare(declarations));
     source.replace(declarations);
     shown = resources;
     return source;
@@ -44,17 +43,32 @@ export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
     return oneAtATime(async () => {
       const current = await documents();
       const hash = current.hash();
-      if (last?.hash !== hash) last = { gzipped: await compress(Buffer.concat(await inTurns(current.buildSwagger(encoding)))), hash };
+      if (last?.hash !== hash)
+        last = { gzipped: await compress(concatBytes(await inTurns(settings.clock, current.buildSwagger(encoding)))), hash };
       return last;
     });
   };
   const swaggers = { json: swaggerOf("json"), protobuf: swaggerOf("protobuf") };
   const groupBuilds = new KeyedLock();
   return {
-    index: async () => Buffer.from(JSON.stringify((await documents()).index())),
-    document: (key) => groupBuilds.run(key, async () => inTurns((await documents()).buildDocument(key))),
+    index: async () => encodeUTF8(JSON.stringify((await documents()).index())),
+    document: (key) => groupBuilds.run(key, async () => inTurns(settings.clock, (await documents()).buildDocument(key))),
     swagger: (encoding) => swaggers[encoding](),
   };
+}
+
+/** Longer than an answer's turn: a computation of several seconds has to advance on a busy server too. */
+const workTurnMsMax = 10;
+
+/** Runs a long computation, and leaves the event loop to others between its steps. */
+async function inTurns<T>(clock: Clock, steps: Iterator<void, T>): Promise<T> {
+  for (let turnStartMs = clock.monotonicMs(); ; ) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    if (clock.monotonicMs() - turnStartMs < workTurnMsMax) continue;
+    await nextTurn(clock);
+    turnStartMs = clock.monotonicMs();
+  }
 }
 
 /** Callers that arrive during a run share the next one, so each gets a result that is at least as new as its call. */

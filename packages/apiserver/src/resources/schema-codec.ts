@@ -29,6 +29,7 @@ import {
   stringifyExactJSON,
 } from "@lenj/apimachinery/schema";
 import { parseYAML, YAMLError } from "@lenj/apimachinery/yaml";
+import { asBytes, type Bytes, decodeUTF8, encodeHex, encodeUTF8 } from "@lenj/base/bytes";
 import type { DecodedObject, ObjectCodec } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
 
@@ -53,7 +54,7 @@ export class SchemaCodec implements ObjectCodec {
   decode(bytes: Uint8Array, encoding: BodyEncoding, kind: GroupVersionKind): DecodedObject {
     if (encoding === "protobuf" && !this.hasProtobuf(kind) && kind.kind !== "DeleteOptions")
       throw newUnsupportedMediaType(["application/json", "application/yaml"]);
-    if (encoding === "protobuf") return this.#decodeProtobuf(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength), kind);
+    if (encoding === "protobuf") return this.#decodeProtobuf(asBytes(bytes), kind);
     if (encoding === "yaml") {
       const { value, problems } = readYAML(bytes, kind);
       return this.#decoded(kind, value, (schema, data) => {
@@ -61,7 +62,7 @@ export class SchemaCodec implements ObjectCodec {
         return { ...decoded, strictErrors: [...problems, ...decoded.strictErrors] };
       });
     }
-    const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
+    const text = decodeUTF8(bytes);
     return this.#decoded(kind, undefined, (schema) => decodeJSON(schema, text, strict));
   }
 
@@ -107,14 +108,14 @@ export class SchemaCodec implements ObjectCodec {
       ...withoutKind(object),
       metadata,
     };
-    if (this.#storageMediaType === "application/json" || !this.hasProtobuf(kind)) return Buffer.from(stringifyExactJSON(named));
+    if (this.#storageMediaType === "application/json" || !this.hasProtobuf(kind)) return encodeUTF8(stringifyExactJSON(named));
     return this.encodeProtobuf(named, kind);
   }
 
   decodeStored(bytes: Uint8Array): KubernetesObject {
-    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const buffer = asBytes(bytes);
     if (isEnvelope(buffer)) return decodeProtobuf(this.#schemas, buffer) as KubernetesObject;
-    const object = parseExactJSON(buffer.toString("utf8")) as KubernetesObject;
+    const object = parseExactJSON(decodeUTF8(buffer)) as KubernetesObject;
     const kind = { ...parseAPIVersion(object.apiVersion ?? ""), kind: object.kind ?? "" };
     const schema = this.#schemas.kind(kind);
     return schema === undefined ? object : (decode(schema, object).object as KubernetesObject);
@@ -137,7 +138,7 @@ export class SchemaCodec implements ObjectCodec {
     return this.#finished(decoded.object, kind, decoded.strictErrors);
   }
 
-  #decodeProtobuf(bytes: Buffer, kind: GroupVersionKind): DecodedObject {
+  #decodeProtobuf(bytes: Bytes, kind: GroupVersionKind): DecodedObject {
     try {
       const envelope = readEnvelope(bytes);
       checkKind(
@@ -213,8 +214,8 @@ function readYAML(bytes: Uint8Array, kind: GroupVersionKind): { value: unknown; 
 
 /** The beginning of a body that cannot be read, as upstream quotes it. */
 function summaryOf(bytes: Uint8Array): string {
-  const shown = Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.byteLength, summaryBytesMax));
-  const text = shown[0] === 0x7b ? shown.toString("utf8") : shown.toString("hex");
+  const shown = bytes.subarray(0, summaryBytesMax);
+  const text = shown[0] === 0x7b ? decodeUTF8(shown) : encodeHex(shown);
   return bytes.byteLength > summaryBytesMax ? `${text} ...` : text;
 }
 

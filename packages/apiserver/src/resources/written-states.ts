@@ -4,6 +4,7 @@
 // W2. The same value may be written several times, here and elsewhere: each revision has a state of its own.
 import type { KubernetesObject } from "@lenj/apimachinery";
 import { metadataOf } from "@lenj/apimachinery";
+import { compareBytes } from "@lenj/base/bytes";
 import { CachedObject } from "../core/cached-object.js";
 import { shareFields } from "../core/shared-fields.js";
 
@@ -25,7 +26,7 @@ export class WrittenStates {
   /** What the store tells of, if it is from here. */
   take(key: string, value: Uint8Array, revision: number): CachedObject | undefined {
     const write = this.#writes.get(key);
-    if (write === undefined || Buffer.compare(write.value, value) !== 0) return undefined;
+    if (write === undefined || compareBytes(write.value, value) !== 0) return undefined;
     this.#writes.delete(key);
     return write.stateAt(revision);
   }

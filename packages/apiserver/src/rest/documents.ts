@@ -1,5 +1,7 @@
 // Paths outside the resource API: discovery, OpenAPI, version, health, metrics.
-import { createHash } from "node:crypto";
+
+import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
 import type { HealthChecks, HealthEndpoint } from "@lenj/component-base";
 import type { Registry } from "prom-client";
 import { type RemoteVersion, withRemoteDocuments, withRemoteGroups, withRemoteVersions } from "../aggregation/remote-group.js";
@@ -27,11 +29,11 @@ export interface DocumentOptions {
 }
 
 export function createDocumentHandler(options: DocumentOptions): NonResourceHandler {
-  const etags = new WeakMap<object, { body: Buffer; etag: string }>();
-  const rendered = (document: object): { body: Buffer; etag: string } => {
+  const etags = new WeakMap<object, { body: Bytes; etag: string }>();
+  const rendered = (document: object): { body: Bytes; etag: string } => {
     let known = etags.get(document);
     if (known === undefined) {
-      const body = Buffer.from(`${JSON.stringify(document)}\n`);
+      const body = encodeUTF8(`${JSON.stringify(document)}\n`);
       known = { body, etag: `"${createHash("sha512").update(body).digest("hex").toUpperCase()}"` };
       etags.set(document, known);
     }
@@ -72,12 +74,12 @@ export function createDocumentHandler(options: DocumentOptions): NonResourceHand
     if (path === "/api" || path === "/api/") return done(serveDiscovery(exchange, answer, "core"));
     if (path === "/apis" || path === "/apis/") return done(serveDiscovery(exchange, answer, "named"));
     if (path === "/version" || path === "/version/")
-      return done(sendBytes(answer, 200, jsonObject, [Buffer.from(JSON.stringify(versionDocument(options.build), null, 2))]));
+      return done(sendBytes(answer, 200, jsonObject, [encodeUTF8(JSON.stringify(versionDocument(options.build), null, 2))]));
     if (path === "/metrics")
       return done(options.metrics.metrics().then((text) => exchange.send(200, { "content-type": options.metrics.contentType }, text)));
     if (/^\/(healthz|livez|readyz)(\/|$)/.test(path)) return serveHealth(exchange, options.health);
     if (/^\/openapi\/v3\/?$/.test(path) && options.remote().length > 0) {
-      const index = JSON.parse(Buffer.from(await options.openapi.index()).toString("utf8")) as object;
+      const index = JSON.parse(decodeUTF8(await options.openapi.index())) as object;
       return done(sendDocument(answer, 200, withRemoteDocuments(index, options.remote())));
     }
     if (path.startsWith("/openapi/")) return serveOpenAPI(exchange, answer, options.openapi);

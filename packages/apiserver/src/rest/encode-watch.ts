@@ -2,6 +2,7 @@
 
 import { formatAPIVersion, type KubernetesObject, type ResourceDeclaration, type Status } from "@lenj/apimachinery";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { allocBytes, allocUninitialized, type Bytes, concatBytes, encodeUTF8, writeUint32 } from "@lenj/base/bytes";
 import { sizeOfField, writeField } from "@lenj/base/wire";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ObjectCodec } from "../core/codec.js";
@@ -39,11 +40,11 @@ export function createWatchEncoder(encoding: WatchEncoding): WatchEncoder {
   };
 }
 
-function frameOf(type: string, object: string): Buffer {
-  return Buffer.from(`{"type":"${type}","object":${object}}\n`);
+function frameOf(type: string, object: string): Bytes {
+  return encodeUTF8(`{"type":"${type}","object":${object}}\n`);
 }
 
-const frameTail = Buffer.from("}\n");
+const frameTail = encodeUTF8("}\n");
 
 /** The last frame made: a change goes to all of its watchers one after the other. */
 let last: { readonly state: CachedObject; readonly type: string; readonly of: ResourceDeclaration; readonly frame: Uint8Array } | undefined;
@@ -51,7 +52,7 @@ let last: { readonly state: CachedObject; readonly type: string; readonly of: Re
 function jsonFrame(declaration: ResourceDeclaration, item: WatchItem): Uint8Array {
   if (item.type === "BOOKMARK") return frameOf("BOOKMARK", JSON.stringify(bookmarkObject(declaration, item)));
   const { state, type } = item;
-  const make = (): Buffer => Buffer.concat([Buffer.from(`{"type":"${type}","object":`), stateJSON(declaration, state), frameTail]);
+  const make = (): Bytes => concatBytes([encodeUTF8(`{"type":"${type}","object":`), stateJSON(declaration, state), frameTail]);
   // Initial events are of one watcher only: keeping their frames would double the cache.
   if (item.event === undefined) return make();
   if (last?.state === state && last.type === type && last.of === declaration) return last.frame;
@@ -126,16 +127,16 @@ function protobufEncoder({ declaration, codec, representation }: WatchEncoding):
   };
 }
 
-function protobufFrame(type: string, object: Uint8Array): Buffer {
+function protobufFrame(type: string, object: Uint8Array): Bytes {
   const raw = lengthDelimited(1, object);
-  const event = Buffer.concat([lengthDelimited(1, Buffer.from(type)), lengthDelimited(2, raw)]);
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(event.length);
-  return Buffer.concat([length, event]);
+  const event = concatBytes([lengthDelimited(1, encodeUTF8(type)), lengthDelimited(2, raw)]);
+  const length = allocBytes(4);
+  writeUint32(length, event.length);
+  return concatBytes([length, event]);
 }
 
-function lengthDelimited(fieldNumber: number, bytes: Uint8Array): Buffer {
-  const field = Buffer.allocUnsafe(sizeOfField(bytes.length));
+function lengthDelimited(fieldNumber: number, bytes: Uint8Array): Bytes {
+  const field = allocUninitialized(sizeOfField(bytes.length));
   field.set(bytes, writeField(field, 0, (fieldNumber << 3) | 2, bytes.length));
   return field;
 }

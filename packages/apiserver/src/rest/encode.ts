@@ -2,6 +2,7 @@
 import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, type ResourceDeclaration } from "@lenj/apimachinery";
 import { envelopeAround, fieldHead, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { formatYAML } from "@lenj/apimachinery/yaml";
+import { allocBytes, allocUninitialized, asBytes, type Bytes, concatBytes, encodeUTF8 } from "@lenj/base/bytes";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ObjectCodec } from "../core/codec.js";
 import type { Representation } from "../core/media-type.js";
@@ -22,23 +23,23 @@ function stateItemJSON(declaration: ResourceDeclaration, state: CachedObject): U
 }
 
 /** The JSON of a stored state in the declaration's version. */
-export function stateJSON(declaration: ResourceDeclaration, state: CachedObject): Buffer {
+export function stateJSON(declaration: ResourceDeclaration, state: CachedObject): Bytes {
   const item = stateItemJSON(declaration, state);
-  if (isWhole(declaration)) return Buffer.from(item.buffer, item.byteOffset + 1, item.length - 1);
+  if (isWhole(declaration)) return asBytes(item).subarray(1);
   const head = headOf(declaration);
-  const object = Buffer.allocUnsafe(head.length + item.length - 1);
+  const object = allocUninitialized(head.length + item.length - 1);
   object.set(head);
   // In place of the brace that the head has already; an object that has nothing ends at once.
   object[head.length] = comma;
   object.set(item.subarray(2), head.length + 1);
-  return item.length > ",{}".length ? object : Buffer.from(`${jsonHead(declaration.gvk)}}`);
+  return item.length > ",{}".length ? object : encodeUTF8(`${jsonHead(declaration.gvk)}}`);
 }
 
-const heads = new WeakMap<ResourceDeclaration, Buffer>();
+const heads = new WeakMap<ResourceDeclaration, Bytes>();
 
-function headOf(declaration: ResourceDeclaration): Buffer {
+function headOf(declaration: ResourceDeclaration): Bytes {
   let head = heads.get(declaration);
-  if (head === undefined) heads.set(declaration, (head = Buffer.from(jsonHead(declaration.gvk))));
+  if (head === undefined) heads.set(declaration, (head = encodeUTF8(jsonHead(declaration.gvk))));
   return head;
 }
 
@@ -66,14 +67,14 @@ export function listMetaOf(result: { revision: number; continue: string; remaini
 /** The list in pieces, each made when it is asked for. */
 export function* encodeListJSON(declaration: ResourceDeclaration, states: readonly CachedObject[], meta: ListMeta): Generator<Uint8Array> {
   const kind = { ...declaration.gvk, kind: declaration.listKind };
-  yield Buffer.from(`${jsonHead(kind)},"metadata":${JSON.stringify(meta)},"items":[`);
+  yield encodeUTF8(`${jsonHead(kind)},"metadata":${JSON.stringify(meta)},"items":[`);
   let isFirst = true;
   for (const state of states) {
     const item = stateItemJSON(declaration, state);
     yield isFirst ? item.subarray(1) : item;
     isFirst = false;
   }
-  yield Buffer.from("]}\n");
+  yield encodeUTF8("]}\n");
 }
 
 /** Which object, if any, goes along with a table row. */
@@ -131,9 +132,9 @@ export function withKind(kind: GroupVersionKind, object: KubernetesObject): Kube
 }
 
 /** A document that is neither a stored state nor a list of them: Status, Scale, reviews, tables. */
-export function encodeDocument(document: object, representation: Pick<Representation, "encoding">, isPretty: boolean): Buffer {
-  if (representation.encoding === "yaml") return Buffer.from(formatYAML(document));
-  return Buffer.from(isPretty ? prettyJSON(document) : `${stringifyExactJSON(document)}\n`);
+export function encodeDocument(document: object, representation: Pick<Representation, "encoding">, isPretty: boolean): Bytes {
+  if (representation.encoding === "yaml") return encodeUTF8(formatYAML(document));
+  return encodeUTF8(isPretty ? prettyJSON(document) : `${stringifyExactJSON(document)}\n`);
 }
 
 /** Numbers that only the exact printer knows are worth more than the indentation. */
@@ -179,13 +180,13 @@ export function* encodeListProtobuf(
   yield tail;
 }
 
-const nothing = Buffer.alloc(0);
+const nothing = allocBytes(0);
 
 /** As lists hold it, in their second field. Made once for lists, answers and watches. */
 function stateItem(codec: ObjectCodec, declaration: ResourceDeclaration, state: CachedObject): Uint8Array {
   return state.encoded(formOf("protobuf", declaration), () => {
     const message = codec.encodeMessage(state.object, declaration.gvk);
-    return Buffer.concat([fieldHead(2, message.length), message]);
+    return concatBytes([fieldHead(2, message.length), message]);
   });
 }
 
@@ -200,5 +201,5 @@ export function stateMessage(codec: ObjectCodec, declaration: ResourceDeclaratio
 export function stateProtobuf(codec: ObjectCodec, declaration: ResourceDeclaration, state: CachedObject): Uint8Array {
   const message = stateMessage(codec, declaration, state);
   const { head, tail } = envelopeAround(declaration.gvk, message.length);
-  return Buffer.concat([head, message, tail]);
+  return concatBytes([head, message, tail]);
 }

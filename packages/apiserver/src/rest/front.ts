@@ -1,5 +1,6 @@
 // The REST front: reads requests off exchanges, and answers them by what the handlers return.
 import { newMethodNotSupported, StatusError } from "@lenj/apimachinery";
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { parseDuration } from "@lenj/component-base";
 import type { Aggregator } from "../aggregation/aggregator.js";
 import type { Credentials } from "../auth/ports.js";
@@ -182,5 +183,5 @@ function bearerTokenOf(exchange: Exchange): string | undefined {
   if (match !== null) return match[1];
   const protocols = exchange.header("sec-websocket-protocol");
   const encoded = protocols === undefined ? null : /base64url\.bearer\.authorization\.k8s\.io\.([A-Za-z0-9_-]+)/.exec(protocols);
-  return encoded === null ? undefined : Buffer.from(encoded[1] as string, "base64url").toString("utf8");
+  return encoded === null ? undefined : decodeUTF8(decodeBase64(encoded[1] as string));
 }

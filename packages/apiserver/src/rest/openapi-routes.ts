@@ -1,6 +1,5 @@
 // OpenAPI documents: one for each group and version in the form of v3, and all in one in that of v2, as JSON or protobuf.
-import { promisify } from "node:util";
-import { gunzip } from "node:zlib";
+import { decompress } from "#gzip";
 import { jsonObject, parseAccept } from "../core/media-type.js";
 import type { Exchange } from "./exchange.js";
 import { type Answer, acceptsGzip, sendBytes } from "./respond.js";
@@ -16,7 +15,6 @@ export interface OpenAPISource {
   swagger(encoding: SwaggerEncoding): Promise<{ gzipped: Uint8Array; hash: string } | undefined>;
 }
 
-const decompress = promisify(gunzip);
 const yearMs = 365 * 24 * 3_600_000;
 
 export async function serveOpenAPI(exchange: Exchange, answer: Answer, openapi: OpenAPISource): Promise<boolean> {

@@ -1,7 +1,5 @@
 // Answers of the REST front: content negotiation done, headers that every answer carries, compression, Status errors.
 
-import { promisify } from "node:util";
-import { gzip } from "node:zlib";
 import {
   formatAPIVersion,
   type GroupVersionKind,
@@ -17,6 +15,8 @@ import {
   StatusError,
 } from "@lenj/apimachinery";
 import { parseExactJSON } from "@lenj/apimachinery/schema";
+import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
+import { compress } from "#gzip";
 import type { AuditNotes } from "../audit/notes.js";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ObjectCodec } from "../core/codec.js";
@@ -40,7 +40,6 @@ import type { Exchange } from "./exchange.js";
 
 /** Smaller answers are not worth the work. Source: responsewriters defaultGzipThresholdBytes. */
 const gzipThresholdBytes = 128 * 1024;
-const compress = promisify(gzip);
 
 export interface Answer {
   readonly exchange: Exchange;
@@ -140,7 +139,7 @@ export async function sendList(
       ? encodeListProtobuf(answer.codec, declaration, result.states, meta)
       : encodeListJSON(declaration, result.states, meta);
   if (encoding === "yaml" || (encoding === "json" && isPretty(exchange)))
-    return sendDocument(answer, 200, parseExactJSON(Buffer.concat([...pieces]).toString("utf8")) as object, representation);
+    return sendDocument(answer, 200, parseExactJSON(decodeUTF8(concatBytes([...pieces]))) as object, representation);
   // Small lists are not worth the turns, and many clients like to know the length.
   if (result.states.length < longListItems || exchange.sendPieces === undefined) return sendBytes(answer, 200, representation, [...pieces]);
   const isCompressed = acceptsGzip(exchange);
@@ -183,7 +182,7 @@ export async function sendBytes(
   let sizeBytes = 0;
   for (const chunk of chunks) sizeBytes += chunk.length;
   if (sizeBytes > gzipThresholdBytes && acceptsGzip(exchange)) {
-    const compressed = await compress(Buffer.concat(chunks), { level: 1 });
+    const compressed = await compress(concatBytes(chunks), { level: 1 });
     return exchange.send(code, { ...all, "content-encoding": "gzip", vary: "Accept-Encoding" }, compressed);
   }
   return exchange.send(code, all, chunks);

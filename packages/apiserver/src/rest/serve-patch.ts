@@ -2,6 +2,7 @@
 import { type JSONValue, newBadRequest, newUnsupportedMediaType, queryBoolean } from "@lenj/apimachinery";
 import { findDuplicateKeys, isSchemaError, parseExactJSON } from "@lenj/apimachinery/schema";
 import { parseYAML } from "@lenj/apimachinery/yaml";
+import { type Bytes, decodeUTF8 } from "@lenj/base/bytes";
 import { mediaTypeOf } from "../core/media-type.js";
 import type { PatchRequest, PatchType } from "../handlers/call.js";
 import type { ResourceRequest } from "../handlers/handler-context.js";
@@ -38,15 +39,15 @@ export async function readPatch(exchange: Exchange): Promise<ReadPatch> {
   const type = patchTypes[mediaTypeOf(exchange.header("content-type"))];
   if (type === undefined) throw newUnsupportedMediaType(Object.keys(patchTypes));
   const body = await exchange.readBody(bodyLimitBytes);
-  const text = body.toString("utf8");
+  const text = decodeUTF8(body);
   if (type === "apply") return { type, text, ...parseConfiguration(body) };
   return { type, text, patch: parsePatch(text) };
 }
 
 /** A configuration to apply: YAML, of which JSON is a part. Throws StatusError BadRequest. */
-export function parseConfiguration(body: Buffer): { patch: JSONValue; strictProblems: readonly string[] } {
+export function parseConfiguration(body: Bytes): { patch: JSONValue; strictProblems: readonly string[] } {
   // Most clients send JSON, which is read much faster as such.
-  const patch = body[0] === openingBrace ? plainJSON(body.toString("utf8")) : undefined;
+  const patch = body[0] === openingBrace ? plainJSON(decodeUTF8(body)) : undefined;
   if (patch !== undefined) return { patch, strictProblems: [] };
   try {
     const { value, duplicates } = parseYAML(body, { exactIntegers: true });

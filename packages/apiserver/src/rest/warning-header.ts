@@ -1,4 +1,5 @@
 // Source: k8s.io/apiserver pkg/endpoints/filters/warning.go, k8s.io/apimachinery pkg/util/net NewWarningHeader.
+import { decodeLatin1, encodeUTF8 } from "@lenj/base/bytes";
 
 /** When all texts together are longer, each is cut to `textLengthMax`, and what comes after the limit is left out. */
 const totalLengthMax = 4 * 1024;
@@ -15,7 +16,7 @@ export function formatWarnings(texts: readonly string[]): string[] {
     if (isTooLong && sumLength >= totalLengthMax) break;
     sumLength += kept.length;
     // Node writes headers byte by character, so each byte of the text becomes one.
-    values.push(Buffer.from(`299 - "${kept.join("").replace(/[\\"]/g, "\\$&")}"`, "utf8").toString("latin1"));
+    values.push(decodeLatin1(encodeUTF8(`299 - "${kept.join("").replace(/[\\"]/g, "\\$&")}"`)));
   }
   return values;
 }

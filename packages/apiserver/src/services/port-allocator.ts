@@ -3,6 +3,7 @@
 
 import type { KubernetesObject } from "@lenj/apimachinery";
 import type { Random } from "@lenj/base";
+import { decodeBase64, encodeBase64 } from "@lenj/base/bytes";
 import type { ObjectCodec } from "../core/codec.js";
 import { PortBitmap, type PortRange } from "../core/port-bitmap.js";
 import type { ObjectStorage, StoredRecord } from "../core/storage.js";
@@ -84,14 +85,14 @@ export class PortAllocator {
     const allocation = this.tools.codec.decodeStored(record.value) as RangeAllocation;
     // A bitmap of another range tells nothing about this one: the repair fills it from the services.
     if (allocation.range !== `${this.range.first}-${this.range.last}`) return new PortBitmap(this.range);
-    return PortBitmap.decode(this.range, Buffer.from(allocation.data ?? "", "base64"));
+    return PortBitmap.decode(this.range, decodeBase64(allocation.data ?? ""));
   }
 
   #encode(bitmap: PortBitmap): Uint8Array {
     const allocation = {
       metadata: {},
       range: `${this.range.first}-${this.range.last}`,
-      data: Buffer.from(bitmap.encode()).toString("base64"),
+      data: encodeBase64(bitmap.encode()),
     };
     return this.tools.codec.encodeStored(allocation as KubernetesObject, rangeAllocation);
   }

@@ -2,6 +2,7 @@
 
 import { isJSONObject, newPlainError, StatusError } from "@lenj/apimachinery";
 import { parseExactJSON } from "@lenj/apimachinery/schema";
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { metav1 } from "@lenj/proto/k8s";
 import { requestData } from "../expressions/request-data.js";
 import type { Target } from "../matching/matcher.js";
@@ -70,7 +71,7 @@ export function readResponse(answer: unknown, review: Review, isMutating: boolea
 
 function decodePatch(text: string): object[] {
   try {
-    const patch = parseExactJSON(Buffer.from(text, "base64").toString("utf8"));
+    const patch = parseExactJSON(decodeUTF8(decodeBase64(text)));
     if (Array.isArray(patch) || patch === null) return patch ?? [];
     throw new Error("json: cannot unmarshal object into Go value of type jsonpatch.Patch");
   } catch (error) {

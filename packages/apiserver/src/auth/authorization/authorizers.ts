@@ -9,18 +9,11 @@ import { watchFile } from "../../drivers/files/watched-file.js";
 import { readTarget } from "../../drivers/outbound/webhook-target.js";
 import type { APIServerOptions } from "../../options.js";
 import { NodeAuthorizer } from "../node/authorizer.js";
-import type { Authorizer, ObjectReader, SubjectRules } from "../ports.js";
-import { joinProblems } from "../problems.js";
+import type { Authorizer, ObjectReader } from "../ports.js";
 import { RBACAuthorizer } from "../rbac/authorizer.js";
 import { accessWebhook } from "../webhooks/webhooks.js";
 import { type AuthorizerEntry, parseAuthorizationConfiguration } from "./configuration.js";
-
-/** Group system:masters may do everything. Source: PrivilegedGroups authorizer. */
-export const privilegedGroupAuthorizer: Authorizer = {
-  authorize({ user }) {
-    return user.groups.includes("system:masters") ? { decision: "allow", reason: "" } : { decision: "noOpinion", reason: "" };
-  },
-};
+import { privilegedGroupAuthorizer, unionOf } from "./union.js";
 
 export interface AuthorizerTools {
   readonly reader: ObjectReader;
@@ -120,42 +113,4 @@ async function linksOf(
     } else throw new Error(`Unknown --authorization-mode ${JSON.stringify(type)}: must be AlwaysAllow, AlwaysDeny, Node, RBAC or Webhook`);
   }
   return links;
-}
-
-function unionOf(links: () => readonly Authorizer[]): Authorizer {
-  return {
-    authorize: async (attributes, signal) => {
-      const reasons: string[] = [];
-      const problems: string[] = [];
-      for (const authorizer of links()) {
-        const result = await authorizer.authorize(attributes, signal);
-        if (result.decision !== "noOpinion") return result;
-        if (result.reason !== "") reasons.push(result.reason);
-        if (result.problem !== undefined) problems.push(result.problem);
-      }
-      return { decision: "noOpinion", reason: reasons.join("\n"), ...(problems.length > 0 && { problem: joinProblems(problems) }) };
-    },
-    rulesFor: (user, namespace) => {
-      const rules = joinRules(links().flatMap((authorizer) => authorizer.rulesFor?.(user, namespace) ?? []));
-      // RBAC lists the rights of system:masters by its cluster-admin binding. They have them without it, too.
-      const isListed = rules.nonResourceRules.some(({ verbs, nonResourceURLs }) => verbs.includes("*") && nonResourceURLs?.includes("*"));
-      if (isListed || !user.groups.includes("system:masters")) return rules;
-      return {
-        resourceRules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
-        nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["*"] }],
-        incomplete: false,
-      };
-    },
-  };
-}
-
-/** What any of the authorizers knows. Without one that knows rules the list is not complete. */
-function joinRules(parts: readonly SubjectRules[]): SubjectRules {
-  const problems = parts.flatMap(({ evaluationError }) => evaluationError ?? []);
-  return {
-    resourceRules: parts.flatMap(({ resourceRules }) => resourceRules),
-    nonResourceRules: parts.flatMap(({ nonResourceRules }) => nonResourceRules),
-    incomplete: parts.length === 0 || parts.some(({ incomplete }) => incomplete),
-    ...(problems.length === 0 ? {} : { evaluationError: joinProblems(problems) }),
-  };
 }

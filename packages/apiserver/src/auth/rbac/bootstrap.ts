@@ -17,6 +17,7 @@ import {
 const rbacGroup = "rbac.authorization.k8s.io";
 const autoupdate = "rbac.authorization.kubernetes.io/autoupdate";
 const common = { labels: { "kubernetes.io/bootstrapping": "rbac-defaults" }, annotations: { [autoupdate]: "true" } };
+const concurrentWritesMax = 16;
 const systemNamespaces = ["kube-system", "kube-public", "kube-node-lease", "default"];
 
 interface Tools {
@@ -57,15 +58,21 @@ export const priorityClassesHook: PostStartHook = {
 export const createRolesHook = (isWanted: (object: { readonly name: string }) => boolean): PostStartHook => ({
   name: "rbac/bootstrap-roles",
   run: async (tools) => {
-    for (const role of clusterRoles.filter(isWanted)) await ensureRole(tools, "clusterroles", "ClusterRole", role);
-    for (const binding of clusterRoleBindings.filter(isWanted))
-      await ensureBinding(tools, "clusterrolebindings", "ClusterRoleBinding", binding);
-    for (const role of roles.filter(isWanted)) await ensureRole(tools, "roles", "Role", role);
-    for (const binding of roleBindings.filter(isWanted)) await ensureBinding(tools, "rolebindings", "RoleBinding", binding);
+    await inBatches(clusterRoles.filter(isWanted), (role) => ensureRole(tools, "clusterroles", "ClusterRole", role));
+    await inBatches(clusterRoleBindings.filter(isWanted), (binding) =>
+      ensureBinding(tools, "clusterrolebindings", "ClusterRoleBinding", binding),
+    );
+    await inBatches(roles.filter(isWanted), (role) => ensureRole(tools, "roles", "Role", role));
+    await inBatches(roleBindings.filter(isWanted), (binding) => ensureBinding(tools, "rolebindings", "RoleBinding", binding));
   },
 });
 
 export const rolesHook: PostStartHook = createRolesHook(() => true);
+
+/** The store replicates and syncs concurrent writes together. */
+async function inBatches<T>(items: readonly T[], write: (item: T) => Promise<void>): Promise<void> {
+  for (let at = 0; at < items.length; at += concurrentWritesMax) await Promise.all(items.slice(at, at + concurrentWritesMax).map(write));
+}
 
 async function ensureRole(tools: Tools, resource: string, kind: string, role: BootstrapRole): Promise<void> {
   const object = {

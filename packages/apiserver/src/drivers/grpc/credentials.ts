@@ -1,3 +1,4 @@
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { RpcCall, RpcPeer } from "@lenj/grpc";
 import type { ClientCertificate, Credentials, RequestHeaders } from "../../auth/ports.js";
 
@@ -31,7 +32,7 @@ function headersOf(fields: readonly string[]): RequestHeaders {
     if (!name.endsWith("-bin")) add(name, value);
     else if (extraNames.has(name))
       for (const part of value.split(",")) {
-        const extra = Buffer.from(part, "base64").toString();
+        const extra = decodeUTF8(decodeBase64(part));
         add(
           `${name.slice(0, -"bin".length)}${encodeURIComponent(extra.slice(0, extra.indexOf("=")))}`,
           extra.slice(extra.indexOf("=") + 1),

@@ -11,68 +11,8 @@ import { newServiceUnavailable } from "@lenj/apimachinery";
 import { relayUpgrade as relayConnection } from "@lenj/streaming";
 import { isReadablePage, withRewrittenLinks } from "../../proxy/page-links.js";
 import { rewriteLink } from "../../proxy/proxied-path.js";
+import { forwardedHeaders, hopHeaders, type RelayOptions, type RelayTarget } from "../../proxy/relay.js";
 import type { Exchange, UpgradeRequest } from "../../rest/exchange.js";
-
-export interface RelayTarget {
-  readonly scheme: "http" | "https";
-  readonly host: string;
-  readonly port: number;
-  /** With the query. */
-  readonly path: string;
-  readonly tls?:
-    | {
-        readonly cert?: string | undefined;
-        readonly key?: string | undefined;
-        readonly ca?: string | undefined;
-        readonly isVerified: boolean;
-        /** Whom the certificate has to name, where that is not the host. */
-        readonly servername?: string | undefined;
-      }
-    | undefined;
-  readonly connectTimeoutMs: number;
-}
-
-/** Headers about this hop or about who the client is; they do not travel. */
-const hopHeaders = new Set([
-  "connection",
-  "keep-alive",
-  "proxy-authenticate",
-  "proxy-authorization",
-  "te",
-  "trailer",
-  "transfer-encoding",
-  "upgrade",
-  "http2-settings",
-  "authorization",
-  "host",
-]);
-
-export function forwardedHeaders(
-  headers: Readonly<Record<string, string | string[] | undefined>>,
-  remoteAddress: string,
-  isDropped: (name: string) => boolean = () => false,
-): Record<string, string | string[]> {
-  const kept: Record<string, string | string[]> = {};
-  for (const [name, value] of Object.entries(headers)) {
-    if (value === undefined || hopHeaders.has(name) || name.startsWith(":") || name.startsWith("impersonate-") || isDropped(name)) continue;
-    kept[name] = value;
-  }
-  const before = kept["x-forwarded-for"];
-  if (remoteAddress !== "") kept["x-forwarded-for"] = before === undefined ? remoteAddress : `${String(before)}, ${remoteAddress}`;
-  return kept;
-}
-
-export interface RelayOptions {
-  readonly signal: AbortSignal;
-  /** Makes an error of an answer that tells one; without it such an answer is passed on like any other. */
-  readonly refusal?: (code: number, body: string) => Error;
-  /** The answer is a page for people: its links have to lead through this server. The prefix they need. */
-  readonly pagePrefix?: string;
-  /** Headers of the client that do not travel, beside those of the hop. */
-  readonly dropped?: (name: string) => boolean;
-  /** Sent in place of the client's own of these names. */
-  readonly headers?: Readonly<Record<string, string | string[]>>;
-}
 
 /** A request whose answer is passed on as it comes, each piece at once. */
 export async function relayRequest(exchange: Exchange, target: RelayTarget, options: RelayOptions): Promise<void> {

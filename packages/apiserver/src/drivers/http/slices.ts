@@ -1,4 +1,5 @@
 // Long answers in slices: whoever makes them stops when a write is full, and others get their turn when one has lasted long enough.
+import { allocUnpooled, type Bytes } from "@lenj/base/bytes";
 
 /** Bytes of one write. */
 export const sliceBytes = 256 * 1024;
@@ -65,34 +66,20 @@ export async function* slicesOf(pieces: Iterable<Uint8Array>, unsentBytesMax = N
   if (filled > 0) yield slice.subarray(0, filled);
 }
 
-/** Longer than an answer's turn: a computation of several seconds has to advance on a busy server too. */
-const workTurnMsMax = 10;
-
-/** Runs a long computation, and leaves the event loop to others between its steps. */
-export async function inTurns<T>(steps: Iterator<void, T>): Promise<T> {
-  for (let turnStartMs = performance.now(); ; ) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-    if (performance.now() - turnStartMs < workTurnMsMax) continue;
-    await new Promise<void>((resolve) => setImmediate(resolve));
-    turnStartMs = performance.now();
-  }
-}
-
 /** Where the slices of one answer are put together. */
 class SliceMemory {
-  readonly #used: { readonly memory: Buffer; readonly endsAtByte: number }[] = [];
-  #current: Buffer | undefined;
+  readonly #used: { readonly memory: Bytes; readonly endsAtByte: number }[] = [];
+  #current: Bytes | undefined;
 
   constructor(private readonly unsentBytesMax: number) {}
 
   /** @param takenBytes of the answer, which the taker has had; `lastBytes` more, in the present slice, are about to follow. */
-  next(takenBytes: number, lastBytes = 0): Buffer {
+  next(takenBytes: number, lastBytes = 0): Bytes {
     if (this.#current !== undefined && this.unsentBytesMax < Number.POSITIVE_INFINITY)
       this.#used.push({ memory: this.#current, endsAtByte: takenBytes + lastBytes });
     const [oldest] = this.#used;
     const isFree = oldest !== undefined && takenBytes - oldest.endsAtByte >= this.unsentBytesMax;
-    this.#current = isFree ? (this.#used.shift() as typeof oldest).memory : Buffer.allocUnsafeSlow(sliceBytes);
+    this.#current = isFree ? (this.#used.shift() as typeof oldest).memory : allocUnpooled(sliceBytes);
     return this.#current;
   }
 }

@@ -4,11 +4,10 @@
 // Source: k8s.io/streaming wsstream (Reader), k8s.io/apiserver endpoints/handlers/watch.go (HandleWS).
 import { acceptWebSocket, offeredProtocols } from "@lenj/streaming";
 import type { WebSocket } from "ws";
+import { bearerProtocolPrefix } from "../../proxy/relay.js";
 import type { ResponseStream, UpgradeRequest } from "../../rest/exchange.js";
 
 const base64Protocol = "base64.binary.k8s.io";
-/** Browsers cannot send an Authorization header: the token comes as a protocol, which is not one to answer with. */
-export const bearerProtocolPrefix = "base64url.bearer.authorization.k8s.io.";
 const brokenOff = 1011;
 
 /** Completes the handshake at once; a client whose request is no proper one is told so and gets a stream that is closed. */

@@ -4,9 +4,10 @@
 // C1. Nothing younger than one interval is ever compacted, whichever api-server does it.
 // Source: k8s.io/apiserver pkg/storage/etcd3/compact.go.
 import { type Clock, delay, type Logger } from "@lenj/base";
+import { encodeUTF8 } from "@lenj/base/bytes";
 import type { EtcdClient } from "@lenj/etcd-client";
 
-const lockKey = Buffer.from("compact_rev_key");
+const lockKey = encodeUTF8("compact_rev_key");
 
 export interface CompactorOptions {
   readonly client: EtcdClient;
@@ -43,7 +44,7 @@ async function takeTurn(
 ): Promise<{ isMine: boolean; version: number; revision: number }> {
   const response = await client.txn({
     compare: [{ result: 0, target: 0, key: lockKey, targetUnion: { $case: "version", value: BigInt(last.version) } }],
-    success: [{ request: { $case: "requestPut", value: { key: lockKey, value: Buffer.from(String(last.revision)) } } }],
+    success: [{ request: { $case: "requestPut", value: { key: lockKey, value: encodeUTF8(String(last.revision)) } } }],
     failure: [{ request: { $case: "requestRange", value: { key: lockKey } } }],
   });
   const revision = response.header?.revision ?? 0;

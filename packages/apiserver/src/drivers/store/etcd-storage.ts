@@ -4,7 +4,8 @@
 // Owns:  translation between the port and etcd's messages, the leases of keys that expire.
 // Not:   the client's connections (closed by who made it).
 // Source: k8s.io/apiserver pkg/storage/etcd3.
-import { type Clock, type Logger, silentLogger } from "@lenj/base";
+import { type Clock, type Logger, nextTurn, type Random, silentLogger } from "@lenj/base";
+import { decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { type EtcdClient, EtcdError, isEtcdError, prefixEnd } from "@lenj/etcd-client";
 import type { etcdserverpb, mvccpb } from "@lenj/proto/etcd";
 import { isProgressReliable } from "../../core/progress-support.js";
@@ -45,17 +46,24 @@ export class EtcdStorage implements ObjectStorage {
   #revisionAsked: Promise<number> | undefined;
 
   /** `endpoints`: the members whose versions decide what may be relied on. Default: whichever answers. */
-  constructor(client: EtcdClient, clock: Clock, endpoints: readonly string[] = [""], logger: Logger = silentLogger, keyRoot = "") {
+  constructor(
+    client: EtcdClient,
+    clock: Clock,
+    endpoints: readonly string[] = [""],
+    logger: Logger = silentLogger,
+    keyRoot = "",
+    random?: Random,
+  ) {
     this.#client = client;
     this.#clock = clock;
     this.#endpoints = endpoints;
-    this.#writer = new GuardedWriter({ client, clock, keyRoot });
+    this.#writer = new GuardedWriter({ client, clock, keyRoot, random });
     this.#rollbacks = new RollbackGuard(logger);
     this.#logger = logger;
   }
 
   async get(key: string, options: StorageCallOptions = {}): Promise<{ record: StoredRecord | undefined; revision: number }> {
-    const response = await this.#range({ key: Buffer.from(key) }, callOptions(options));
+    const response = await this.#range({ key: encodeUTF8(key) }, callOptions(options));
     await this.#rollbacks.relisted(options.signal);
     const pair = response.kvs[0];
     return { record: pair === undefined ? undefined : recordOf(pair), revision: response.header?.revision ?? 0 };
@@ -64,8 +72,8 @@ export class EtcdStorage implements ObjectStorage {
   async list(range: ListRange, options: StorageCallOptions = {}): Promise<ListPage> {
     const response = await this.#range(
       {
-        key: Buffer.from(range.startKey ?? range.prefix),
-        rangeEnd: prefixEnd(Buffer.from(range.prefix)),
+        key: encodeUTF8(range.startKey ?? range.prefix),
+        rangeEnd: prefixEnd(encodeUTF8(range.prefix)),
         limit: range.limit ?? 0,
         revision: range.revision ?? 0,
       },
@@ -108,7 +116,7 @@ export class EtcdStorage implements ObjectStorage {
   async currentRevision({ signal }: StorageCallOptions = {}): Promise<number> {
     signal?.throwIfAborted();
     // Whoever asks before the question leaves may share its answer.
-    this.#revisionAsked ??= new Promise<void>((resolve) => setImmediate(resolve)).then(() => {
+    this.#revisionAsked ??= nextTurn(this.#clock).then(() => {
       this.#revisionAsked = undefined;
       return this.#askRevision();
     });
@@ -120,7 +128,7 @@ export class EtcdStorage implements ObjectStorage {
 
   async #askRevision(): Promise<number> {
     // Any linearizable read tells; a key that does not exist is the cheapest.
-    const response = await this.#range({ key: Buffer.from("\u0000"), countOnly: true });
+    const response = await this.#range({ key: encodeUTF8("\u0000"), countOnly: true });
     return response.header?.revision ?? 0;
   }
 
@@ -132,7 +140,7 @@ export class EtcdStorage implements ObjectStorage {
   }
 
   async *watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<StorageMessage> {
-    const key = Buffer.from(prefix);
+    const key = encodeUTF8(prefix);
     this.#watchedPrefix = prefix;
     void this.#learnVersions(signal);
     const rollback = this.#rollbacks.startWatch();
@@ -173,7 +181,7 @@ export class EtcdStorage implements ObjectStorage {
   requestProgress(): void {
     if (this.#isProgressReliable()) return this.#client.requestProgress();
     // An event never overtakes others, so a store whose progress may be early is given one to deliver.
-    const key = Buffer.from(`${this.#watchedPrefix}${progressKey}`);
+    const key = encodeUTF8(`${this.#watchedPrefix}${progressKey}`);
     this.#client.put({ key }).catch(() => {
       // Asked again as long as somebody waits.
     });
@@ -200,7 +208,7 @@ export class EtcdStorage implements ObjectStorage {
     const sentAt = this.#rollbacks.position;
     const startMs = this.#clock.monotonicMs();
     try {
-      const outcome = await this.#writer.write({ ...rest, key: Buffer.from(write.key), signal: options.signal });
+      const outcome = await this.#writer.write({ ...rest, key: encodeUTF8(write.key), signal: options.signal });
       if (!outcome.done) return { done: false, current: outcome.found === undefined ? undefined : recordOf(outcome.found) };
       this.#rollbacks.check({ ...sentAt, revision: sentAt.revision + 1 }, outcome.revision);
       return outcome;
@@ -243,14 +251,14 @@ function callOptions(options: StorageCallOptions): { signal?: AbortSignal } {
 }
 
 function recordOf(pair: mvccpb.KeyValue): StoredRecord {
-  return { key: Buffer.from(pair.key).toString("utf8"), value: pair.value, revision: pair.modRevision };
+  return { key: decodeUTF8(pair.key), value: pair.value, revision: pair.modRevision };
 }
 
 function changeOf(event: mvccpb.Event): StorageChange {
   const pair = event.kv as mvccpb.KeyValue;
   return {
     type: Number(event.type) === 1 ? "delete" : "put",
-    key: Buffer.from(pair.key).toString("utf8"),
+    key: decodeUTF8(pair.key),
     value: pair.value,
     revision: pair.modRevision,
   };

@@ -7,7 +7,8 @@
 //     proves that the write took effect, and at which revision, or the write can never take effect and is safe to send again.
 // G3. If that transaction does not succeed in time, the outcome is reported as unknown, never as a success or a conflict.
 // Upstream has no counterpart: it reports every lost response as a timeout.
-import { type Clock, delay } from "@lenj/base";
+import { type Clock, delay, type Random, SystemRandom } from "@lenj/base";
+import { type Bytes, encodeUTF8, equalBytes } from "@lenj/base/bytes";
 import { type EtcdClient, EtcdError, type EtcdErrorCode, isEtcdError } from "@lenj/etcd-client";
 import { etcdserverpb, type mvccpb } from "@lenj/proto/etcd";
 import { StorageError } from "../../core/storage.js";
@@ -21,8 +22,8 @@ const wholeMs = 30_000;
 const unreachableMs = 10_000;
 const retryMs = 50;
 
-const applied = Buffer.from("applied");
-const voided = Buffer.from("void");
+const applied = encodeUTF8("applied");
+const voided = encodeUTF8("void");
 
 /** Errors with which a store rejects a transaction without applying it. */
 const rejections: ReadonlySet<EtcdErrorCode> = new Set([
@@ -38,7 +39,7 @@ type Operation = NonNullable<Transaction["success"]>[number];
 type Comparison = NonNullable<Transaction["compare"]>[number];
 
 export interface GuardedWrite {
-  readonly key: Buffer;
+  readonly key: Bytes;
   /** 0: the key must not exist. */
   readonly expectedRevision: number;
   /** Undefined: the key is deleted. */
@@ -55,6 +56,8 @@ export type GuardedOutcome =
 export interface GuardedWriterParts {
   readonly client: Pick<EtcdClient, "txn" | "leaseGrant">;
   readonly clock: Clock;
+  /** Names the receipts. Default: the system's entropy. */
+  readonly random?: Random | undefined;
   /** The prefix of all objects. Default: none. */
   readonly keyRoot?: string;
 }
@@ -69,7 +72,7 @@ export class GuardedWriter {
   readonly #receipts: WriteReceipts;
 
   constructor(private readonly parts: GuardedWriterParts) {
-    this.#receipts = new WriteReceipts(parts.client, parts.clock);
+    this.#receipts = new WriteReceipts(parts.client, parts.clock, parts.random ?? new SystemRandom());
   }
 
   /** Rejects with StorageError TIMEOUT if the outcome is unknown, and with EtcdError if the store rejected the write or was not reached. */
@@ -159,7 +162,7 @@ export class GuardedWriter {
       const found = response.succeeded ? { value: voided, modRevision: response.header?.revision ?? 0 } : foundIn(response);
       if (found === undefined || found.modRevision < receipt.revision) throw unknownOutcome(new Error("the store has lost its receipt"));
       this.#receipts.release(receipt, found.modRevision);
-      return applied.equals(found.value) ? found.modRevision : undefined;
+      return equalBytes(applied, found.value) ? found.modRevision : undefined;
     }
   }
 
@@ -196,16 +199,16 @@ function foundIn({ responses }: etcdserverpb.TxnResponse): mvccpb.KeyValue | und
   return first?.$case === "responseRange" ? first.value.kvs[0] : undefined;
 }
 
-const isAt = (key: Buffer, revision: number): Comparison => ({
+const isAt = (key: Bytes, revision: number): Comparison => ({
   result: etcdserverpb.Compare_CompareResult.EQUAL,
   target: etcdserverpb.Compare_CompareTarget.MOD,
   key,
   targetUnion: { $case: "modRevision", value: BigInt(revision) },
 });
 
-const putOf = (key: Buffer, value: Uint8Array, lease: bigint): Operation =>
+const putOf = (key: Bytes, value: Uint8Array, lease: bigint): Operation =>
   ({ request: { $case: "requestPut", value: { key, value, lease } } }) as Operation;
 
-const deletionOf = (key: Buffer): Operation => ({ request: { $case: "requestDeleteRange", value: { key } } }) as Operation;
+const deletionOf = (key: Bytes): Operation => ({ request: { $case: "requestDeleteRange", value: { key } } }) as Operation;
 
-const rangeOf = (key: Buffer): Operation => ({ request: { $case: "requestRange", value: { key } } }) as Operation;
+const rangeOf = (key: Bytes): Operation => ({ request: { $case: "requestRange", value: { key } } }) as Operation;

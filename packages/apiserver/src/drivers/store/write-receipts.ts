@@ -3,8 +3,9 @@
 // R1. A receipt belongs to one write at a time. It is reused only when its revision is known and no request can still change it.
 // R2. Receipts are attached to a lease, so the store deletes them when they are no longer used.
 // R3. They lie outside the prefix of all objects, where no watch sees them, unless the store permits no writes there.
-import { randomBytes } from "node:crypto";
-import type { Clock } from "@lenj/base";
+
+import type { Clock, Random } from "@lenj/base";
+import { type Bytes, decodeUTF8, encodeHex, encodeUTF8 } from "@lenj/base/bytes";
 import type { EtcdClient } from "@lenj/etcd-client";
 
 const leaseTTLSeconds = 1_200;
@@ -12,7 +13,7 @@ const leaseTTLSeconds = 1_200;
 const leaseReuseMs = 600_000;
 
 export interface Receipt {
-  readonly key: Buffer;
+  readonly key: Bytes;
   /** Of its last change; 0 before its first use. */
   readonly revision: number;
   readonly lease: bigint;
@@ -34,6 +35,7 @@ export class WriteReceipts {
   constructor(
     private readonly client: Pick<EtcdClient, "leaseGrant">,
     private readonly clock: Clock,
+    private readonly random: Random,
   ) {}
 
   /** Rejects with EtcdError if a lease is needed and the store grants none. */
@@ -45,7 +47,7 @@ export class WriteReceipts {
       });
       pool = await this.#opening;
     }
-    return pool.free.pop() ?? { key: Buffer.from(`${pool.prefix}${pool.created++}`), revision: 0, lease: pool.lease };
+    return pool.free.pop() ?? { key: encodeUTF8(`${pool.prefix}${pool.created++}`), revision: 0, lease: pool.lease };
   }
 
   /** R1. `revision` is that of the receipt's last change. */
@@ -60,7 +62,7 @@ export class WriteReceipts {
 
   /** Creates receipts below `root` from now on. Returns whether `refused` lies elsewhere, so that another attempt can succeed. */
   moveBelow(root: string, refused: Receipt): boolean {
-    if (refused.key.toString().startsWith(root)) return false;
+    if (decodeUTF8(refused.key).startsWith(root)) return false;
     this.#root = root;
     this.discardLease(refused);
     return true;
@@ -69,7 +71,7 @@ export class WriteReceipts {
   async #open(): Promise<Pool> {
     const untilMs = this.clock.monotonicMs() + leaseReuseMs;
     const { ID } = await this.client.leaseGrant({ TTL: leaseTTLSeconds });
-    this.#pool = { lease: ID, prefix: `${this.#root}lenj-receipt/${randomBytes(8).toString("hex")}/`, untilMs, free: [], created: 0 };
+    this.#pool = { lease: ID, prefix: `${this.#root}lenj-receipt/${encodeHex(this.random.bytes(8))}/`, untilMs, free: [], created: 0 };
     return this.#pool;
   }
 }

@@ -1,5 +1,5 @@
 // How the priority levels are doing, under upstream's names; read off them at each scrape.
-import { Gauge, type Registry } from "prom-client";
+import { Gauge, type Registry } from "@lenj/component-base/metrics";
 import type { PriorityLevel } from "./priority-level.js";
 
 const series: readonly (readonly [name: string, help: string, read: (level: PriorityLevel) => number])[] = [

@@ -4,8 +4,10 @@
 // PL2. A flow has a hand of queues and takes the shortest: one that floods its hand seldom meets all queues of another.
 // PL3. Who waits too long, or finds its queue full, is told to come back.
 // Source: KEP-1040; k8s.io/apiserver pkg/util/flowcontrol/fairqueuing, shufflesharding.
-import { createHash } from "node:crypto";
+
 import { type Clock, startDeadline } from "@lenj/base";
+import { dataViewOf } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
 import { Overloaded } from "../flow-control.js";
 import type { SeatHolder, SeatLimits, SeatPool } from "./seat-pool.js";
 
@@ -119,7 +121,7 @@ export class PriorityLevel implements SeatHolder {
     const digest = createHash("sha256").update(flow).digest();
     const free = Array.from({ length: queues }, (_, number) => number);
     const hand = Array.from({ length: Math.min(handSize, queues) }, (_, card) => {
-      const [number = 0] = free.splice(digest.readUInt16LE((card * 2) % 32) % free.length, 1);
+      const [number = 0] = free.splice(dataViewOf(digest).getUint16((card * 2) % 32, true) % free.length, 1);
       return number;
     });
     const length = (number: number): number => this.#queues.get(number)?.length ?? 0;
