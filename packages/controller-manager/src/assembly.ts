@@ -31,6 +31,7 @@ export interface ControllerManagerPorts {
   readonly volumeFolders?: VolumeFolders | undefined;
   /** In place of real cryptography, which works on other threads and in the machine's time. */
   readonly notary?: Notary | undefined;
+  readonly external?: ControllerContext["external"];
 }
 
 export interface ControllerManager {
@@ -61,6 +62,7 @@ export function createControllerManager(
     metrics,
     volumeFolders,
     notary,
+    external: ports.external,
   };
   const watchdogs = new TaskGroup();
   let controllers: readonly Controller[] = [];

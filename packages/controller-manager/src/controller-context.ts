@@ -25,6 +25,8 @@ export interface ControllerContext {
   readonly volumeFolders?: VolumeFolders | undefined;
   /** Undefined: real cryptography, with the authority that `config` names. */
   readonly notary?: Notary | undefined;
+  /** Wraps work that takes real time, such as loading a module, so that a simulation can hold its clock meanwhile. */
+  readonly external?: (<T>(work: Promise<T>) => Promise<T>) | undefined;
 }
 
 /** A controller that was created but does nothing before `start()`. */

@@ -1,5 +1,5 @@
 // Names of the controllers, how they are chosen by --controllers, and as whom they work. Names, aliases and accounts are upstream's.
-import { Gauge } from "prom-client";
+import { Gauge } from "@lenj/component-base/metrics";
 import type { Controller, ControllerContext, ControllerFactory } from "./controller-context.js";
 import { createBootstrapSigner } from "./controllers/bootstrap-signer/controller.js";
 import { createCSRApprover, createCSRCleaner, createCSRSigner } from "./controllers/certificates/controllers.js";

@@ -7,6 +7,7 @@ import { type ApiClient, EventSink, InformerFactory } from "@lenj/client";
 import type { Profile } from "@lenj/scheduler-framework/config";
 import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import type { Registry } from "prom-client";
+import type { AttemptJournal } from "./scheduling/attempt-journal.js";
 import type { Extender } from "./scheduling/extender.js";
 import { SchedulingLoop } from "./scheduling/scheduling-loop.js";
 
@@ -52,7 +53,10 @@ export interface Scheduler {
   close(): Promise<void>;
 }
 
-export function createScheduler(ports: SchedulerPorts, settings: SchedulerSettings = defaultSettings): Scheduler {
+export function createScheduler(
+  ports: SchedulerPorts,
+  settings: SchedulerSettings = defaultSettings,
+): Scheduler & { readonly journal: AttemptJournal } {
   const { client, clock, random, logger } = ports;
   const informers = new InformerFactory({ client, clock, random, logger });
   const events = new EventSink({ client, clock, random, logger });
@@ -68,6 +72,7 @@ export function createScheduler(ports: SchedulerPorts, settings: SchedulerSettin
     get hasSynced() {
       return loop.hasSynced;
     },
+    journal: loop.journal,
     unsynced: () => informers.unsynced(),
     resourceMetrics: () => loop.resourceMetrics(),
     watch: () => informers.start(),

@@ -9,7 +9,7 @@ import { isNotFound, type KubeObject, referenceTo } from "@lenj/client";
 import { ReconcileLoop, type ReconcileResult } from "../loop/reconcile-loop.js";
 import type { ControllerDefinition, ControllerPorts } from "./definition.js";
 import { executeActions } from "./executor.js";
-import { formatOutcome } from "./outcome.js";
+import { formatOutcome, formatStatusChange } from "./outcome.js";
 import type { Plan, PlannedEvent } from "./plan.js";
 import { isSameStatus } from "./same-status.js";
 import { WriteHorizon } from "./write-horizon.js";
@@ -18,6 +18,11 @@ import { WriteHorizon } from "./write-horizon.js";
 const BEHIND_RETRY_MS = 200;
 /** Node.js timers overflow after 24 days, so longer delays become a daily reconcile. */
 const REQUEUE_MAX_MS = 86_400_000;
+
+interface Attempt {
+  readonly signal: AbortSignal;
+  readonly causes: readonly number[];
+}
 
 /**
  * Creates a controller. It registers its event handlers at once and reconciles after `start()`. The caller starts the informers, and closes
@@ -53,16 +58,16 @@ export function defineController<Observed extends { readonly object: KubeObject 
     horizon.onResolved(key);
   }
 
-  async function reconcile(key: string, signal: AbortSignal): Promise<ReconcileResult | undefined> {
+  async function reconcile(key: string, signal: AbortSignal, causes: readonly number[] = []): Promise<ReconcileResult | undefined> {
     if (horizon.unconfirmed(key).length > 0) await resolveUnconfirmed(key, signal);
-    if (!horizon.isReached(key)) return { requeueAfterMs: BEHIND_RETRY_MS };
+    if (!horizon.isReached(key)) return { requeueAfterMs: BEHIND_RETRY_MS, keepsCauses: true };
     const startedMs = ports.clock.monotonicMs();
     const observed = await definition.observe(key, signal);
     if (observed === undefined) return undefined;
     const plan = definition.plan(observed);
     let isSuccess = false;
     try {
-      const result = await executePlan(key, observed.object, plan, signal);
+      const result = await executePlan(key, observed.object, plan, { signal, causes });
       isSuccess = true;
       return result;
     } finally {
@@ -74,7 +79,12 @@ export function defineController<Observed extends { readonly object: KubeObject 
     }
   }
 
-  async function executePlan(key: string, object: KubeObject, plan: Plan, signal: AbortSignal): Promise<ReconcileResult | undefined> {
+  async function executePlan(
+    key: string,
+    object: KubeObject,
+    plan: Plan,
+    { signal, causes }: Attempt,
+  ): Promise<ReconcileResult | undefined> {
     const own = referenceTo(object, definition);
     const record = ({ about, type, reason, message }: PlannedEvent): void =>
       recorder.event(
@@ -90,6 +100,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
       {
         client: ports.client,
         logger,
+        causes,
         onWritten: (action, response) => {
           written.push(response);
           horizon.onWritten(key, action.resource, response);
@@ -105,28 +116,32 @@ export function defineController<Observed extends { readonly object: KubeObject 
     const outcome = formatOutcome({ plan, failure, statusBefore: (object as { status?: unknown }).status, status });
     if (outcome !== undefined) logger.info("Decided", { kind: definition.kind, object: key, outcome });
     if (status !== undefined)
-      await writeStatus(key, object, { status, annotations: failure === undefined ? plan.annotations : {} }, signal);
+      await writeStatus(key, object, { status, annotations: failure === undefined ? plan.annotations : {} }, { signal, causes });
     if (failure !== undefined) throw failure.error;
     plan.outcomeEvents?.forEach(record);
     if (plan.problem !== undefined) throw new Error(plan.problem);
     return plan.requeueAfterMs === undefined
       ? undefined
-      : { requeueAfterMs: untilWall(ports.clock, Math.min(plan.requeueAfterMs, REQUEUE_MAX_MS)) };
+      : {
+          requeueAfterMs: untilWall(ports.clock, Math.min(plan.requeueAfterMs, REQUEUE_MAX_MS)),
+          keepsCauses: definition.keepsCauses === true,
+        };
   }
 
   async function writeStatus(
     key: string,
     object: KubeObject & { status?: unknown },
     { status, annotations = {} }: { readonly status: object; readonly annotations: Plan["annotations"] },
-    signal: AbortSignal,
+    { signal, causes }: Attempt,
   ): Promise<void> {
     const known = object.metadata?.annotations ?? {};
     const isAnnotated = Object.entries(annotations).every(([name, value]) => known[name] === value);
     if (isAnnotated && isSameStatus(object.status, status)) return;
     const metadata = isAnnotated ? object.metadata : { ...object.metadata, annotations: { ...known, ...annotations } };
     const next = { ...object, metadata, status } as KubeObject;
+    const cause = { revisions: causes, because: formatStatusChange(object.status, status) };
     try {
-      const written = await ports.client.update<KubeObject>(definition.resource, next, { subresource: "status", signal });
+      const written = await ports.client.update<KubeObject>(definition.resource, next, { subresource: "status", signal, cause });
       horizon.onWritten(key, definition.resource, written);
     } catch (error) {
       // The object was deleted in the meantime.

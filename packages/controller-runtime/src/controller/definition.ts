@@ -84,6 +84,8 @@ export interface ControllerDefinition<Observed extends { readonly object: KubeOb
   readonly kind: string;
   /** The maximum number of concurrent reconciles. One key is never reconciled concurrently. Default: 1. */
   readonly workers?: number;
+  /** A plan's `requeueAfterMs` only postpones its writes, which therefore keep their causes. Default: false. */
+  readonly keepsCauses?: boolean;
   /** Every cache that `observe` reads. No reconcile starts before all of them have synced. */
   readonly watches: readonly Watch[];
   /**

@@ -4,8 +4,9 @@
 // X2. The first failure ends the plan. NotFound is a failure only for a create.
 // X3. Nothing can be created in a terminating namespace; that is not a failure.
 // X4. AlreadyExists means that the cache is behind: the key is retried, and no failure event is recorded.
-import { defaultMaxListeners, setMaxListeners } from "node:events";
+
 import { invariant, type Logger } from "@lenj/base";
+import { allowListeners } from "@lenj/base/listeners";
 import {
   type ApiClient,
   isAlreadyExists,
@@ -22,6 +23,8 @@ import type { Action, ActionFailure } from "./plan.js";
 export interface ExecutionPorts {
   readonly client: ApiClient;
   readonly logger: Logger;
+  /** The revisions of the writes that triggered the reconcile. */
+  readonly causes: readonly number[];
   readonly onWritten: (action: Action, written: KubeObject) => void;
   readonly onDeleted: (action: Action) => void;
   /** The write may or may not have taken effect. */
@@ -37,7 +40,7 @@ export interface Execution {
 
 export async function executeActions(actions: readonly Action[], ports: ExecutionPorts, signal: AbortSignal): Promise<Execution> {
   // Concurrent requests all listen on this signal, which is not a leak.
-  if (actions.length > defaultMaxListeners) setMaxListeners(2 * actions.length, signal);
+  if (actions.length > 1) allowListeners(signal, 2 * actions.length);
   for (const group of groupsOf(actions)) {
     let failure: ActionFailure | undefined;
     const run = async (action: Action): Promise<void> => {
@@ -90,8 +93,9 @@ async function execute(action: Action, ports: ExecutionPorts, signal: AbortSigna
   }
 }
 
-async function send(action: Action, { client, onWritten, onDeleted }: ExecutionPorts, signal: AbortSignal): Promise<KubeObject> {
-  const { resource, object } = action;
+async function send(action: Action, { client, causes, onWritten, onDeleted }: ExecutionPorts, signal: AbortSignal): Promise<KubeObject> {
+  const { resource, object, because } = action;
+  const cause = { revisions: causes, because };
   const { namespace, name = "", uid } = object.metadata ?? {};
   const key = { name, ...(namespace !== undefined && { namespace }) };
   if (action.verb === "delete") {
@@ -100,14 +104,15 @@ async function send(action: Action, { client, onWritten, onDeleted }: ExecutionP
       ...(uid !== undefined && { preconditions: { uid } }),
       ...(propagationPolicy !== undefined && { propagationPolicy }),
       signal,
+      cause,
     });
     onDeleted(action);
     return object;
   }
   let written: KubeObject;
-  if (action.verb === "create") written = await client.create(resource, object, { signal });
+  if (action.verb === "create") written = await client.create(resource, object, { signal, cause });
   else {
-    const options = { signal, ...(action.subresource !== undefined && { subresource: action.subresource }) };
+    const options = { signal, cause, ...(action.subresource !== undefined && { subresource: action.subresource }) };
     if (action.verb === "update") written = await client.update(resource, object, options);
     else {
       const { metadata, ...rest } = action.body as { metadata?: object };

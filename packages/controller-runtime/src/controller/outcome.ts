@@ -36,6 +36,16 @@ export function formatOutcome({ plan, failure, statusBefore, status }: Outcome):
   return [...[...parts].slice(0, PARTS_MAX), ...more].join("; ");
 }
 
+/** The counters and phases that differ, such as "readyReplicas is 2". Other text could be confidential. */
+export function formatStatusChange(before: unknown, after: object): string {
+  const known = (before ?? {}) as Record<string, unknown>;
+  const parts: string[] = [];
+  for (const [field, value] of Object.entries(after))
+    if ((typeof value === "number" || (field === "phase" && typeof value === "string")) && value !== (known[field] ?? 0))
+      parts.push(`${field} is ${value}`);
+  return parts.join(", ");
+}
+
 function conditionsOf(status: unknown): readonly Condition[] {
   return (status as { readonly conditions?: readonly Condition[] } | undefined)?.conditions ?? [];
 }

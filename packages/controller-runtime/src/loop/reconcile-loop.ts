@@ -18,11 +18,14 @@ export interface ReconcileResult {
    * immediately. An event may trigger a reconcile earlier. Default: no requeue.
    */
   readonly requeueAfterMs?: number;
+  /** The requeue continues the work of this reconcile, so it has the same causes. Default: false, as for a periodic check. */
+  readonly keepsCauses?: boolean;
 }
 
 /**
  * Reconciles one object. `name` is its key: "namespace/name", or "name" if it is cluster-scoped. The function is not told what changed,
  * and the object may no longer exist, so it must read the current state and be idempotent. `signal` is aborted when the loop closes.
+ * `causes` are the revisions of the watch events that enqueued the key; pass them on in the `cause` option of writes.
  *
  * - If it resolves with nothing, the key's backoff is reset, and the key is not reconciled until it is enqueued again.
  * - If it resolves with `requeueAfterMs`, the backoff is reset, and the key is enqueued after that delay.
@@ -30,7 +33,7 @@ export interface ReconcileResult {
  * - If it rejects with any other error, the key is retried after the rate limiter's delay, with no limit on attempts. An `ApiError` is
  *   logged at debug level, because conflicts are routine; other errors are logged as warnings with their stack.
  */
-export type Reconcile = (name: string, signal: AbortSignal) => Promise<ReconcileResult | void>;
+export type Reconcile = (name: string, signal: AbortSignal, causes?: readonly number[]) => Promise<ReconcileResult | void>;
 
 export interface ReconcileLoopOptions {
   /** The `controller` field of log lines. */
@@ -99,8 +102,10 @@ export class ReconcileLoop {
 
   async #reconcile(item: string, signal: AbortSignal): Promise<void> {
     const reconcileID = (this.#sequence += 1);
+    const causes = this.queue.takeCauses(item);
     try {
-      const result = await this.#options.reconcile(item, signal);
+      const result = await this.#options.reconcile(item, signal, causes);
+      if (result?.keepsCauses === true) for (const cause of causes) this.queue.addCause(item, cause);
       this.queue.forget(item);
       if (result?.requeueAfterMs !== undefined) this.queue.addAfter(item, result.requeueAfterMs);
     } catch (error) {
@@ -114,6 +119,7 @@ export class ReconcileLoop {
       // API errors (a conflict, an outage) usually resolve themselves; anything else deserves a stack trace.
       if (isApiError(error)) this.#logger.debug("Reconcile failed, will retry", fields);
       else this.#logger.warn("Reconcile failed, will retry", { ...fields, stack: error instanceof Error ? error.stack : undefined });
+      for (const cause of causes) this.queue.addCause(item, cause);
       this.queue.addRateLimited(item);
     }
   }

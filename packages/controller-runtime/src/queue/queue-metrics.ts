@@ -1,5 +1,5 @@
 // workqueue_* metrics under upstream's names.
-import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { Counter, Gauge, Histogram, type Registry } from "@lenj/component-base/metrics";
 
 export interface QueueMetrics {
   onAdd(): void;

@@ -4,8 +4,10 @@
 // Q2. An item added while it is being processed is queued when processing ends, so its last change is never missed.
 // Q3. A delayed item is queued at the earliest of the requested times.
 // Q4. After shutDown() nothing is added; `next()` drains the queue and then returns undefined.
+// Q5. An item added by an informer's event handler carries the revision of that event to its next worker.
 // The size is bounded by the number of distinct keys. Upstream: client-go util/workqueue.
 import type { Clock, Timer } from "@lenj/base";
+import { eventRevision, withRevision } from "@lenj/client/cause";
 import { noQueueMetrics, type QueueMetrics } from "./queue-metrics.js";
 import { ExponentialRateLimiter, type RateLimiter } from "./rate-limiter.js";
 
@@ -28,6 +30,7 @@ export class WorkQueue {
   readonly #dirty = new Set<string>();
   readonly #delayed = new Map<string, { readonly dueMs: number; readonly timer: Timer }>();
   readonly #waiting: ((item: string | undefined) => void)[] = [];
+  readonly #causes = new Map<string, readonly number[]>();
   #isShutDown = false;
 
   constructor(options: WorkQueueOptions) {
@@ -43,6 +46,7 @@ export class WorkQueue {
   }
 
   add(item: string): void {
+    this.addCause(item, eventRevision());
     if (this.#isShutDown || this.#queued.has(item) || this.#dirty.has(item)) return;
     this.#metrics.onAdd();
     if (this.#working.has(item)) this.#dirty.add(item);
@@ -56,6 +60,7 @@ export class WorkQueue {
       this.add(item);
       return;
     }
+    this.addCause(item, eventRevision());
     const dueMs = this.#clock.monotonicMs() + delayMs;
     const earlier = this.#delayed.get(item);
     if (earlier !== undefined && earlier.dueMs <= dueMs) return;
@@ -65,6 +70,18 @@ export class WorkQueue {
       this.add(item);
     });
     this.#delayed.set(item, { dueMs, timer });
+  }
+
+  /** Records that the write with this revision is a reason to process the item. */
+  addCause(item: string, revision: number | undefined): void {
+    if (revision !== undefined && !this.#isShutDown) this.#causes.set(item, withRevision(this.#causes.get(item) ?? [], revision));
+  }
+
+  /** Returns the item's causes since the last call, and forgets them. */
+  takeCauses(item: string): readonly number[] {
+    const causes = this.#causes.get(item) ?? [];
+    this.#causes.delete(item);
+    return causes;
   }
 
   /** Counts a failure and adds the item after its backoff. */
@@ -97,6 +114,7 @@ export class WorkQueue {
     this.#working.delete(item);
     this.#metrics.onDone(this.#clock.monotonicMs() - startedMs);
     if (this.#dirty.delete(item)) this.#enqueue(item);
+    else if (!this.#delayed.has(item)) this.#causes.delete(item);
   }
 
   shutDown(): void {

@@ -1,5 +1,6 @@
 // One scheduling decision: filter the nodes, score what is left, choose. Pure but for the injected random number.
 import type { Random } from "@lenj/base";
+import type { PluginScores } from "./cycle-report.js";
 import { filterNodes } from "./filtering.js";
 import { normalizeScores, type Plugin, type Rejection, SameScore } from "./framework.js";
 import type { NodeInfo, NodeSnapshot, PlacedPod } from "./node-snapshot.js";
@@ -21,7 +22,10 @@ export function schedulePod(pod: PlacedPod, snapshot: NodeSnapshot, plugins: rea
   return { outcome: "placed", node: node.name, evaluated, feasible: feasible.length };
 }
 
-/** The best of the nodes that take the pod, by chance among equals; undefined where there are none. `extra` is added to the scores. */
+/**
+ * The best of the nodes that take the pod, by chance among equals; undefined where there are none. `extra` is added to the scores.
+ * `columns` receives the scores of each plugin.
+ */
 export function chooseNode(
   pod: PlacedPod,
   feasible: readonly NodeInfo[],
@@ -29,9 +33,11 @@ export function chooseNode(
   plugins: readonly Plugin[],
   random: Random,
   extra?: ReadonlyMap<string, number>,
+  columns?: PluginScores[],
 ): NodeInfo | undefined {
   if (feasible.length <= 1) return feasible[0];
-  const totals = scoreNodes(pod, feasible, snapshot, plugins);
+  const totals = scoreNodes(pod, feasible, snapshot, plugins, columns);
+  if (extra !== undefined) columns?.push({ name: "Extenders", weight: 1, scores: feasible.map(({ name }) => extra.get(name) ?? 0) });
   let best = Number.NEGATIVE_INFINITY;
   let equals: NodeInfo[] = [];
   for (const [offset, node] of feasible.entries()) {
@@ -43,13 +49,20 @@ export function chooseNode(
 }
 
 /** Weighted sums of all plugins' normalized scores, in the order of the nodes. */
-export function scoreNodes(pod: PlacedPod, nodes: readonly NodeInfo[], snapshot: NodeSnapshot, plugins: readonly Plugin[]): number[] {
+export function scoreNodes(
+  pod: PlacedPod,
+  nodes: readonly NodeInfo[],
+  snapshot: NodeSnapshot,
+  plugins: readonly Plugin[],
+  columns?: PluginScores[],
+): number[] {
   const totals = nodes.map(() => 0);
   for (const plugin of plugins) {
     if (plugin.score === undefined) continue;
     const state = plugin.preScore?.(pod, nodes, snapshot);
     if (state === "skip") continue;
     if (state instanceof SameScore) {
+      columns?.push({ name: plugin.name, weight: plugin.weight, scores: state.score });
       for (const offset of totals.keys()) totals[offset] = (totals[offset] ?? 0) + state.score * plugin.weight;
       continue;
     }
@@ -57,6 +70,7 @@ export function scoreNodes(pod: PlacedPod, nodes: readonly NodeInfo[], snapshot:
       nodes.map((node) => plugin.score?.(pod, node, state) ?? 0),
       plugin.normalize ?? "none",
     );
+    columns?.push({ name: plugin.name, weight: plugin.weight, scores });
     for (const [offset, score] of scores.entries()) totals[offset] = (totals[offset] ?? 0) + score * plugin.weight;
   }
   return totals;

@@ -1,4 +1,5 @@
 export { chooseNode, type Decision, schedulePod, scoreNodes } from "./cycle.js";
+export { type CycleReport, type PluginScores, reportCycle } from "./cycle-report.js";
 export { explainPlacement, type NodeVerdict, type Placement } from "./explain.js";
 export { FilterCache } from "./filter-cache.js";
 export { type Filtered, filterNodes, prepareFilters, rejectionBesideNominated } from "./filtering.js";

@@ -7,6 +7,7 @@
 // Upstream: pkg/scheduler/framework/preemption, defaultpreemption.
 
 import { compileLabelSelector } from "@lenj/apimachinery";
+import { compareStrings } from "@lenj/base";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
 import { cached, type FilterCache } from "./filter-cache.js";
 import { type Filters, prepareFilters, rejectionBesideNominated, supposePod } from "./filtering.js";
@@ -124,7 +125,7 @@ function protectedPods(pods: readonly PlacedPod[], budgets: readonly policyv1.Po
 }
 
 function mostImportantFirst(a: PlacedPod, b: PlacedPod): number {
-  return priorityOf(b.pod) - priorityOf(a.pod) || (startOf(a.pod) < startOf(b.pod) ? -1 : 1);
+  return priorityOf(b.pod) - priorityOf(a.pod) || compareStrings(startOf(a.pod), startOf(b.pod));
 }
 
 /** Comparable as text; pods that have not started yet count as the latest. */

@@ -4,8 +4,9 @@
 // RK2. It finds the same best nodes as scoring every node would.
 // Complexity: the second identical pod evaluates all nodes, and each further one only those that changed.
 import type { Random } from "@lenj/base";
+import { type CycleReport, reportedNodesMax, reportRejections, type ScoredNode } from "./cycle-report.js";
 import { type Filters, prepareFilters, rejectionBy } from "./filtering.js";
-import { type Plugin, SameScore } from "./framework.js";
+import { type Plugin, type Rejection, SameScore } from "./framework.js";
 import type { NodeInfo, NodeSnapshot, PlacedPod } from "./node-snapshot.js";
 import { signatureOf } from "./pod-signature.js";
 
@@ -27,7 +28,9 @@ export class Ranking {
   #nodeStats: unknown;
   /** How far the changes of the nodes were followed. */
   #seen = 0;
-  readonly #scores = new Map<string, number>();
+  #scorers: readonly string[] = [];
+  readonly #scores = new Map<string, ScoredNode>();
+  readonly #rejections = new Map<string, Rejection>();
   readonly #byScore = new Map<number, Set<string>>();
 
   /** The best node. Undefined if the ranking does not apply or no node is feasible. */
@@ -47,27 +50,43 @@ export class Ranking {
     return this.#pick(random, (name) => changes.node(name));
   }
 
+  /** What the last `choose` was based on. */
+  report(chosen: string): CycleReport {
+    const names = new Set([chosen]);
+    for (const total of Float64Array.from(this.#byScore.keys()).sort().reverse().subarray(0, reportedNodesMax))
+      for (const name of this.#byScore.get(total) ?? []) {
+        if (names.size === reportedNodesMax) break;
+        names.add(name);
+      }
+    const feasible = [...names].map((name) => this.#scores.get(name) as ScoredNode);
+    return { scorers: this.#scorers, feasible, feasibleCount: this.#scores.size, ...reportRejections(this.#rejections) };
+  }
+
   #rankAll(known: Known, { nodes, nodeStats }: NodeSnapshot): void {
     this.#rankedKey = known.key;
     this.#nodeStats = nodeStats;
+    this.#scorers = known.scorers.map(({ plugin }) => plugin.name);
+    this.#rejections.clear();
     this.#scores.clear();
     this.#byScore.clear();
     for (const node of nodes) this.#rank(known, node.name, node);
   }
 
   #rank({ filters, scorers }: Known, name: string, node: NodeInfo | undefined): void {
-    const before = this.#scores.get(name);
-    const fits = node !== undefined && rejectionBy(filters, node) === undefined;
-    const now = fits ? scorers.reduce((sum, { plugin, state }) => sum + scoreOf(plugin, filters.pod, node, state), 0) : undefined;
+    const before = totalOf(this.#scores.get(name));
+    const rejection = node && rejectionBy(filters, node);
+    if (rejection === undefined) this.#rejections.delete(name);
+    else this.#rejections.set(name, rejection);
+    if (node === undefined || rejection !== undefined) this.#scores.delete(name);
+    else this.#scores.set(name, { node: name, scores: scorers.map(({ plugin, state }) => scoreOf(plugin, filters.pod, node, state)) });
+    const now = totalOf(this.#scores.get(name));
     if (before === now) return;
     if (before !== undefined) {
       const equals = this.#byScore.get(before);
       equals?.delete(name);
       if (equals?.size === 0) this.#byScore.delete(before);
     }
-    if (now === undefined) this.#scores.delete(name);
-    else {
-      this.#scores.set(name, now);
+    if (now !== undefined) {
       const equals = this.#byScore.get(now);
       if (equals === undefined) this.#byScore.set(now, new Set([name]));
       else equals.add(name);
@@ -87,6 +106,8 @@ export class Ranking {
 }
 
 const tiesConsideredMax = 16;
+
+const totalOf = (node: ScoredNode | undefined): number | undefined => node?.scores.reduce((sum, score) => sum + score, 0);
 
 const scoreOf = (plugin: Plugin, pod: PlacedPod, node: NodeInfo, state: unknown): number =>
   plugin.weight * (state instanceof SameScore ? state.score : (plugin.score?.(pod, node, state) ?? 0));

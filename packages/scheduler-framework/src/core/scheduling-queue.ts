@@ -5,6 +5,7 @@
 // Q3. An event that arrives while a pod is in flight counts for it: had it come a moment later it would have woken the pod.
 // Upstream: pkg/scheduler/backend/queue.
 import type { Clock } from "@lenj/base";
+import { eventRevision, withRevision } from "@lenj/client/cause";
 import type { corev1 } from "@lenj/proto/k8s";
 import BTreeModule from "sorted-btree";
 import type { ClusterEvent, EventSubject, Plugin } from "./framework.js";
@@ -24,6 +25,8 @@ export interface QueuedPod {
   failedAtMs: number;
   /** Others are evicted for it: it waits for the last of them, or for room that is enough. */
   isPreempting?: boolean;
+  /** The revisions of the write that queued the pod, and of the one that last woke it. */
+  causes?: readonly number[];
 }
 
 export interface SchedulingQueueOptions {
@@ -103,6 +106,7 @@ export class SchedulingQueue {
         rejectedBy: new Set<string>(),
         failedAtMs: 0,
         isPreempting: false,
+        causes: withRevision([], eventRevision()),
       };
       const entry: Entry = { queued, place: "gated", dueMs: 0 };
       this.#entries.set(key, entry);
@@ -227,6 +231,8 @@ export class SchedulingQueue {
 
   #enter(entry: Entry, place: Place, cause: string): void {
     if (place !== "inFlight") this.options.onIncoming?.(place, cause);
+    const revision = eventRevision();
+    if (revision !== undefined) entry.queued.causes = withRevision(entry.queued.causes?.slice(0, 1) ?? [], revision);
     entry.place = place;
     this.#places[place] += 1;
     if (place === "active") this.#active.set(entry, undefined);

@@ -67,6 +67,7 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
           port: options.securePort,
           health,
           metrics,
+          journal: scheduler.journal,
           moreMetrics: { "/metrics/resources": scheduler.resourceMetrics() },
           tls: await serverIdentity(options, clock.wallMs()),
         });

@@ -5,8 +5,9 @@
 // BD3. What a binding that fails had taken is free again before `bind` returns.
 import { type Clock, delay, type Logger } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, objectName, resources } from "@lenj/client";
+import type { WriteCause } from "@lenj/client/cause";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import type { NewClaim, Preparation } from "@lenj/scheduler-framework";
+import type { NewClaim, Preparation, QueuedPod } from "@lenj/scheduler-framework";
 import type { ClusterCache } from "@lenj/scheduler-framework/cache";
 import { resourceClaims } from "@lenj/scheduler-framework/cache";
 import { writeClaim } from "./claim-writer.js";
@@ -38,16 +39,18 @@ export class Binder {
 
   /** `write` makes the binding where it is not the api-server's `binding` that does. False: the pod has no node after all. */
   async bind(
-    pod: corev1.Pod,
+    { pod, causes = [] }: QueuedPod,
     node: string,
     preparations: readonly Preparation[],
     stop: AbortSignal,
-    write: (binding: corev1.Binding) => Promise<unknown> = (binding) => this.#create(binding),
+    write: (binding: corev1.Binding) => Promise<unknown> = (binding) =>
+      this.#create(binding, { revisions: causes, because: `assigned to ${node}` }),
   ): Promise<boolean> {
     const { cache, logger } = this.#ports;
     const { namespace = "", name = "", uid } = pod.metadata ?? {};
     try {
-      for (const preparation of preparations) await this.#prepare(preparation, stop);
+      for (const preparation of preparations)
+        await this.#prepare(preparation, stop, { revisions: causes, because: `pod ${name} needs it on ${node}` });
       this.#underWay += 1;
       try {
         await write({
@@ -72,9 +75,9 @@ export class Binder {
     }
   }
 
-  async #create(binding: corev1.Binding): Promise<void> {
+  async #create(binding: corev1.Binding, cause: WriteCause): Promise<void> {
     const { namespace = "", name = "" } = binding.metadata ?? {};
-    await this.#ports.client.create(resources.pods, binding, { namespace, name, subresource: "binding" });
+    await this.#ports.client.create(resources.pods, binding, { namespace, name, subresource: "binding", cause });
   }
 
   /** The kubelet finds the claim by the pod's status. What a failure leaves behind, the next try gives back. */
@@ -89,10 +92,14 @@ export class Binder {
   }
 
   /** BD1. */
-  async #prepare({ writes, claimWrites, newClaim, isReady, waitMaxMs = PREPARE_MAX_MS }: Preparation, stop: AbortSignal): Promise<void> {
+  async #prepare(
+    { writes, claimWrites, newClaim, isReady, waitMaxMs = PREPARE_MAX_MS }: Preparation,
+    stop: AbortSignal,
+    cause: WriteCause,
+  ): Promise<void> {
     const { client, clock, cache } = this.#ports;
     if (newClaim !== undefined) await this.#makeClaim(newClaim, stop);
-    for (const { resource, key, body } of writes) await client.patch(resource, key, { type: "merge", body }, { signal: stop });
+    for (const { resource, key, body } of writes) await client.patch(resource, key, { type: "merge", body }, { signal: stop, cause });
     for (const write of claimWrites ?? []) await writeClaim(this.#ports, write, stop);
     const deadlineMs = clock.monotonicMs() + waitMaxMs;
     while (!isReady(cache.volumes)) {

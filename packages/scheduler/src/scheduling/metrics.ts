@@ -1,7 +1,7 @@
 // What the scheduler tells Prometheus, under kube-scheduler's names.
 
+import { Counter, exponentialBuckets, Gauge, Histogram, type Registry } from "@lenj/component-base/metrics";
 import type { QueuedPod, SchedulingQueue } from "@lenj/scheduler-framework";
-import { Counter, exponentialBuckets, Gauge, Histogram, type Registry } from "prom-client";
 
 /** Where time is measured. Binding includes what has to be ready before it; what is needed before filtering and scoring belongs to these. */
 export type ExtensionPoint = "Filter" | "Score" | "PostFilter" | "Bind";

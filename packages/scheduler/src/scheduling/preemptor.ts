@@ -3,8 +3,9 @@
 // PE1. A pod is told once that its victims are gone, or that they will not go; until then nobody else is evicted for it.
 import { type Clock, type Logger, TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isConflict, isNotFound, objectName, referenceTo, resources } from "@lenj/client";
+import type { WriteCause } from "@lenj/client/cause";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { PreemptionPlan, Rejection } from "@lenj/scheduler-framework";
+import type { PreemptionPlan, QueuedPod, Rejection } from "@lenj/scheduler-framework";
 import type { ClusterCache } from "@lenj/scheduler-framework/cache";
 
 export interface PreemptorPorts {
@@ -57,14 +58,15 @@ export class Preemptor {
   }
 
   /** The room is the pod's at once; nobody waits for the rest. */
-  preempt(pod: corev1.Pod, plan: PreemptionPlan): void {
+  preempt({ pod, causes = [] }: QueuedPod, plan: PreemptionPlan): void {
     const key = objectName(pod);
+    const cause = { revisions: causes, because: `preempted by pod ${key}` };
     this.#ports.cache.nominate(pod, plan.node);
     const eviction = { victims: new Map(plan.victims.map((victim) => [objectName(victim), victim.metadata?.uid])), isBeingWritten: true };
     this.#evictions.set(key, eviction);
     this.#tasks.run(`preempt for ${key}`, async () => {
       await this.#releaseLesser(pod, plan.node);
-      const areGoing = await Promise.all(plan.victims.map((victim) => this.#evict(pod, plan.node, victim)));
+      const areGoing = await Promise.all(plan.victims.map((victim) => this.#evict(pod, plan.node, victim, cause)));
       eviction.isBeingWritten = false;
       if (eviction.victims.size === 0 || areGoing.includes(false)) this.#settle(key, eviction);
     });
@@ -90,13 +92,13 @@ export class Preemptor {
   }
 
   /** False: the victim stays, for now at least. */
-  async #evict(pod: corev1.Pod, node: string, victim: corev1.Pod): Promise<boolean> {
+  async #evict(pod: corev1.Pod, node: string, victim: corev1.Pod, cause: WriteCause): Promise<boolean> {
     const { client, recorder, logger } = this.#ports;
     const { namespace = "", name = "", uid, deletionTimestamp } = victim.metadata ?? {};
     if (deletionTimestamp !== undefined) return true;
     try {
-      await this.#markPreempted(victim);
-      await client.delete(resources.pods, { namespace, name }, uid === undefined ? {} : { preconditions: { uid } });
+      await this.#markPreempted(victim, cause);
+      await client.delete(resources.pods, { namespace, name }, { cause, ...(uid !== undefined && { preconditions: { uid } }) });
     } catch (error) {
       // Gone, or another of its name by now.
       if (isNotFound(error) || isConflict(error)) return true;
@@ -109,7 +111,7 @@ export class Preemptor {
   }
 
   /** Says in the pod's status why it goes, for its owner. */
-  async #markPreempted(victim: corev1.Pod): Promise<void> {
+  async #markPreempted(victim: corev1.Pod, cause: WriteCause): Promise<void> {
     const { client, clock, schedulerName } = this.#ports;
     const { namespace = "", name = "", uid } = victim.metadata ?? {};
     const condition: corev1.PodCondition = {
@@ -120,7 +122,7 @@ export class Preemptor {
       lastTransitionTime: timestamp(clock.wallMs()),
     };
     const body = { metadata: { uid }, status: { conditions: [condition] } };
-    await client.patch(resources.pods, { namespace, name }, { type: "strategic", body }, { subresource: "status" });
+    await client.patch(resources.pods, { namespace, name }, { type: "strategic", body }, { subresource: "status", cause });
   }
 
   /** Less important pods that waited for this node look for another. */

@@ -1,7 +1,8 @@
 // What every pod asks for and may take, for Prometheus. Source: pkg/scheduler/metrics/resources.
+
+import { Gauge, Registry } from "@lenj/component-base/metrics";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podLimits, podRequests, type ResourceAmounts } from "@lenj/scheduler-framework";
-import { Gauge, Registry } from "prom-client";
 
 /** `pods` is asked at each look; those that have ended take nothing. */
 export function createResourceMetrics(pods: () => readonly corev1.Pod[]): Registry {

@@ -18,16 +18,19 @@ import {
   type NodeInfo,
   type NodeSnapshot,
   type PlacedPod,
+  type PluginScores,
   placePod,
   preemptionObstacle,
   type QueuedPod,
   Ranking,
+  reportCycle,
   SchedulingQueue,
   type SchedulingQueueOptions,
 } from "@lenj/scheduler-framework";
 import { ClusterCache } from "@lenj/scheduler-framework/cache";
 import type { Profile } from "@lenj/scheduler-framework/config";
 import type { Registry } from "prom-client";
+import { AttemptJournal } from "./attempt-journal.js";
 import { Binder } from "./binder.js";
 import { writeClaim } from "./claim-writer.js";
 import type { Extender } from "./extender.js";
@@ -59,6 +62,7 @@ const unschedulableMaxMs = 300_000;
 const BUSY_MAX_MS = 20;
 
 export class SchedulingLoop {
+  readonly journal: AttemptJournal;
   readonly #cache: ClusterCache;
   readonly #queue: SchedulingQueue;
   readonly #preemptor: Preemptor;
@@ -84,6 +88,7 @@ export class SchedulingLoop {
       onPodGone: (key) => this.#touch(() => this.#queue.remove(key)),
       onEvent: (event, subject) => this.#touch(() => this.#onEvent(event, subject)),
     });
+    this.journal = new AttemptJournal(clock);
     this.#extenders = new Extenders(options.extenders ?? [], options.logger);
     this.#binder = new Binder({ ...options, cache: this.#cache });
     this.#reporter = new StatusReporter({ ...options, podOf: (key) => this.#cache.pod(key) });
@@ -146,6 +151,7 @@ export class SchedulingLoop {
       this.#metrics.onDecision("scheduled", schedulerName, seconds);
       // It filters and scores in one.
       this.#metrics.onExtensionPoint("Filter", schedulerName, seconds);
+      this.journal.record(queued, plugins, this.#ranking.report(ranked.name));
       this.#place(queued, placed, ranked, snapshot);
       return;
     }
@@ -159,7 +165,9 @@ export class SchedulingLoop {
       if (filtered.feasible.length > 1) extra = await this.#extenders.prioritize(pod, filtered.feasible);
     }
     const filteredMs = clock.monotonicMs();
-    const node = chooseNode(placed, filtered.feasible, snapshot, plugins, random, extra);
+    const columns: PluginScores[] = [];
+    const node = chooseNode(placed, filtered.feasible, snapshot, plugins, random, extra, columns);
+    this.journal.record(queued, plugins, reportCycle(filtered, columns, node?.name));
     const nowMs = clock.monotonicMs();
     const seconds = (nowMs - startedMs) / 1_000;
     const status = node === undefined ? "Unschedulable" : "Success";
@@ -194,7 +202,7 @@ export class SchedulingLoop {
     this.options.logger.warn("Failed to schedule pod", { pod: key, error });
     this.options.recorder(schedulerName).event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
     this.#queue.requeueFailed(key);
-    this.#reporter.report(pod, message, undefined, "SchedulerError");
+    this.#reporter.report(queued, message, undefined, "SchedulerError");
   }
 
   async #bind(queued: QueuedPod, node: string, preparations: readonly Preparation[], stop: AbortSignal): Promise<void> {
@@ -203,7 +211,7 @@ export class SchedulingLoop {
     const { clock, recorder: recorderOf, logger } = this.options;
     const startedMs = clock.monotonicMs();
     const { schedulerName } = this.#profileOf(pod);
-    const isBound = await this.#binder.bind(pod, node, preparations, stop, extender && ((binding) => extender.bind(binding)));
+    const isBound = await this.#binder.bind(queued, node, preparations, stop, extender && ((binding) => extender.bind(binding)));
     this.#metrics.onExtensionPoint("Bind", schedulerName, (clock.monotonicMs() - startedMs) / 1_000, isBound ? "Success" : "Error");
     if (isBound) {
       const nowMs = clock.monotonicMs();
@@ -243,9 +251,9 @@ export class SchedulingLoop {
     recorder.event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
     if (plan !== undefined) {
       this.#metrics.onPreemption(plan.victims.length);
-      this.#preemptor.preempt(pod, plan);
+      this.#preemptor.preempt(queued, plan);
     }
-    this.#reporter.report(pod, message, plan?.node);
+    this.#reporter.report(queued, message, plan?.node);
   }
 
   /** What became of the pod's devices, in upstream's words. */

@@ -5,6 +5,7 @@
 import { type Clock, type Logger, TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, objectName, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { QueuedPod } from "@lenj/scheduler-framework";
 import { timestamp } from "./preemptor.js";
 
 const LANES = 8;
@@ -19,6 +20,7 @@ export interface StatusReporterPorts {
 
 interface Report {
   readonly pod: corev1.Pod;
+  readonly causes: readonly number[];
   readonly message: string;
   readonly nominatedNodeName: string | undefined;
   readonly reason: string;
@@ -35,11 +37,11 @@ export class StatusReporter {
   }
 
   /** `reason`: "Unschedulable", or "SchedulerError" where no decision was made. */
-  report(pod: corev1.Pod, message: string, nominatedNodeName: string | undefined, reason = "Unschedulable"): void {
+  report({ pod, causes = [] }: QueuedPod, message: string, nominatedNodeName: string | undefined, reason = "Unschedulable"): void {
     const key = objectName(pod);
     const known = this.#ports.podOf(key)?.status?.conditions?.find((condition) => condition.type === "PodScheduled");
     if (known?.status === "False" && known.message === message && nominatedNodeName === undefined) return;
-    this.#waiting.set(key, { pod, message, nominatedNodeName, reason });
+    this.#waiting.set(key, { pod, causes, message, nominatedNodeName, reason });
     this.#next();
   }
 
@@ -63,7 +65,7 @@ export class StatusReporter {
     }
   }
 
-  async #write(key: string, { pod, message, nominatedNodeName, reason }: Report): Promise<void> {
+  async #write(key: string, { pod, causes, message, nominatedNodeName, reason }: Report): Promise<void> {
     const { client, clock, logger, podOf } = this.#ports;
     const now = timestamp(clock.wallMs());
     const known = podOf(key)?.status?.conditions?.find((condition) => condition.type === "PodScheduled");
@@ -79,7 +81,12 @@ export class StatusReporter {
     const body = { status: { conditions: [condition], ...(nominatedNodeName === undefined ? {} : { nominatedNodeName }) } };
     const { namespace = "", name = "" } = pod.metadata ?? {};
     try {
-      await client.patch(resources.pods, { namespace, name }, { type: "strategic", body }, { subresource: "status" });
+      await client.patch(
+        resources.pods,
+        { namespace, name },
+        { type: "strategic", body },
+        { subresource: "status", cause: { revisions: causes, because: message } },
+      );
     } catch (error) {
       if (!isNotFound(error)) logger.warn("Failed to report unschedulable pod", { pod: key, error });
     }

@@ -1,6 +1,8 @@
 // Signs what `kubeadm join` reads before it trusts anybody: the ConfigMap cluster-info, once by each bootstrap token that may sign.
 // Source: pkg/controller/bootstrap/bootstrapsigner.go.
-import { createHmac } from "node:crypto";
+
+import { decodeBase64, decodeUTF8, encodeBase64URL } from "@lenj/base/bytes";
+import { hmacSHA256 } from "@lenj/base/hash";
 import { resources } from "@lenj/client";
 import { defineController, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -41,7 +43,7 @@ interface SigningToken {
 }
 
 function signingToken({ metadata, data }: corev1.Secret, nowMs: number): SigningToken | undefined {
-  const read = (key: string): string => Buffer.from(data?.[key] ?? "", "base64").toString();
+  const read = (key: string): string => decodeUTF8(decodeBase64(data?.[key] ?? ""));
   const [id, secret, expiration] = [read("token-id"), read("token-secret"), read("expiration")];
   const isUsable = metadata?.name === `bootstrap-token-${id}` && secret !== "" && read("usage-bootstrap-signing") === "true";
   const isOver = expiration !== "" && !((parseTime(expiration) ?? Number.NaN) > nowMs);
@@ -50,11 +52,8 @@ function signingToken({ metadata, data }: corev1.Secret, nowMs: number): Signing
 
 /** A JSON web signature without what it signs. Source: RFC 7515, appendix F. */
 function detachedSignature(content: string, { id, secret }: SigningToken): string {
-  const encode = (text: string): string => Buffer.from(text).toString("base64url");
-  const header = encode(JSON.stringify({ alg: "HS256", kid: id }));
-  return `${header}..${createHmac("sha256", secret)
-    .update(`${header}.${encode(content)}`)
-    .digest("base64url")}`;
+  const header = encodeBase64URL(JSON.stringify({ alg: "HS256", kid: id }));
+  return `${header}..${encodeBase64URL(hmacSHA256(secret, `${header}.${encodeBase64URL(content)}`))}`;
 }
 
 export function createBootstrapSigner(context: ControllerContext): Controller {

@@ -1,12 +1,12 @@
 // The three controllers of CertificateSigningRequests: one approves, one signs, one clears away.
 
-import { X509Certificate } from "node:crypto";
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { type KubeObject, resources } from "@lenj/client";
 import type { SigningRequest } from "@lenj/component-base/pki";
 import { defineController, itself, TerminalError, watch } from "@lenj/controller-runtime";
 import type { authorizationv1, certificatesv1 } from "@lenj/proto/k8s";
+import { certificateExpiryMs, readSigningAuthority } from "#signing";
 import type { Controller, ControllerContext, Notary } from "../../controller-context.js";
-import { readSigningAuthority } from "../../drivers/signing-authority.js";
 import { approvalsFor, awaitsSignature, isPending, planApproval, planCleaning, planSignature, signingTerms } from "./plan.js";
 
 type CSR = certificatesv1.CertificateSigningRequest;
@@ -78,7 +78,7 @@ const notaryOf = ({ notary, config }: ControllerContext): Notary =>
     sign: async (pem, terms) => (await loadPKI()).signCertificateRequest(await readSigningAuthority(config), pem, terms),
   };
 
-const textOf = ({ spec }: CSR): string => Buffer.from(spec.request, "base64").toString("utf8");
+const textOf = ({ spec }: CSR): string => decodeUTF8(decodeBase64(spec.request));
 
 /** The spec never changes, so what cannot be read now never can. */
 async function parse(context: ControllerContext, csr: CSR): Promise<SigningRequest> {
@@ -113,7 +113,7 @@ async function mayCreate({ client }: ControllerContext, { spec }: CSR, subresour
 function expiryOf({ status }: CSR): number | undefined {
   if (!status?.certificate) return undefined;
   try {
-    return Date.parse(new X509Certificate(Buffer.from(status.certificate, "base64")).validTo);
+    return certificateExpiryMs(decodeBase64(status.certificate));
   } catch {
     // Another signer's certificate may be in any form; its age alone decides then.
     return undefined;

@@ -3,6 +3,8 @@
 // CS1. Only requests of kubelets for client certificates are approved here, and only if the requester may have that.
 // CS2. A request is signed only when approved, by the signer that it names, for usages which that signer allows.
 // Source: pkg/controller/certificates/{approver,signer,cleaner}.
+
+import { encodeBase64 } from "@lenj/base/bytes";
 import { resources } from "@lenj/client";
 import type { SigningRequest, SigningTerms } from "@lenj/component-base/pki";
 import type { Plan } from "@lenj/controller-runtime";
@@ -107,8 +109,7 @@ export interface SigningOutcome {
 }
 
 export function planSignature({ object, outcome, nowMs }: SigningOutcome): Plan {
-  if ("certificate" in outcome)
-    return { status: () => ({ ...object.status, certificate: Buffer.from(outcome.certificate).toString("base64") }) };
+  if ("certificate" in outcome) return { status: () => ({ ...object.status, certificate: encodeBase64(outcome.certificate) }) };
   const now = formatTime(nowMs);
   const failed = {
     type: "Failed",

@@ -1,7 +1,7 @@
 // How late jobs are made. Source: pkg/controller/cronjob/metrics.
 import type { Informer } from "@lenj/client";
+import { exponentialBuckets, Histogram, type Registry } from "@lenj/component-base/metrics";
 import type { batchv1 } from "@lenj/proto/k8s";
-import { exponentialBuckets, Histogram, type Registry } from "prom-client";
 import { parseTime } from "../../core/time.js";
 import { SCHEDULED_ANNOTATION } from "./plan.js";
 

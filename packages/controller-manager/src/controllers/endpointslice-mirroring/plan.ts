@@ -3,7 +3,7 @@
 // EM1. One slice for each address type and list of ports; addresses beyond the limit are left out, and an event says so.
 // EM2. An address stands once with all its ports, however many subsets name it; it is ready if one of them says so.
 // Source: pkg/controller/endpointslicemirroring, pkg/api/v1/endpoints RepackSubsets.
-import { isIP } from "node:net";
+import { parseIP } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
@@ -70,7 +70,7 @@ function groupAddresses({ subsets = [] }: corev1.Endpoints): { groups: Group[]; 
   const invalid = new Set<string>();
   for (const { addresses = [], notReadyAddresses = [], ports = [] } of subsets) {
     for (const address of [...addresses, ...notReadyAddresses]) {
-      if (isIP(address.ip) === 0) {
+      if (parseIP(address.ip) === undefined) {
         invalid.add(address.ip);
         continue;
       }
@@ -83,7 +83,7 @@ function groupAddresses({ subsets = [] }: corev1.Endpoints): { groups: Group[]; 
   }
   const groups = new Map<string, Group>();
   for (const { address, isReady, ports } of byAddress.values()) {
-    const type = isIP(address.ip) === 6 ? "IPv6" : "IPv4";
+    const type = address.ip.includes(":") ? "IPv6" : "IPv4";
     const key = [type, ...[...ports.keys()].sort()].join("|");
     const group = groups.get(key) ?? {
       type,

@@ -7,6 +7,7 @@
 // No defineController: it works on uids of every resource there is, and each step hangs on what the api-server answers to the last.
 // Source: pkg/controller/garbagecollector.
 import { type Informer, isConflict, isNotFound, type KubeObject, qualifiedResource, resources } from "@lenj/client";
+import type { WriteCause } from "@lenj/client/cause";
 import type { metav1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
 import { type CatalogEntry, ResourceCatalog } from "../../core/resource-catalog.js";
@@ -27,7 +28,7 @@ export function createGarbageCollector(context: ControllerContext): Controller {
     workers: context.config.concurrentGCSyncs,
     // Owners are looked up live, so nothing hangs on complete caches.
     caches: [],
-    reconcile: (uid, signal) => collector.reconcile(uid, signal),
+    reconcile: (uid, signal, revisions = []) => collector.reconcile(uid, { signal, cause: { revisions } }),
   });
   collector.enqueue = (uid) => loop.queue.add(uid);
   const renewal = makePeriodicLoop(context, {
@@ -38,6 +39,14 @@ export function createGarbageCollector(context: ControllerContext): Controller {
   });
   return joinControllers("garbage_collector", [loop, renewal]);
 }
+
+/** The options of one reconcile's requests. */
+interface Call {
+  readonly signal: AbortSignal;
+  readonly cause: WriteCause;
+}
+
+const withReason = ({ signal, cause }: Call, because: string): Call => ({ signal, cause: { ...cause, because } });
 
 class GarbageCollector {
   readonly #graph = new OwnerGraph();
@@ -102,22 +111,22 @@ class GarbageCollector {
     for (const owner of node?.owners ?? []) if (this.#graph.get(owner.uid)?.isDeleting === true) this.enqueue(owner.uid);
   }
 
-  async reconcile(uid: string, signal: AbortSignal): Promise<void> {
+  async reconcile(uid: string, call: Call): Promise<void> {
     const node = this.#graph.get(uid);
     // GC3: at a start many are seen before their owners.
-    if (node === undefined || this.#isSettled(node) || (await this.#collectAsSeen(node, signal))) return;
-    const latest = await this.#read(node.resource, node.namespace, node.name, signal);
+    if (node === undefined || this.#isSettled(node) || (await this.#collectAsSeen(node, call))) return;
+    const latest = await this.#read(node.resource, node.namespace, node.name, call);
     if (latest?.metadata?.uid !== uid) {
       this.onDelete(uid);
       return;
     }
     const { deletionTimestamp, finalizers = [], ownerReferences = [] } = latest.metadata;
     if (deletionTimestamp !== undefined) {
-      if (finalizers.includes(ORPHAN)) await this.#orphanDependents(node, latest, signal);
-      else if (finalizers.includes(FOREGROUND)) await this.#finishForeground(node, latest, signal);
+      if (finalizers.includes(ORPHAN)) await this.#orphanDependents(node, latest, call);
+      else if (finalizers.includes(FOREGROUND)) await this.#finishForeground(node, latest, call);
       return;
     }
-    const states = await this.#ownerStates(node, ownerReferences, signal);
+    const states = await this.#ownerStates(node, ownerReferences, call);
     if (states === undefined) {
       this.#undecided.add(uid);
       return;
@@ -131,14 +140,14 @@ class GarbageCollector {
           resourceVersion: latest.metadata.resourceVersion,
           ownerReferences: ownerReferences.filter((owner) => !decision.uids.includes(owner.uid)),
         },
-        signal,
+        call,
       );
     } else if (decision.verb === "delete") {
       if (isInCircle(states, dependents)) {
         const unblocked = ownerReferences.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
-        await this.#patchMetadata(node, { resourceVersion: latest.metadata.resourceVersion, ownerReferences: unblocked }, signal);
+        await this.#patchMetadata(node, { resourceVersion: latest.metadata.resourceVersion, ownerReferences: unblocked }, call);
       }
-      await this.#delete(node, decision.policy, decision.because, signal);
+      await this.#delete(node, decision.policy, decision.because, call);
     }
   }
 
@@ -146,17 +155,21 @@ class GarbageCollector {
    * Most objects that lost their owner are as the watch showed them: one request takes such a one away, if it has not changed since.
    * False: it takes a closer look.
    */
-  async #collectAsSeen(node: GraphNode, signal: AbortSignal): Promise<boolean> {
+  async #collectAsSeen(node: GraphNode, call: Call): Promise<boolean> {
     const { uid, resourceVersion, owners, finalizers, isDeleting } = node;
     const isPlain = !isDeleting && finalizers.length === 0 && owners.length > 0 && resourceVersion !== "";
     if (!isPlain || this.#graph.dependentsOf(uid).length > 0) return false;
-    const states = await this.#ownerStates(node, owners, signal);
+    const states = await this.#ownerStates(node, owners, call);
     if (states === undefined || ![...states.values()].every((state) => state === "absent")) return false;
     const because = "no owner is left";
     this.#context.logger.debug("Deleting item", { resource: node.resource.resource, object: node.name, because });
     try {
       const preconditions = { uid, resourceVersion };
-      await this.#context.client.delete(gvrOf(node.resource), keyOf(node), { preconditions, propagationPolicy: "Background", signal });
+      await this.#context.client.delete(gvrOf(node.resource), keyOf(node), {
+        preconditions,
+        propagationPolicy: "Background",
+        ...withReason(call, because),
+      });
       return true;
     } catch (error) {
       if (isConflict(error) || isNotFound(error)) return false;
@@ -175,11 +188,7 @@ class GarbageCollector {
   }
 
   /** Undefined: an owner is of a kind nobody here knows, so the object is left alone. */
-  async #ownerStates(
-    node: GraphNode,
-    owners: readonly metav1.OwnerReference[],
-    signal: AbortSignal,
-  ): Promise<Map<string, OwnerState> | undefined> {
+  async #ownerStates(node: GraphNode, owners: readonly metav1.OwnerReference[], call: Call): Promise<Map<string, OwnerState> | undefined> {
     const states = new Map<string, OwnerState>();
     for (const owner of owners) {
       const entry = this.#catalog.findByKind(owner.apiVersion, owner.kind);
@@ -191,7 +200,7 @@ class GarbageCollector {
       const namespace = entry.namespaced ? node.namespace : undefined;
       // Another namespace or kind may have an owner of this uid after all: who named it wrong was answered for the wrong place only.
       const place = [owner.apiVersion, owner.kind, namespace, owner.name, owner.uid].join("/");
-      const live = this.#absent.has(place) ? undefined : await this.#read(entry, namespace, owner.name, signal);
+      const live = this.#absent.has(place) ? undefined : await this.#read(entry, namespace, owner.name, call);
       if (live?.metadata?.uid !== owner.uid) {
         states.set(owner.uid, "absent");
         this.#noteAbsent(place);
@@ -209,54 +218,49 @@ class GarbageCollector {
     if (this.#absent.size > absentMax && oldest !== undefined) this.#absent.delete(oldest);
   }
 
-  async #finishForeground(node: GraphNode, latest: KubeObject, signal: AbortSignal): Promise<void> {
+  async #finishForeground(node: GraphNode, latest: KubeObject, call: Call): Promise<void> {
     const dependents = this.#graph.dependentsOf(node.uid);
     const blocking = dependents.filter((dependent) =>
       dependent.owners.some((owner) => owner.uid === node.uid && owner.blockOwnerDeletion === true),
     );
-    if (blocking.length === 0) await this.#removeFinalizer(node, latest, FOREGROUND, signal);
+    if (blocking.length === 0) await this.#removeFinalizer(node, latest, FOREGROUND, call);
     else for (const dependent of blocking) if (!dependent.isDeleting) this.enqueue(dependent.uid);
   }
 
-  async #orphanDependents(node: GraphNode, latest: KubeObject, signal: AbortSignal): Promise<void> {
+  async #orphanDependents(node: GraphNode, latest: KubeObject, call: Call): Promise<void> {
     for (const dependent of this.#graph.dependentsOf(node.uid)) {
-      const live = await this.#read(dependent.resource, dependent.namespace, dependent.name, signal);
+      const live = await this.#read(dependent.resource, dependent.namespace, dependent.name, call);
       if (live?.metadata?.uid !== dependent.uid) continue;
       const others = (live.metadata.ownerReferences ?? []).filter((owner) => owner.uid !== node.uid);
-      await this.#patchMetadata(dependent, { resourceVersion: live.metadata.resourceVersion, ownerReferences: others }, signal);
+      await this.#patchMetadata(dependent, { resourceVersion: live.metadata.resourceVersion, ownerReferences: others }, call);
     }
-    await this.#removeFinalizer(node, latest, ORPHAN, signal);
+    await this.#removeFinalizer(node, latest, ORPHAN, call);
   }
 
-  #removeFinalizer(node: GraphNode, latest: KubeObject, finalizer: string, signal: AbortSignal): Promise<void> {
+  #removeFinalizer(node: GraphNode, latest: KubeObject, finalizer: string, call: Call): Promise<void> {
     const finalizers = (latest.metadata?.finalizers ?? []).filter((name) => name !== finalizer);
-    return this.#patchMetadata(node, { resourceVersion: latest.metadata?.resourceVersion, finalizers }, signal);
+    return this.#patchMetadata(node, { resourceVersion: latest.metadata?.resourceVersion, finalizers }, call);
   }
 
-  async #patchMetadata(node: GraphNode, metadata: Partial<metav1.ObjectMeta>, signal: AbortSignal): Promise<void> {
+  async #patchMetadata(node: GraphNode, metadata: Partial<metav1.ObjectMeta>, call: Call): Promise<void> {
     const body = { metadata: { uid: node.uid, ...metadata } };
-    await this.#context.client.patch(gvrOf(node.resource), keyOf(node), { type: "merge", body }, { signal }).catch((error: unknown) => {
+    await this.#context.client.patch(gvrOf(node.resource), keyOf(node), { type: "merge", body }, call).catch((error: unknown) => {
       if (!isNotFound(error)) throw error;
     });
   }
 
-  async #delete(
-    node: GraphNode,
-    propagationPolicy: "Foreground" | "Background" | "Orphan",
-    because: string,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #delete(node: GraphNode, propagationPolicy: "Foreground" | "Background" | "Orphan", because: string, call: Call): Promise<void> {
     this.#context.logger.debug("Deleting item", { resource: node.resource.resource, object: node.name, propagationPolicy, because });
     await this.#context.client
-      .delete(gvrOf(node.resource), keyOf(node), { preconditions: { uid: node.uid }, propagationPolicy, signal })
+      .delete(gvrOf(node.resource), keyOf(node), { preconditions: { uid: node.uid }, propagationPolicy, ...withReason(call, because) })
       .catch((error: unknown) => {
         if (!isNotFound(error) && !isConflict(error)) throw error;
       });
   }
 
-  async #read(entry: CatalogEntry, namespace: string | undefined, name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
+  async #read(entry: CatalogEntry, namespace: string | undefined, name: string, call: Call): Promise<KubeObject | undefined> {
     try {
-      return await this.#context.client.get(gvrOf(entry), { name, ...(namespace !== undefined && { namespace }) }, { signal });
+      return await this.#context.client.get(gvrOf(entry), { name, ...(namespace !== undefined && { namespace }) }, call);
     } catch (error) {
       if (isNotFound(error)) return undefined;
       throw error;

@@ -1,8 +1,8 @@
 // What became of jobs and their pods, counted under upstream's names. Source: pkg/controller/job/metrics.
 import type { Informer } from "@lenj/client";
+import { Counter, exponentialBuckets, Histogram, type Registry } from "@lenj/component-base/metrics";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
-import { Counter, exponentialBuckets, Histogram, type Registry } from "prom-client";
 import { controllerOf } from "../../core/owner.js";
 import { isPodFinished } from "../../core/pod-state.js";
 import { isTracked } from "./job-pods.js";

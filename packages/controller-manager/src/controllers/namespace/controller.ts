@@ -4,7 +4,7 @@
 // N2. The finalizer is removed only after every resource was listed and found empty.
 // No defineController: what is left is known only from the answers to its own deletions, so there is no plan to make before them.
 // Source: pkg/controller/namespace/deletion.
-import { type GroupVersionResource, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
+import { type CallOptions, type GroupVersionResource, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import type { CatalogEntry } from "../../core/resource-catalog.js";
@@ -35,21 +35,22 @@ export function createNamespaceController(context: ControllerContext): Controlle
     name: "namespace",
     workers: context.config.concurrentNamespaceSyncs,
     caches: [namespaces],
-    reconcile: async (name, signal) => {
+    reconcile: async (name, signal, revisions = []) => {
+      const call = { signal, cause: { revisions, because: "the namespace is terminating" } };
       if (namespaces.lister.getByKey(name)?.metadata?.deletionTimestamp === undefined) return undefined;
-      const namespace = await client.get<corev1.Namespace>(resources.namespaces, { name }, { signal }).catch((error: unknown) => {
+      const namespace = await client.get<corev1.Namespace>(resources.namespaces, { name }, call).catch((error: unknown) => {
         if (isNotFound(error)) return undefined;
         throw error;
       });
       if (namespace?.metadata?.deletionTimestamp === undefined || !(namespace.spec?.finalizers ?? []).includes(FINALIZER)) return undefined;
-      const remainingPods = await empty(resources.pods, name, signal);
+      const remainingPods = await empty(resources.pods, name, call);
       const catalog = await context.catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal });
-      const remaining = remainingPods === undefined ? await emptyAll(name, catalog.entries.filter(isContent), signal) : [remainingPods];
-      const updated = await writeConditions(namespace, { remaining, stale: catalog.stale }, signal);
-      if (remaining.length > 0 || catalog.stale.length > 0) return { requeueAfterMs: RETRY_MS };
+      const remaining = remainingPods === undefined ? await emptyAll(name, catalog.entries.filter(isContent), call) : [remainingPods];
+      const updated = await writeConditions(namespace, { remaining, stale: catalog.stale }, call);
+      if (remaining.length > 0 || catalog.stale.length > 0) return { requeueAfterMs: RETRY_MS, keepsCauses: true };
       const finalizers = (updated.spec?.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
       await client
-        .update(resources.namespaces, { ...updated, spec: { ...updated.spec, finalizers } }, { subresource: "finalize", signal })
+        .update(resources.namespaces, { ...updated, spec: { ...updated.spec, finalizers } }, { subresource: "finalize", ...call })
         .catch((error: unknown) => {
           if (!isNotFound(error)) throw error;
         });
@@ -58,28 +59,28 @@ export function createNamespaceController(context: ControllerContext): Controlle
   });
 
   /** Deletes everything in a namespace; what is left afterwards. */
-  async function emptyAll(namespace: string, contents: readonly CatalogEntry[], signal: AbortSignal): Promise<Remaining[]> {
+  async function emptyAll(namespace: string, contents: readonly CatalogEntry[], call: CallOptions): Promise<Remaining[]> {
     const remaining: Remaining[] = [];
     for (let first = 0; first < contents.length; first += PARALLEL_DELETES_MAX) {
       const batch = contents.slice(first, first + PARALLEL_DELETES_MAX);
-      const left = await Promise.all(batch.map((resource) => empty(resource, namespace, signal)));
+      const left = await Promise.all(batch.map((resource) => empty(resource, namespace, call)));
       remaining.push(...left.filter((entry) => entry !== undefined));
     }
     return remaining;
   }
 
   /** Deletes all objects of a resource; what is left afterwards, undefined when nothing is. */
-  async function empty(gvr: GroupVersionResource, namespace: string, signal: AbortSignal): Promise<Remaining | undefined> {
+  async function empty(gvr: GroupVersionResource, namespace: string, call: CallOptions): Promise<Remaining | undefined> {
     const resource = { group: gvr.group, version: gvr.version, resource: gvr.resource };
     try {
-      const before = await client.list<KubeObject>(resource, { namespace, signal });
+      const before = await client.list<KubeObject>(resource, { namespace, ...call });
       if (before.items.length === 0) return undefined;
-      await client.deleteCollection(resource, { namespace }, { propagationPolicy: "Background", signal }).catch(async (error: unknown) => {
+      await client.deleteCollection(resource, { namespace }, { propagationPolicy: "Background", ...call }).catch(async (error: unknown) => {
         if (!isApiError(error) || error.code !== 405) throw error;
         for (const item of before.items)
-          await client.delete(resource, { namespace, name: item.metadata?.name ?? "" }, { propagationPolicy: "Background", signal });
+          await client.delete(resource, { namespace, name: item.metadata?.name ?? "" }, { propagationPolicy: "Background", ...call });
       });
-      const { items } = await client.list<KubeObject>(resource, { namespace, signal });
+      const { items } = await client.list<KubeObject>(resource, { namespace, ...call });
       const finalizers = new Map<string, number>();
       for (const finalizer of items.flatMap((item) => item.metadata?.finalizers ?? []))
         finalizers.set(finalizer, (finalizers.get(finalizer) ?? 0) + 1);
@@ -91,14 +92,14 @@ export function createNamespaceController(context: ControllerContext): Controlle
     }
   }
 
-  async function writeConditions(namespace: corev1.Namespace, left: Left, signal: AbortSignal): Promise<corev1.Namespace> {
+  async function writeConditions(namespace: corev1.Namespace, left: Left, call: CallOptions): Promise<corev1.Namespace> {
     const conditions = namespaceConditions(namespace, left, formatTime(clock.wallMs()));
     const isSame = namespace.status?.phase === "Terminating" && JSON.stringify(namespace.status.conditions) === JSON.stringify(conditions);
     if (isSame) return namespace;
     return client.update<corev1.Namespace>(
       resources.namespaces,
       { ...namespace, status: { ...namespace.status, phase: "Terminating", conditions } },
-      { subresource: "status", signal },
+      { subresource: "status", ...call },
     );
   }
 

@@ -2,9 +2,9 @@
 // the node, on its pods and in taints.
 // Source: pkg/controller/nodelifecycle.
 import { objectName, referenceTo, resources } from "@lenj/client";
+import { Counter } from "@lenj/component-base/metrics";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
-import { Counter } from "prom-client";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { formatTime } from "../../core/time.js";
 import { addNodeIndex } from "../../observe/index-names.js";

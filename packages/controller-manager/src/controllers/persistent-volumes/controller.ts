@@ -1,5 +1,6 @@
 // Binds claims and volumes to each other.
 import { claimNamesOf, storageClassOf } from "@lenj/api/volume-matching";
+import { compareStrings } from "@lenj/base";
 import { isNotFound, objectName, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
@@ -86,7 +87,7 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
   /** The newest of those that are marked. */
   function defaultClass(): storagev1.StorageClass | undefined {
     const marked = classes.lister.list().filter(({ metadata }) => metadata?.annotations?.[DEFAULT_CLASS] === "true");
-    return marked.sort((a, b) => ((a.metadata?.creationTimestamp ?? "") > (b.metadata?.creationTimestamp ?? "") ? -1 : 1))[0];
+    return marked.sort((a, b) => compareStrings(b.metadata?.creationTimestamp ?? "", a.metadata?.creationTimestamp ?? ""))[0];
   }
 
   /** A volume whose claim only a stale cache lacks must not be released: the api-server is asked. */

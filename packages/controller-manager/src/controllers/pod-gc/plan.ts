@@ -2,6 +2,8 @@
 //
 // PG1. A pod that goes before it has ended counts as failed from then on: no kubelet is left to say so, and its owner has to know.
 // Source: pkg/controller/podgc/gc_controller.go.
+
+import { compareStrings } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatTime } from "../../core/time.js";
 
@@ -76,5 +78,5 @@ function isOutOfService(node: corev1.Node | undefined): boolean {
 function compareForRemoval(a: corev1.Pod, b: corev1.Pod): number {
   const keyOf = ({ metadata, status }: corev1.Pod): string =>
     [status?.phase === "Failed" && status.reason === "Evicted" ? 0 : 1, metadata?.creationTimestamp ?? "", metadata?.name ?? ""].join(" ");
-  return keyOf(a) < keyOf(b) ? -1 : 1;
+  return compareStrings(keyOf(a), keyOf(b));
 }

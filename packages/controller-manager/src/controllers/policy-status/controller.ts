@@ -23,7 +23,8 @@ export function createPolicyStatusController(context: ControllerContext): Contro
     observe: async (name) => {
       const object = informer.lister.getByKey(name);
       if (object === undefined || (object.status?.observedGeneration ?? 0) >= (object.metadata?.generation ?? 0)) return undefined;
-      const types = await (loading ??= loadObjectTypes(() => defined.lister.list()));
+      loading ??= loadObjectTypes(() => defined.lister.list());
+      const types = await (context.external?.(loading) ?? loading);
       const { paramKind, matchConstraints } = object.spec ?? {};
       return {
         object,

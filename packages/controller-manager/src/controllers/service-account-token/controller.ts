@@ -3,8 +3,8 @@
 import { isNotFound, objectName, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
+import { LegacyTokenSigner } from "#signing";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { LegacyTokenSigner } from "./legacy-token.js";
 import { ACCOUNT_NAME, planTokenSecret } from "./plan.js";
 
 const TYPE = "kubernetes.io/service-account-token";

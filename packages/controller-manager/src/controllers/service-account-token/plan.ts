@@ -1,4 +1,6 @@
 // What a Secret that holds a ServiceAccount's token should hold.
+
+import { encodeBase64 } from "@lenj/base/bytes";
 import { resources } from "@lenj/client";
 import type { Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -22,7 +24,7 @@ export function planTokenSecret({ object, account, rootCA, sign }: ObservedToken
   const remove = (because: string): Plan => ({ actions: [{ verb: "delete", resource, object, because }] });
   if (account === undefined) return remove("it names no ServiceAccount that exists");
   if (annotations[ACCOUNT_UID] !== undefined && annotations[ACCOUNT_UID] !== uid) return remove("its ServiceAccount is gone");
-  const base64 = (text: string): string => Buffer.from(text).toString("base64");
+  const base64 = (text: string): string => encodeBase64(text);
   const data: Record<string, string> = {
     ...(rootCA !== "" && { "ca.crt": base64(rootCA) }),
     namespace: base64(namespace),

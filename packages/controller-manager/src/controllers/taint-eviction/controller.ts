@@ -23,6 +23,7 @@ export function createTaintEvictionController(context: ControllerContext): Contr
     apiVersion: "v1",
     kind: "Pod",
     workers: 4,
+    keepsCauses: true,
     watches: [
       watch(pods, (pod) => (isConcerned(pod) ? itself(pod) : [])),
       watch(nodes, (node) => podsOf(objectName(node)).filter(isConcerned).map(objectName)),

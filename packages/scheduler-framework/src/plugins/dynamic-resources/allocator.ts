@@ -4,8 +4,8 @@
 // AL2. The first combination in the order of claims, requests, alternatives and devices is taken, as upstream.
 // Source: k8s.io/dynamic-resource-allocation structured, allocator.
 
-import { createHash } from "node:crypto";
 import { tolerates } from "@lenj/api/node-selection";
+import { createHash } from "@lenj/base/hash";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { selectsDevice } from "./device-selector.js";
 import { type DeviceChoice, type NodeInventory, placeOf } from "./inventory.js";

@@ -2,8 +2,10 @@
 import { SeededRandom } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { NodeTable } from "../../cache/node-table.js";
-import { schedulePod } from "../../core/cycle.js";
+import { chooseNode, schedulePod } from "../../core/cycle.js";
+import { type CycleReport, type PluginScores, reportCycle } from "../../core/cycle-report.js";
 import { explainPlacement } from "../../core/explain.js";
+import { filterNodes } from "../../core/filtering.js";
 import type { Plugin } from "../../core/framework.js";
 import { createNodeInfo, type NodeSnapshot, placePod } from "../../core/node-snapshot.js";
 import { Ranking } from "../../core/ranking.js";
@@ -85,6 +87,8 @@ export interface Comparison {
   /** By what an equal pod before it had learned. */
   readonly isRanked: boolean;
   readonly best: readonly string[];
+  /** What the scheduler records in its journal. */
+  readonly report: CycleReport;
 }
 
 /** Places the waiting pods of a random cluster one after the other, as the scheduling loop does. */
@@ -106,11 +110,15 @@ export function comparePlacements(seed: number, plugins: readonly Plugin[]): Com
     const ranked = ranking.choose(about, snapshot, plugins, random);
     const decision = schedulePod(about, snapshot, plugins, { random, startOffset: random.below(cluster.nodes.length) });
     const chosen = ranked?.name ?? (decision.outcome === "placed" ? decision.node : undefined);
+    const filtered = filterNodes(about, snapshot, plugins, 0);
+    const columns: PluginScores[] = [];
+    chooseNode(about, filtered.feasible, snapshot, plugins, new SeededRandom(seed), undefined, columns);
+    const report = ranked === undefined ? reportCycle(filtered, columns, chosen) : ranking.report(ranked.name);
     if (chosen !== undefined) {
       placed.push({ ...pod, spec: { containers: [], ...pod.spec, nodeName: chosen } });
       put(placed.at(-1) as corev1.Pod);
     }
-    return { pod, plain, own, chosen, isRanked: ranked !== undefined, best: bestOf(plain, cluster) };
+    return { pod, plain, own, chosen, report, isRanked: ranked !== undefined, best: bestOf(plain, cluster) };
   });
 }
 
