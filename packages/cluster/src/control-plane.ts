@@ -19,8 +19,10 @@ import { WebhookClient } from "@lenj/apiserver/webhook-client";
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, type DiscoveryClient, unavailableError } from "@lenj/client";
 import { HealthChecks } from "@lenj/component-base";
+import { Registry } from "@lenj/component-base/metrics";
 import {
   type ControllerManagerConfig,
+  type ControllerManagerPorts,
   createControllerManager,
   defaultConfig,
   fakeVolumes,
@@ -30,7 +32,6 @@ import { type LeaderElectorOptions, LeadersClient, noQueueMetrics, runAsLeader }
 import type { ApiFaultRule } from "@lenj/faults";
 import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { createScheduler } from "@lenj/scheduler/assembly";
-import { Registry } from "prom-client";
 import { Component } from "./faults/component.js";
 import { Host } from "./faults/host.js";
 import { Network } from "./faults/network.js";
@@ -48,6 +49,9 @@ export interface ServerPorts extends ProcessPorts {
   readonly address?: string;
   readonly authorization?: "AlwaysAllow" | "RBAC" | undefined;
   readonly exec?: APIServerSettings["kubelets"]["exec"];
+  /** In place of the defaults. */
+  readonly settings?: Partial<APIServerSettings>;
+  readonly health?: HealthChecks;
   /** Wraps the calls of admission and conversion webhooks. */
   readonly wrapWebhooks?: (direct: WebhookCaller) => WebhookCaller["call"];
 }
@@ -55,7 +59,10 @@ export interface ServerPorts extends ProcessPorts {
 export interface ControllerPorts extends ProcessPorts {
   readonly client: ApiClient;
   readonly discovery: Pick<DiscoveryClient, "discover">;
+  /** The client of a service account in kube-system. Default: all controllers use `client`. */
+  readonly clientOf?: (account: string) => ApiClient;
   readonly notary?: Notary;
+  readonly external?: ControllerManagerPorts["external"];
   /** In place of the defaults. */
   readonly config?: Partial<ControllerManagerConfig>;
 }
@@ -175,8 +182,15 @@ export function clientFor(server: APIServer, user: string, groups: readonly stri
 }
 
 export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
+  const server = await assembleAPIServer(ports);
+  server.start(port);
+  return server;
+}
+
+/** Serves requests, but runs no bootstrap hooks and no background loops until it is started. */
+export function assembleAPIServer(ports: ServerPorts): Promise<APIServer> {
   const { clock, random, logger, storage, address = "10.200.0.21" } = ports;
-  const server = await createAPIServer(
+  return createAPIServer(
     {
       declarations: builtinResources,
       schemaTable: (schemaTable ??= loadSchemaTable()),
@@ -192,7 +206,7 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
       maxMutatingRequestsInFlight: 0,
       requestTimeoutMs: 60_000,
       advertiseAddress: address,
-      build: { commit: "", buildDate: "1970-01-01T00:00:00Z", runtimeVersion: process.version, platform: "linux/amd64" },
+      build: { commit: "", buildDate: "1970-01-01T00:00:00Z", runtimeVersion: "in-process", platform: "linux/amd64" },
       kubelets: { preferredAddressTypes: [], cert: undefined, key: undefined, ca: undefined, connectTimeoutMs: 0, exec: ports.exec },
       serviceRanges: [parseIPRange("10.96.0.0/16")],
       nodePortRange: parsePortRange("30000-32767"),
@@ -204,11 +218,10 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
       compact: undefined,
       shutdownDelayMs: 0,
       eventTTLSeconds: 3_600,
+      ...ports.settings,
     },
-    { clock, random, logger, metrics: new Registry(), health: new HealthChecks() },
+    { clock, random, logger, metrics: new Registry(), health: ports.health ?? new HealthChecks() },
   );
-  server.start(port);
-  return server;
 }
 
 /** `candidate` is its identity in the leader election. Without one, there is no election. */
@@ -216,8 +229,10 @@ export function startControllers(ports: ControllerPorts, candidate?: string): Co
   const config = { ...defaultConfig, clusterCIDRs: ["10.240.0.0/12"], loadBalancerRange: "10.200.64.0/18", ...ports.config };
   const leader = new LeadersClient(ports.client, ports.clock);
   const client = candidate === undefined ? ports.client : leader;
+  const accountClient = ports.clientOf;
+  const clientOf = accountClient && candidate !== undefined ? (account: string) => leader.alongside(accountClient(account)) : accountClient;
   const manager = createControllerManager(
-    { ...ports, client, queueMetrics: () => noQueueMetrics, volumeFolders: fakeVolumes("/volumes") },
+    { ...ports, client, clientOf, queueMetrics: () => noQueueMetrics, volumeFolders: fakeVolumes("/volumes") },
     config,
   );
   const election = startWork(ports, { lease: "kube-controller-manager", candidate, leader }, () => manager.start());
@@ -231,13 +246,17 @@ export function startControllers(ports: ControllerPorts, candidate?: string): Co
 }
 
 /** `candidate`: as for controllers. */
-export function startScheduler(ports: Omit<ControllerPorts, "discovery">, candidate?: string): ControlProcess {
+export function startScheduler(
+  ports: Omit<ControllerPorts, "discovery">,
+  candidate?: string,
+): ControlProcess & Pick<ReturnType<typeof createScheduler>, "journal"> {
   const leader = new LeadersClient(ports.client, ports.clock);
   const client = candidate === undefined ? ports.client : leader;
   const scheduler = createScheduler({ ...ports, client, metrics: new Registry() });
   scheduler.watch();
   const election = startWork(ports, { lease: "kube-scheduler", candidate, leader }, () => scheduler.start());
   return {
+    journal: scheduler.journal,
     failed: Promise.race([election.failed, scheduler.failed]),
     close: async () => {
       await scheduler.stop();

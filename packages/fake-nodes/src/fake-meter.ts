@@ -1,8 +1,8 @@
 // Resource usage of a fake node's pods, taken from their behaviour and capped by the node's capacity.
 import type { NodeFacts, NodeMeter, PodUse, Used } from "@lenj/kubelet";
-import type { FakeRuntime } from "./fake-runtime.js";
+import type { MemoryRuntime } from "./memory-runtime.js";
 
-export function fakeMeter(runtime: FakeRuntime, facts: Pick<NodeFacts, "memoryBytes" | "storageBytes">): NodeMeter {
+export function fakeMeter(runtime: MemoryRuntime, facts: Pick<NodeFacts, "memoryBytes" | "storageBytes">): NodeMeter {
   const pods = (): Map<string, PodUse> =>
     new Map(
       runtime.all().map(({ uid }) => {

@@ -5,21 +5,16 @@
 // N2. A node with nothing to do wakes for its lease only, and every few minutes for its status.
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, ApiError, intercept } from "@lenj/client";
-import { parseFlags } from "@lenj/component-base";
 import {
   type ClusterView,
-  decideConfig,
   Kubelet,
   type KubeletConfig,
   type KubeletPorts,
-  kubeletFlags,
-  milliUnits,
   ObjectSource,
   PodVolumes,
   podUID,
   summary,
   watchCluster,
-  wholeUnits,
 } from "@lenj/kubelet";
 import type { corev1 } from "@lenj/proto/k8s";
 import { annotatedBehaviour, type PodBehaviour } from "./behaviour.js";
@@ -30,22 +25,12 @@ import { fakeProber, withAskedProbes } from "./fake-probes.js";
 import { FakeRuntime } from "./fake-runtime.js";
 import { fakeFiles, fakeVolumePlace } from "./fake-volumes.js";
 import type { GeneratedSecrets } from "./generated-secrets.js";
+import { configOf, factsOf, inertPorts, type NodeSettings } from "./node-settings.js";
 import { type FakeUsage, fakeUsage } from "./usage.js";
 
-export interface FakeNodeOptions {
-  readonly name: string;
-  /** Of the node itself, primary first. */
-  readonly addresses: readonly string[];
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly taints?: readonly corev1.Taint[];
-  /** As quantities: cpu, memory, pods, ephemeral-storage, and whatever else the node is to have. */
-  readonly capacity: Readonly<Record<string, string>>;
+export interface FakeNodeOptions extends NodeSettings {
   /** Asked once a pod; what it leaves open the pod's annotation may say. */
   readonly behaviourOf?: (pod: corev1.Pod) => PodBehaviour;
-  /** Where others reach the kubelet's server, if it has one. Default 10250. */
-  readonly port?: number;
-  /** Its Lease is renewed four times in so long. */
-  readonly leaseSeconds?: number;
 }
 
 export interface FakeNodePorts {
@@ -60,13 +45,6 @@ export interface FakeNodePorts {
   /** Secrets that pods may mount although they do not exist. Default: none. */
   readonly generatedSecrets?: GeneratedSecrets;
 }
-
-const minute = 60_000;
-/** Twice a kubelet's: it renews every 20 s, which is soon enough for those who miss it after 50 s, and half the work for a thousand nodes. */
-const defaultLeaseSeconds = 80;
-const defaultStorage = "100Gi";
-/** Nothing resolves names on a fake node, but a kubelet without this address warns about every pod. */
-const clusterDNSAddress = "10.96.0.10";
 
 export class FakeNode {
   readonly config: KubeletConfig;
@@ -84,22 +62,9 @@ export class FakeNode {
     readonly options: FakeNodeOptions,
     readonly ports: FakeNodePorts,
   ) {
-    const { name, addresses, labels = {}, taints = [], capacity, port = 10250 } = options;
-    const flags = parseFlags(kubeletFlags, [`--hostname-override=${name}`, `--node-ip=${addresses.join(",")}`, `--port=${port}`]).values;
-    this.config = {
-      ...decideConfig(flags),
-      clusterDNS: [clusterDNSAddress],
-      nodeLabels: labels,
-      taints,
-      maxPods: wholeUnits(capacity["pods"] ?? "110"),
-      // N2. The fake runtime reports every change, so nothing needs polling.
-      syncMs: 60 * minute,
-      nodeStatusUpdateMs: 5 * minute,
-      nodeLeaseSeconds: options.leaseSeconds ?? defaultLeaseSeconds,
-      checks: { runtimeMs: undefined, imagesMs: 5 * minute, pressureMs: undefined, leftoversMs: undefined },
-    };
+    this.config = configOf(options);
     this.runtime = new FakeRuntime({ ...ports, behaviourOf: (uid) => this.#behaviour(uid) });
-    const view = ports.view ?? watchCluster(name, ports);
+    const view = ports.view ?? watchCluster(options.name, ports);
     this.#view = { ...view, pods: this.#withBehaviour(view.pods) };
   }
 
@@ -132,7 +97,7 @@ export class FakeNode {
 
   /** What the node and its pods use now. */
   usage(): FakeUsage {
-    return fakeUsage(this.runtime, this.#facts(), { wallMs: this.ports.clock.wallMs(), bootedAtMs: this.#bootedAtMs });
+    return fakeUsage(this.runtime, factsOf(this.options), { wallMs: this.ports.clock.wallMs(), bootedAtMs: this.#bootedAtMs });
   }
 
   /** Resolves if the node stops because of a bug. */
@@ -185,6 +150,7 @@ export class FakeNode {
     const { runtime } = this;
     const objects = new ObjectSource(client, clock);
     return {
+      ...inertPorts,
       client,
       clock,
       random,
@@ -195,45 +161,10 @@ export class FakeNode {
       observer: runtime,
       volumes: new PodVolumes(fakeVolumePlace(objects, this.ports.generatedSecrets)),
       files: fakeFiles,
-      devices: { prepare: () => Promise.resolve(new Map()), release: () => Promise.resolve() },
-      tokens: {
-        token: () => Promise.resolve(""),
-        grant: () => Promise.resolve({ token: "", expirationTimestamp: "" }),
-        forget: () => {},
-      },
-      cgroups: undefined,
-      users: { rangeOf: () => Promise.resolve({ firstID: 65_536 }) },
-      pullRecords: {
-        begin: () => Promise.resolve(),
-        wasBegun: () => Promise.resolve(false),
-        end: () => Promise.resolve(),
-        read: () => Promise.resolve(undefined),
-        keepOnly: () => Promise.resolve(),
-      },
       probe: fakeProber(clock, runtime),
       getHTTP: () => Promise.resolve({ code: 200 }),
-      staticPods: { hasSynced: true, all: () => [], start: () => {} },
-      nodeDNS: () => ({ servers: [], searches: [], options: [] }),
-      facts: this.#facts(),
-      meter: fakeMeter(runtime, this.#facts()),
-      hasAppArmor: true,
-    };
-  }
-
-  #facts(): KubeletPorts["facts"] {
-    const { name, addresses, capacity, port = 10250 } = this.options;
-    const { cpu, memory, pods: _, "ephemeral-storage": storage = defaultStorage, ...others } = capacity;
-    return {
-      hostname: name,
-      addresses,
-      milliCPU: milliUnits(cpu),
-      memoryBytes: wholeUnits(memory),
-      storageBytes: wholeUnits(storage),
-      maxPods: this.config.maxPods,
-      reserved: { milliCPU: 0, memoryBytes: 0, storageBytes: 0 },
-      others,
-      system: { machineID: name, systemUUID: name, bootID: name, kernelVersion: "6.1.0", osImage: "Fake node", architecture: "amd64" },
-      port,
+      facts: factsOf(this.options),
+      meter: fakeMeter(runtime, factsOf(this.options)),
     };
   }
 

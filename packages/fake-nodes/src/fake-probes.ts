@@ -15,8 +15,8 @@ export function fakeProber(clock: Clock, runtime: FakeRuntime): Prober {
   return async (probe, { container, containerID }, timeoutMs) => {
     const found = runtime.find(containerID);
     if (found === undefined) return { result: "error", output: `container ${containerID} not found` };
-    const { record, behaviour } = found;
-    const { readyAfterMs = 0, fails } = behaviour;
+    const { record, workload } = found;
+    const { readyAfterMs = 0, fails } = workload.behaviour;
     const ageMs = clock.wallMs() - record.startedAtMs;
     const isLiveness = probe === container.livenessProbe;
     if (!isLiveness && ageMs < readyAfterMs) return { result: "failure", output: refused };

@@ -21,11 +21,10 @@ export function fakeVolumePlace(objects: APIObjects, generatedSecrets?: Generate
     find: () => Promise.resolve(undefined),
     setUp: ({ directory }) => Promise.resolve({ path: directory }),
   };
-  const sources = { objects: withRootCA(objects), tokens: { token: () => Promise.resolve("") } };
   const content: VolumePlugin = {
     ...empty,
     async setUp(request) {
-      volumePayload(request.volume, await payloadSources(sources, request));
+      volumePayload(request.volume, await payloadSources(contentSources(objects), request));
       return { path: request.directory, isReadOnly: true };
     },
   };
@@ -60,6 +59,12 @@ export function fakeVolumePlace(objects: APIObjects, generatedSecrets?: Generate
     readFile: () => Promise.resolve(undefined),
   };
 }
+
+/** Service account tokens and the root CA are empty. */
+export const contentSources = (objects: APIObjects): Parameters<typeof payloadSources>[0] => ({
+  objects: withRootCA(objects),
+  tokens: { token: () => Promise.resolve("") },
+});
 
 function withRootCA(objects: APIObjects): APIObjects {
   const authority: corev1.ConfigMap = { metadata: { name: rootCA }, data: { "ca.crt": "" } };

@@ -4,7 +4,7 @@
 // U2. The node's CPU counter never decreases, because collectors derive rates from it.
 import type { ContainerUsage, CPUUsage, MemoryUsage, NodeFacts, NodeUsage, PodUsage } from "@lenj/kubelet";
 import type { Usage } from "./behaviour.js";
-import type { FakeRuntime } from "./fake-runtime.js";
+import type { MemoryRuntime } from "./memory-runtime.js";
 
 export interface FakeUsage {
   readonly node: NodeUsage;
@@ -16,7 +16,7 @@ const startNanoSeconds = 1_000_000;
 const idleMemoryBytes = 4_096;
 
 export function fakeUsage(
-  runtime: FakeRuntime,
+  runtime: MemoryRuntime,
   facts: Pick<NodeFacts, "hostname" | "memoryBytes" | "milliCPU">,
   { wallMs: atMs, bootedAtMs }: { readonly wallMs: number; readonly bootedAtMs: number },
 ): FakeUsage {

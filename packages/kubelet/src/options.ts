@@ -1,6 +1,7 @@
 // Flags of the kubelet: upstream's names, units and defaults.
-import { hostname, networkInterfaces } from "node:os";
+
 import { boolFlag, durationFlag, type FlagValues, intFlag, listFlag, mapFlag, parseDuration, stringFlag } from "@lenj/component-base";
+import { hostname } from "#host-identity";
 import { milliUnits, parseAmount, wholeUnits } from "./cgroups/core/amount.js";
 import { isThreshold, parseThresholds, splitThresholds } from "./eviction/core/thresholds.js";
 import { parseReservedMemory, reservationProblems } from "./memory-manager/core/reserved-memory.js";
@@ -254,11 +255,4 @@ export function parseTaint(
 
 export function nodeName(options: KubeletOptions): string {
   return (options.hostnameOverride === "" ? hostname() : options.hostnameOverride).trim().toLowerCase();
-}
-
-/** The address at which other hosts reach this one. */
-export function defaultNodeIPs(): string[] {
-  const addresses = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
-  const usable = addresses.filter((entry) => !entry.internal && !entry.address.startsWith("fe80:"));
-  return (usable.find((entry) => entry.family === "IPv4") ?? usable[0] ?? { address: "127.0.0.1" }).address.split(",");
 }

@@ -2,8 +2,9 @@
 //
 // Owns:  its incarnations; close() ends them.
 // K1. At most one incarnation has any effect. A killed one is cut off at once, and closed in the background only to free its resources.
-import { setMaxListeners } from "node:events";
+
 import { type Clock, TaskGroup, type Timer } from "@lenj/base";
+import { allowListeners } from "@lenj/base/listeners";
 import { Host } from "./host.js";
 
 export interface Incarnation {
@@ -56,7 +57,7 @@ export class Component<Running extends Incarnation = Incarnation> extends Host {
     if (this.#killed !== undefined) return Promise.resolve();
     this.#cancelRestart();
     const killed = new AbortController();
-    setMaxListeners(0, killed.signal);
+    allowListeners(killed.signal);
     this.#killed = killed;
     this.#starts += 1;
     const ended = new Promise<undefined>((resolve) => killed.signal.addEventListener("abort", () => resolve(undefined)));

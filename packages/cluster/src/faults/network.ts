@@ -7,6 +7,7 @@ import { type ApiClient, ApiError, type ApiRequest, InterceptedClient, unavailab
 import { Call } from "../simulation/call.js";
 import { Delivery } from "../simulation/delivery.js";
 import { type Receiver, VirtualProcess } from "../simulation/process.js";
+import { tooManyRequests } from "../simulation/throttled.js";
 import type { Host } from "./host.js";
 
 const responseTimeoutMs = 30_000;
@@ -172,11 +173,3 @@ export class Network<Server> {
 }
 
 const killedError = (): Error => unavailableError("the process was killed");
-
-const tooManyRequests = {
-  status: "Failure",
-  code: 429,
-  reason: "TooManyRequests",
-  message: "Too many requests, please try again later.",
-  details: { retryAfterSeconds: 1 },
-};

@@ -4,3 +4,4 @@ export { Delivery } from "./delivery.js";
 export { settled } from "./drivers/settled.js";
 export { VirtualProcess } from "./process.js";
 export { relayStorage } from "./relay-storage.js";
+export { tooManyRequests } from "./throttled.js";

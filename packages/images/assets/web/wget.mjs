@@ -1,5 +1,5 @@
 #!/usr/bin/node
-// The part of wget that tutorials use: wget [-q] [-O FILE|-] [-T SECONDS] [--post-data=TEXT] URL
+// The part of wget that tutorials use: wget [-q] [-O FILE|-] [--spider] [-T SECONDS] [--post-data=TEXT] URL
 import { createWriteStream } from "node:fs";
 import { request } from "node:http";
 import { basename } from "node:path";
@@ -12,6 +12,7 @@ while (words.length > 0) {
   const cluster = /^-q?O(.*)$/.exec(word);
   if (cluster !== null) options.output = cluster[1] === "" ? words.shift() : cluster[1];
   else if (word === "-q" || word === "--quiet") continue;
+  else if (word === "--spider") options.output = "/dev/null";
   else if (word === "-T") options.timeoutSeconds = Number(words.shift());
   else if (/^-T\d/.test(word)) options.timeoutSeconds = Number(word.slice(2));
   else if (word.startsWith("--timeout=")) options.timeoutSeconds = Number(word.slice(10));

@@ -65,6 +65,13 @@ const programs = [
   "seq",
   "stat",
   "df",
+  "base64",
+  "printenv",
+  "printf",
+  "tee",
+  "timeout",
+  "uniq",
+  "xargs",
 ];
 
 /** Builds whatever image the store lacks. Returns the names that it made. */
@@ -73,7 +80,8 @@ export async function ensureBuiltInImages(store: ImageStore): Promise<string[]> 
   const recipe = createHash("sha256")
     .update([process.execPath, ...programs].join())
     .update(readApplication("web/server.mjs"))
-    .update(readApplication("web/wget.mjs"));
+    .update(readApplication("web/wget.mjs"))
+    .update(readApplication("web/nslookup.mjs"));
   let made: Promise<Descriptor[]> | undefined;
   const webLayers = (): Promise<Descriptor[]> => (made ??= Promise.all([layerOf(store, addBase), layerOf(store, addApplication)]));
   return [
@@ -198,8 +206,10 @@ const readApplication = (name: string): Buffer => readFileSync(fileURLToPath(new
 function addApplication(tar: Pack): void {
   addFile(tar, "app/server.mjs", readApplication("web/server.mjs"), 0o644);
   // Node tells ES modules by their ending, which a command does not carry.
-  addFile(tar, "app/wget.mjs", readApplication("web/wget.mjs"), 0o755);
-  tar.entry({ name: "usr/local/bin/wget", type: "symlink", linkname: "/app/wget.mjs", mtime: epoch });
+  for (const name of ["wget", "nslookup"]) {
+    addFile(tar, `app/${name}.mjs`, readApplication(`web/${name}.mjs`), 0o755);
+    tar.entry({ name: `usr/local/bin/${name}`, type: "symlink", linkname: `/app/${name}.mjs`, mtime: epoch });
+  }
 }
 
 function addStore(tar: Pack, { main, files }: ProgramFiles): void {

@@ -1,6 +1,7 @@
 // The kubelet's effective configuration, computed once from flags, the KubeletConfiguration file and the host.
 import { parseDuration } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
+import { defaultNodeIPs } from "#host-identity";
 import { milliUnits, wholeUnits } from "../cgroups/core/amount.js";
 import type { CgroupDriver } from "../cgroups/core/cgroup.js";
 import { parseCPUSet } from "../cpu-manager/core/cpu-set.js";
@@ -8,7 +9,7 @@ import type { SoftEviction } from "../eviction/core/eviction.js";
 import { type EvictionThresholds, parseThresholds } from "../eviction/core/thresholds.js";
 import { type MemoryReservation, parseReservedMemory } from "../memory-manager/core/reserved-memory.js";
 import { periodsOf, type ShutdownPeriod } from "../node/core/shutdown.js";
-import { defaultNodeIPs, type KubeletOptions, nodeName, parseTaint } from "../options.js";
+import { type KubeletOptions, nodeName, parseTaint } from "../options.js";
 
 export interface KubeletConfig {
   readonly nodeName: string;

@@ -31,7 +31,11 @@ export interface ContainerRuntime {
   execSync(id: string, command: readonly string[], timeoutSeconds: number, limits?: CallLimits): Promise<CommandResult>;
 }
 
-export type CommandResult = Pick<cri.ExecSyncResponse, "stdout" | "stderr" | "exitCode">;
+export interface CommandResult {
+  readonly stdout: Uint8Array;
+  readonly stderr: Uint8Array;
+  readonly exitCode: number;
+}
 
 /** The images of the node. */
 export interface ImageService {

@@ -38,8 +38,9 @@ import { PluginRegistry } from "../plugins/plugin-registry.js";
 import { openPodFiles, removeDeadLogLinks } from "../pods/drivers/pod-files.js";
 import { StaticPods } from "../pods/drivers/static-pods.js";
 import { UserRanges } from "../pods/drivers/user-ranges.js";
-import { runProbe } from "../probes/drivers/handlers.js";
-import { getHTTP } from "../probes/drivers/http-get.js";
+import { hostNetwork } from "../probes/drivers/host-network.js";
+import { runProbe } from "../probes/handlers.js";
+import { getHTTP } from "../probes/http-get.js";
 import type { VolumeUsage } from "../stats/core/usage.js";
 import { readClaimUsage } from "../stats/drivers/claim-usage.js";
 import { volumePlugin } from "../volumes/core/plan.js";
@@ -130,7 +131,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     cgroups,
     facts,
     hasAppArmor,
-    getHTTP,
+    getHTTP: (...call) => getHTTP(hostNetwork, ...call),
     volumes,
     files: openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logger }),
     users: new UserRanges(`${rootDirectory}/pods`),
@@ -161,7 +162,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
       ),
     memory:
       config.reservedMemory && new MemoryManager(readMemoryNodes(facts.memoryBytes), config.reservedMemory, openMemoryStore(rootDirectory)),
-    probe: (probe, target, timeoutMs) => runProbe(cri, probe, target, timeoutMs),
+    probe: (probe, target, timeoutMs) => runProbe(hostNetwork, cri, probe, target, timeoutMs),
     staticPods: new StaticPods({ path: config.podManifestPath, intervalMs: config.fileCheckMs, nodeName: config.nodeName, clock, logger }),
     meter: hostMeter(
       { rootDirectory, memoryBytes: facts.memoryBytes, clock },

@@ -5,9 +5,11 @@
 // M2. A failed pull is tried again after 10 s doubling to 5 min; meanwhile the container waits as ImagePullBackOff.
 // M3. A pod does not use an image that was pulled with credentials it does not have (core/pull-records.ts).
 // M4. A preloaded image counts as present for every pod. The node copies it when a pod first needs it, and again when it was replaced.
-import { createHash } from "node:crypto";
+
 import { formatTime } from "@lenj/apimachinery";
 import type { Clock, Random } from "@lenj/base";
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ImageService } from "../cri/container-runtime.js";
@@ -203,7 +205,7 @@ export class ImagePuller implements PodImages {
   ): Promise<{ id: string; secret: PullSecret | undefined }> {
     const { cri } = this.options;
     const { sandboxConfig, signal } = input;
-    const ofNode = pullCredentials(image, (await this.options.nodeCredentials?.(image)) ?? [], decodeBase64);
+    const ofNode = pullCredentials(image, (await this.options.nodeCredentials?.(image)) ?? [], decodeBase64Text);
     const credentials = [...secrets, ...ofNode.map((credential) => ({ ...credential, secret: undefined }))];
     if (credentials.length === 0) return { id: await cri.pullImage(image, undefined, sandboxConfig, { signal }), secret: undefined };
     let failure: unknown;
@@ -226,10 +228,10 @@ export class ImagePuller implements PodImages {
     const secrets = await this.options.objects.getAll<corev1.Secret>(resources.secrets, podNamespace(pod), names, signal);
     const configs = [...secrets.values()].flatMap((secret) => {
       const data = secret.data?.[".dockerconfigjson"] ?? secret.data?.[".dockercfg"];
-      return data === undefined ? [] : [{ text: decodeBase64(data), metadata: secret.metadata ?? {} }];
+      return data === undefined ? [] : [{ text: decodeBase64Text(data), metadata: secret.metadata ?? {} }];
     });
     const texts = configs.map(({ text }) => text);
-    return pullCredentials(image, texts, decodeBase64).map((credential) => {
+    return pullCredentials(image, texts, decodeBase64Text).map((credential) => {
       const { uid = "", namespace = "", name = "" } = configs[credential.config]?.metadata ?? {};
       return { ...credential, secret: { uid, namespace, name, credentialHash: hashCredential(credential) } };
     });
@@ -250,7 +252,7 @@ export class ImagePuller implements PodImages {
 const isCopyOf = ({ digest }: PreloadedImage, image: wire.Image | undefined): boolean =>
   image !== undefined && (digest === undefined || image.repoDigests.some((name) => name.endsWith(`@${digest}`)));
 
-const decodeBase64 = (text: string): string => Buffer.from(text, "base64").toString("utf8");
+const decodeBase64Text = (text: string): string => decodeUTF8(decodeBase64(text));
 
 function hashCredential({ username, password, email }: RegistryCredential): string {
   return createHash("sha256").update(JSON.stringify({ username, password, email })).digest("hex");

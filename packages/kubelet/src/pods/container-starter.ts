@@ -1,4 +1,6 @@
 // Starting one container: image, configuration, create, start, postStart hook. Upstream: startContainer in kuberuntime_container.go.
+
+import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatCPUSet } from "../cpu-manager/core/cpu-set.js";
@@ -184,7 +186,7 @@ async function readEnvironment(ports: PodPorts, input: StartInput): Promise<Map<
     file: (volumeName, path) => files.get(`${volumeName}/${path}`),
     configMap: (name) => configMaps.get(name),
     secret: (name) => secrets.get(name),
-    decodeBase64: (text) => Buffer.from(text, "base64").toString("utf8"),
+    decodeBase64: (text) => decodeUTF8(decodeBase64(text)),
     serviceVariables: serviceVariables(ports.services(), namespace, facts.pod.spec?.enableServiceLinks !== false),
   });
 }

@@ -1,5 +1,6 @@
 // postStart and preStop hooks. Upstream: pkg/kubelet/lifecycle/handlers.go.
 import { delay, kubernetesRelease } from "@lenj/base";
+import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { CommandResult } from "../cri/container-runtime.js";
 import { describeCRIError } from "../cri/core/errors.js";
@@ -32,7 +33,7 @@ export async function runHook(
       );
     }
     if (response.exitCode === 0) return;
-    const output = Buffer.concat([response.stdout, response.stderr]).toString("utf8");
+    const output = decodeUTF8(concatBytes([response.stdout, response.stderr]));
     throw new Error(
       `Exec lifecycle hook (${command.join(" ")}) for Container ${JSON.stringify(input.container.name)} failed - error: command '${command.join(" ")}' exited with ${response.exitCode}: ${output}`,
     );

@@ -7,14 +7,16 @@
 // U3. Conditions of others (readiness gates, disruption) survive every write.
 // U4. A pod is deleted for good (grace 0, by UID) only after its last status is written and nothing of it is left here.
 // Source: pkg/kubelet/status/status_manager.go.
-import { setMaxListeners } from "node:events";
+
 import { type Clock, delay, type Logger } from "@lenj/base";
+import { allowListeners } from "@lenj/base/listeners";
 import { type ApiClient, isConflict, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { kubeletConditionTypes } from "./core/conditions.js";
 import { podKey, podName, podNamespace, podUID } from "./core/identity.js";
 import { type EndedContainer, endedContainers } from "./core/terminated-containers.js";
 import type { PodStatuses } from "./pod-ports.js";
+import { describeStatus, StatusCauses } from "./status-causes.js";
 
 export interface StatusReporterOptions {
   readonly client: ApiClient;
@@ -64,12 +66,13 @@ const ownedFields = [
 
 export class StatusReporter implements PodStatuses {
   readonly #entries = new Map<string, Entry>();
+  readonly #causes = new StatusCauses();
   readonly #abort = new AbortController();
   readonly #writes = new Set<Promise<void>>();
 
   constructor(readonly options: StatusReporterOptions) {
     // One write a pod waits on it.
-    setMaxListeners(0, this.#abort.signal);
+    allowListeners(this.#abort.signal);
   }
 
   get(uid: string): corev1.PodStatus | undefined {
@@ -118,6 +121,7 @@ export class StatusReporter implements PodStatuses {
    * `shown` is the mirror of a static pod `uid`; it may be new, and know nothing yet.
    */
   onPod(shown: corev1.Pod, uid: string = podUID(shown)): void {
+    this.#causes.onPod(uid, shown);
     const entry = this.#entries.get(uid);
     if (entry === undefined || entry.deleted) return;
     const written = entry.written?.metadata?.uid === shown.metadata?.uid ? entry.written : undefined;
@@ -128,6 +132,7 @@ export class StatusReporter implements PodStatuses {
 
   forget(uid: string): void {
     this.#entries.delete(uid);
+    this.#causes.forget(uid);
   }
 
   /** Resolves when all that was reported until now is written, or could not be. */
@@ -197,8 +202,9 @@ export class StatusReporter implements PodStatuses {
         resources.pods,
         key,
         { type: "merge", body },
-        { subresource: "status", signal },
+        { subresource: "status", signal, cause: this.#causes.causeOf(podUID(entry.pod), describeStatus(after)) },
       );
+      this.#causes.onWritten(podUID(entry.pod), after);
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -224,6 +230,7 @@ export class StatusReporter implements PodStatuses {
     try {
       await this.options.client.delete(resources.pods, key, {
         gracePeriodSeconds: 0,
+        cause: this.#causes.causeOf(podUID(entry.pod), "its containers have terminated"),
         ...(uid === undefined ? {} : { preconditions: { uid } }),
         signal,
       });

@@ -1,3 +1,4 @@
+import type { Clock } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** `warning` counts as success and is recorded as an event; `error` means that the probe had no result. */
@@ -14,3 +15,28 @@ export interface ProbeTarget {
 
 /** Asks a container once how it is. Never rejects: failures are outcomes. */
 export type Prober = (probe: corev1.Probe, target: ProbeTarget, timeoutMs: number) => Promise<ProbeOutcome>;
+
+export interface ProbeRequest {
+  /** "http:" or "https:". */
+  readonly protocol: string;
+  readonly host: string;
+  readonly port: number;
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal;
+}
+
+export interface ProbeReply {
+  readonly code: number;
+  readonly body: string;
+  readonly location: string | undefined;
+}
+
+/** How probes and hooks reach pods. Errors have a `code` such as ECONNREFUSED. */
+export interface ProbeNetwork {
+  readonly clock: Clock;
+  get(request: ProbeRequest): Promise<ProbeReply>;
+  /** Opens a TCP connection and closes it. */
+  connect(host: string, port: number, signal: AbortSignal): Promise<void>;
+  probeGRPC(host: string, port: number, service: string, timeoutMs: number): Promise<ProbeOutcome>;
+}

@@ -1,4 +1,6 @@
 // The objects and tokens that a volume's files are made from, fetched from the api-server.
+
+import { decodeBase64, encodeUTF8 } from "@lenj/base/bytes";
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podNamespace } from "../pods/core/identity.js";
@@ -28,7 +30,7 @@ export async function payloadSources(
     configMap: (name) => configMaps.get(name),
     secret: (name) => secrets.get(name),
     token: (key) => issued.get(key),
-    encode: (text) => Buffer.from(text, "utf8"),
-    decodeBase64: (text) => Buffer.from(text, "base64"),
+    encode: encodeUTF8,
+    decodeBase64,
   };
 }

@@ -4,7 +4,7 @@
 // P1. Pods, namespaces and the node are watched only once there is a policy: a cluster without any pays for one empty watch.
 // P2. What a proxy before this one installed stays until this one knows everything.
 // P3. A new pod of this node is held back until the kernel knows its address: that does not wait for the least time between two syncs.
-import { type Clock, delay, type Logger, type Random } from "@lenj/base";
+import { type Clock, delay, type Logger, type Random, startDeadline } from "@lenj/base";
 import { type ApiClient, type Informer, InformerFactory, resources } from "@lenj/client";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { IPFamily } from "../core/ip-family.js";
@@ -14,8 +14,6 @@ import { keepPolicyPartOfPod } from "../core/policy/policy-pods.js";
 import { formatNoPolicies, formatPolicies, formatPolicyChange } from "../core/policy/policy-table.js";
 import type { SystemPeer } from "../core/policy/system-peers.js";
 import { ClusterPolicies } from "./cluster-policies.js";
-import { feed } from "./commands.js";
-import { kernelFamilies } from "./kernel-families.js";
 
 const retryMs = 1_000;
 /** A proxy that may not look for ClusterNetworkPolicies goes on without them. */
@@ -29,6 +27,9 @@ export interface PolicyKeeperOptions {
   readonly nodeName: string;
   readonly minSyncPeriodMs: number;
   readonly systemPeers?: readonly SystemPeer[];
+  readonly families: readonly IPFamily[];
+  /** Runs an nft script. */
+  readonly executeScript: (script: string) => unknown;
 }
 
 export class PolicyKeeper {
@@ -57,7 +58,9 @@ export class PolicyKeeper {
     this.#informers.start();
     this.#clusterPolicies.start();
     // P2.
-    await this.#clusterPolicies.whenKnown(AbortSignal.any([signal, AbortSignal.timeout(clusterPoliciesMsMax)])).catch(() => undefined);
+    const deadline = startDeadline(clock, clusterPoliciesMsMax, signal);
+    await this.#clusterPolicies.whenKnown(deadline.signal).catch(() => undefined);
+    deadline.cancel();
     for (;;) {
       await this.#informers.waitForSync(signal);
       await this.#whenDirty(signal);
@@ -100,13 +103,13 @@ export class PolicyKeeper {
     const podRanges = podCIDRs.length > 0 || podCIDR === "" ? podCIDRs : [podCIDR];
     const { nodeName, systemPeers = [] } = this.options;
     const desired = new Map(
-      kernelFamilies.map((family): [IPFamily, Installed] => {
+      this.options.families.map((family): [IPFamily, Installed] => {
         const content = planPolicies({ ...input, nodeName, systemPeers, podRanges, family });
         return [family, isEmptyPlan(content) ? "no table" : content];
       }),
     );
     const script = [...desired].map(([family, content]) => changeOf(this.#installed.get(family), content, family)).join("");
-    if (script !== "") await feed("nft", ["-f", "-"], script);
+    if (script !== "") await this.options.executeScript(script);
     this.#installed = desired;
   }
 

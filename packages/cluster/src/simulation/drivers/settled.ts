@@ -1,5 +1,4 @@
-// Test frameworks replace the global function.
-const later = setImmediate;
+import { queueMacrotask } from "@lenj/base/macrotask";
 
 /** Resolves when every pending promise is waiting for a timer or for I/O. */
-export const settled = (): Promise<void> => new Promise((resolve) => later(resolve));
+export const settled = (): Promise<void> => new Promise((resolve) => queueMacrotask(resolve));

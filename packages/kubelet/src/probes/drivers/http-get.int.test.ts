@@ -5,9 +5,10 @@ import { Server as GRPCServer, ServerCredentials, type sendUnaryData } from "@gr
 import { healthpb } from "@lenj/proto/etcd";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { CRIClient } from "../../cri/drivers/cri-client.js";
+import { runProbe } from "../handlers.js";
+import { bodyBytesMax, getHTTP } from "../http-get.js";
 import type { ProbeOutcome } from "../prober.js";
-import { runProbe } from "./handlers.js";
-import { bodyBytesMax, getHTTP } from "./http-get.js";
+import { hostNetwork } from "./host-network.js";
 
 const servingStatus = healthpb.HealthCheckResponse_ServingStatus;
 
@@ -38,7 +39,7 @@ describe("HTTP probes", () => {
 
   const target = { containerID: "c", container: { name: "c" } as corev1.Container, podIP: "127.0.0.1" };
   const probe = (path: string): Promise<ProbeOutcome> =>
-    runProbe(undefined as unknown as CRIClient, { httpGet: { path, port } }, target, 10_000);
+    runProbe(hostNetwork, undefined as unknown as CRIClient, { httpGet: { path, port } }, target, 10_000);
 
   it.each([
     ["/ok", { result: "success", output: "agent kube-probe/1.36" }],
@@ -54,7 +55,7 @@ describe("HTTP probes", () => {
     ];
     const ask = (more: Partial<corev1.HTTPGetAction>, podIP: string): Promise<ProbeOutcome> => {
       const httpGet = { path: "/host", port, httpHeaders, ...more };
-      return runProbe(undefined as unknown as CRIClient, { httpGet }, { ...target, podIP }, 10_000);
+      return runProbe(hostNetwork, undefined as unknown as CRIClient, { httpGet }, { ...target, podIP }, 10_000);
     };
     expect(await ask({ host: "127.0.0.1" }, "127.0.0.2")).toEqual({ result: "success", output: "shop.example.com a" });
     expect((await ask({ scheme: "HTTPS" }, "127.0.0.1")).result).toBe("failure");
@@ -62,7 +63,7 @@ describe("HTTP probes", () => {
 
   it("runs a command in the container, and takes its exit code for the answer", async () => {
     const execSync = jest.fn().mockResolvedValue({ exitCode: 1, stdout: Buffer.from("no"), stderr: Buffer.from("!") });
-    expect(await runProbe({ execSync }, { exec: { command: ["check", "all"] } }, target, 2_000)).toEqual({
+    expect(await runProbe(hostNetwork, { execSync }, { exec: { command: ["check", "all"] } }, target, 2_000)).toEqual({
       result: "failure",
       output: "no!",
     });
@@ -71,7 +72,7 @@ describe("HTTP probes", () => {
 
   it("knocks at a port", async () => {
     const knock = (tcpSocket: corev1.TCPSocketAction, podIP = "127.0.0.2"): Promise<ProbeOutcome> =>
-      runProbe(undefined as unknown as CRIClient, { tcpSocket }, { ...target, podIP }, 10_000);
+      runProbe(hostNetwork, undefined as unknown as CRIClient, { tcpSocket }, { ...target, podIP }, 10_000);
     expect(await knock({ port }, "127.0.0.1")).toEqual({ result: "success", output: "" });
     expect(await knock({ port, host: "127.0.0.1" })).toEqual({ result: "success", output: "" });
   });
@@ -87,7 +88,7 @@ describe("HTTP probes", () => {
       grpcServer.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => (error ? reject(error) : resolve(bound))),
     );
     const ask = (service: string): Promise<ProbeOutcome> =>
-      runProbe(undefined as unknown as CRIClient, { grpc: { port: grpcPort, service } }, target, 10_000);
+      runProbe(hostNetwork, undefined as unknown as CRIClient, { grpc: { port: grpcPort, service } }, target, 10_000);
     try {
       expect(await ask("shop")).toEqual({ result: "success", output: "service healthy" });
       expect(await ask("till")).toEqual({ result: "failure", output: 'service unhealthy (responded with "NOT_SERVING")' });
@@ -113,7 +114,8 @@ describe("HTTP probes", () => {
     await new Promise<void>((resolve) => closed.listen(0, "127.0.0.1", resolve));
     const free = (closed.address() as AddressInfo).port;
     await new Promise((resolve) => closed.close(resolve));
-    const get = (more: corev1.HTTPGetAction, timeoutMs: number): Promise<unknown> => getHTTP(more, target, { timeoutMs, userAgent: "t" });
+    const get = (more: corev1.HTTPGetAction, timeoutMs: number): Promise<unknown> =>
+      getHTTP(hostNetwork, more, target, { timeoutMs, userAgent: "t" });
     await expect(get({ port: free }, 10_000)).rejects.toThrow(`dial tcp 127.0.0.1:${free}: connect: connection refused`);
     await expect(get({ port, path: "/silent" }, 50)).rejects.toThrow("context deadline exceeded");
   });

@@ -1,27 +1,37 @@
 // The four probe handlers. Their messages become events, so they match upstream's.
 
-import { connect } from "node:net";
-import { kubernetesRelease } from "@lenj/base";
+import { kubernetesRelease, startDeadline } from "@lenj/base";
+import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { ContainerRuntime } from "../../cri/container-runtime.js";
-import { criDeadlineExceeded, criErrorCode, describeCRIError } from "../../cri/core/errors.js";
-import { expand } from "../../pods/core/env/expand.js";
-import type { ProbeOutcome, ProbeTarget } from "../prober.js";
+import type { ContainerRuntime } from "../cri/container-runtime.js";
+import { criDeadlineExceeded, criErrorCode, describeCRIError } from "../cri/core/errors.js";
+import { expand } from "../pods/core/env/expand.js";
 import { bodyBytesMax, describeConnectError, formatHost, getHTTP, resolvePort } from "./http-get.js";
+import type { ProbeNetwork, ProbeOutcome, ProbeTarget } from "./prober.js";
 
 type Commands = Pick<ContainerRuntime, "execSync">;
 
-export async function runProbe(cri: Commands, handler: corev1.ProbeHandler, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
+export async function runProbe(
+  network: ProbeNetwork,
+  cri: Commands,
+  handler: corev1.ProbeHandler,
+  target: ProbeTarget,
+  timeoutMs: number,
+): Promise<ProbeOutcome> {
   try {
     if (handler.exec !== undefined)
       return await probeExec(cri, target.containerID, probeCommand(handler.exec, target.container), timeoutMs);
-    if (handler.httpGet !== undefined) return await probeHTTP(handler.httpGet, target, timeoutMs);
+    if (handler.httpGet !== undefined) return await probeHTTP(network, handler.httpGet, target, timeoutMs);
     if (handler.tcpSocket !== undefined)
-      return await probeTCP(handler.tcpSocket.host ?? "", resolvePort(handler.tcpSocket.port, target.container), target, timeoutMs);
-    if (handler.grpc !== undefined) {
-      const { probeGRPC } = await import("./grpc-handler.js");
-      return await probeGRPC(formatHost(target.podIP), handler.grpc.port, handler.grpc.service ?? "", timeoutMs);
-    }
+      return await probeTCP(
+        network,
+        handler.tcpSocket.host ?? "",
+        resolvePort(handler.tcpSocket.port, target.container),
+        target,
+        timeoutMs,
+      );
+    if (handler.grpc !== undefined)
+      return await network.probeGRPC(formatHost(target.podIP), handler.grpc.port, handler.grpc.service ?? "", timeoutMs);
     return { result: "error", output: `missing probe handler for ${target.container.name}` };
   } catch (error) {
     return { result: "error", output: (error as Error).message };
@@ -37,7 +47,7 @@ function probeCommand({ command = [] }: corev1.ExecAction, { env = [] }: corev1.
 async function probeExec(cri: Commands, containerID: string, command: readonly string[], timeoutMs: number): Promise<ProbeOutcome> {
   try {
     const response = await cri.execSync(containerID, command, timeoutMs / 1000);
-    const output = Buffer.concat([response.stdout, response.stderr]).subarray(0, bodyBytesMax).toString("utf8");
+    const output = decodeUTF8(concatBytes([response.stdout, response.stderr]).subarray(0, bodyBytesMax));
     return { result: response.exitCode === 0 ? "success" : "failure", output };
   } catch (error) {
     if (criErrorCode(error) === criDeadlineExceeded)
@@ -46,10 +56,15 @@ async function probeExec(cri: Commands, containerID: string, command: readonly s
   }
 }
 
-async function probeHTTP(action: corev1.HTTPGetAction, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
+async function probeHTTP(
+  network: ProbeNetwork,
+  action: corev1.HTTPGetAction,
+  target: ProbeTarget,
+  timeoutMs: number,
+): Promise<ProbeOutcome> {
   resolvePort(action.port, target.container);
   try {
-    const { code, body } = await getHTTP(action, target, { timeoutMs, userAgent: `kube-probe/${kubernetesRelease}` });
+    const { code, body } = await getHTTP(network, action, target, { timeoutMs, userAgent: `kube-probe/${kubernetesRelease}` });
     if (code >= 200 && code < 300) return { result: "success", output: body };
     if (code >= 300 && code < 400) return { result: "warning", output: `Probe terminated redirects, Response body: ${body}` };
     return { result: "failure", output: `HTTP probe failed with statuscode: ${code}` };
@@ -58,17 +73,18 @@ async function probeHTTP(action: corev1.HTTPGetAction, target: ProbeTarget, time
   }
 }
 
-function probeTCP(given: string, port: number, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
+async function probeTCP(network: ProbeNetwork, given: string, port: number, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
   const host = given === "" ? target.podIP : given;
-  return new Promise((resolve) => {
-    const socket = connect({ host, port });
-    const finish = (outcome: ProbeOutcome): void => {
-      clearTimeout(timer);
-      socket.destroy();
-      resolve(outcome);
-    };
-    const timer = setTimeout(() => finish({ result: "failure", output: `dial tcp ${formatHost(host)}:${port}: i/o timeout` }), timeoutMs);
-    socket.once("connect", () => finish({ result: "success", output: "" }));
-    socket.once("error", (error: NodeJS.ErrnoException) => finish({ result: "failure", output: describeConnectError(error, host, port) }));
-  });
+  const deadline = startDeadline(network.clock, timeoutMs);
+  try {
+    await network.connect(host, port, deadline.signal);
+    return { result: "success", output: "" };
+  } catch (error) {
+    const output = deadline.signal.aborted
+      ? `dial tcp ${formatHost(host)}:${port}: i/o timeout`
+      : describeConnectError(error as Error, host, port);
+    return { result: "failure", output };
+  } finally {
+    deadline.cancel();
+  }
 }

@@ -1,7 +1,7 @@
 // One GET as probes and hooks make it. Upstream: pkg/probe/http.
-import { type IncomingMessage, type RequestOptions, request as requestHTTP } from "node:http";
-import { request as requestHTTPS } from "node:https";
+import { startDeadline } from "@lenj/base";
 import type { corev1, IntOrString } from "@lenj/proto/k8s";
+import type { ProbeNetwork, ProbeReply } from "./prober.js";
 
 /** The most that is read of a response body, which may be endless. */
 export const bodyBytesMax = 10 * 1024;
@@ -29,6 +29,7 @@ export interface GetTarget {
  * elsewhere is the final response, because a pod must not redirect the node's requests to other hosts.
  */
 export async function getHTTP(
+  network: ProbeNetwork,
   action: corev1.HTTPGetAction,
   target: GetTarget,
   options: { timeoutMs: number; userAgent: string },
@@ -43,10 +44,14 @@ export async function getHTTP(
     if (header.value === "" && ["user-agent", "accept"].includes(header.name.toLowerCase())) delete headers[header.name.toLowerCase()];
     else headers[header.name.toLowerCase()] = header.value;
   }
-  const deadline = AbortSignal.timeout(options.timeoutMs);
+  const deadline = startDeadline(network.clock, options.timeoutMs);
+  return await follow(first, (url) => getOnce(network, url, headers, deadline.signal)).finally(() => deadline.cancel());
+}
+
+async function follow(first: string, get: (url: string) => Promise<ProbeReply>): Promise<ProbeReply> {
   let url = first;
   for (let redirects = 0; ; redirects += 1) {
-    const reply = await getOnce(url, headers, deadline);
+    const reply = await get(url);
     const next = redirectOf(url, reply);
     if (next === undefined || next.hostname !== new URL(first).hostname) return reply;
     if (redirects + 1 >= redirectsMax) throw new Error(`Get ${JSON.stringify(next.href)}: stopped after ${redirectsMax} redirects`);
@@ -54,13 +59,7 @@ export async function getHTTP(
   }
 }
 
-interface Reply {
-  readonly code: number;
-  readonly body: string;
-  readonly location: string | undefined;
-}
-
-function redirectOf(url: string, reply: Reply): URL | undefined {
+function redirectOf(url: string, reply: ProbeReply): URL | undefined {
   if (!redirectCodes.has(reply.code) || reply.location === undefined || reply.location === "") return undefined;
   try {
     const next = new URL(reply.location, url);
@@ -70,40 +69,23 @@ function redirectOf(url: string, reply: Reply): URL | undefined {
   }
 }
 
-function getOnce(url: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Reply> {
+async function getOnce(
+  network: ProbeNetwork,
+  url: string,
+  headers: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<ProbeReply> {
   const { protocol, hostname, port: given, pathname, search } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, "");
   const port = given === "" ? (protocol === "https:" ? 443 : 80) : Number(given);
-  const options: RequestOptions = { host, port, path: `${pathname}${search}`, headers, agent: false, signal, insecureHTTPParser: true };
-  return new Promise((resolve, reject) => {
-    const fail = (error: NodeJS.ErrnoException): void => {
-      const why = signal.aborted
-        ? "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
-        : describeConnectError(error, host, port);
-      reject(new Error(`Get ${JSON.stringify(url)}: ${why}`, { cause: error }));
-    };
-    const onResponse = (response: IncomingMessage): void => {
-      const chunks: Buffer[] = [];
-      let size = 0;
-      const finish = (): void => {
-        const body = Buffer.concat(chunks).subarray(0, bodyBytesMax).toString("utf8");
-        resolve({ code: response.statusCode ?? 0, body, location: response.headers.location });
-        request.destroy();
-      };
-      response.on("data", (chunk: Buffer) => {
-        chunks.push(chunk);
-        size += chunk.length;
-        if (size >= bodyBytesMax) finish();
-      });
-      response.once("end", finish);
-      response.on("error", fail);
-    };
-    // Probes do not verify certificates: a pod's certificate is its own affair.
-    const request =
-      protocol === "https:" ? requestHTTPS({ ...options, rejectUnauthorized: false }, onResponse) : requestHTTP(options, onResponse);
-    request.on("error", fail);
-    request.end();
-  });
+  try {
+    return await network.get({ protocol, host, port, path: `${pathname}${search}`, headers, signal });
+  } catch (error) {
+    const why = signal.aborted
+      ? "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
+      : describeConnectError(error as Error, host, port);
+    throw new Error(`Get ${JSON.stringify(url)}: ${why}`, { cause: error });
+  }
 }
 
 const goWords: Readonly<Record<string, string>> = {
