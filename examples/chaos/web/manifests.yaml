@@ -42,5 +42,6 @@ spec:
         - name: web
           image: lenj.local/chaos/web:1
           command: [nginx, -c, /config/nginx.conf]
+          resources: { requests: { cpu: 50m } } # Without a request, it gets almost no CPU on a busy node.
           volumeMounts: [{ name: config, mountPath: /config }]
           readinessProbe: { httpGet: { port: 8080, path: /ready }, periodSeconds: 1, timeoutSeconds: 3 }

@@ -21,7 +21,7 @@ export async function readLabFacts(lab: Pick<LabClient, "status" | "capabilities
 export function checkTargets(experiment: Experiment, lab: LabFacts): FileProblem[] {
   const roles = rolesOf(lab);
   const problems = stepsOf(experiment).flatMap(([step, path]) => checkStep(step, path, lab, roles));
-  if (experiment.requests.length > 0 && !lab.operations.includes("openServiceProxy"))
+  if (experiment.requests.length > 0 && lab.backend !== "virtual" && !lab.operations.includes("openServiceProxy"))
     problems.push({
       path: ["load", "requests"],
       text: `the ${lab.backend} backend does not support load.requests: it cannot reach Services`,

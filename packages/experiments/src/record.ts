@@ -144,3 +144,9 @@ export interface ExperimentRecord {
   /** What was unhealthy at the end. */
   readonly problems: readonly string[];
 }
+
+/** What a run has seen until `endedMs`. An ExperimentRecord is one, too. */
+export interface Progress extends Pick<ExperimentRecord, "requests" | "probes" | "clients" | "steps" | "endedMs"> {
+  readonly history?: Pick<History, "calls">;
+  readonly faults?: readonly Span[];
+}

@@ -9,7 +9,7 @@ import { whyClaim } from "./claim.js";
 import { containerCauses, readinessGateCauses } from "./containers.js";
 import type { Decider } from "./log-line.js";
 import { isFake, nodeCauses } from "./node.js";
-import { snapshotOf } from "./scheduler-view.js";
+import { snapshotOf, verdictsNow } from "./scheduler-view.js";
 import type { ClusterView } from "./view.js";
 
 /** A few pods say what the others would. */
@@ -160,16 +160,11 @@ export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: Nod
 
 /** How a pod that has its node came there, and what would be said of each node if it were new. */
 function placementCause(pod: corev1.Pod, view: ClusterView): Cause {
-  const { nodeName, ...spec } = pod.spec ?? { containers: [] };
-  const unplaced = { metadata: pod.metadata ?? {}, spec };
-  const others = view.with<corev1.Pod>(resources.pods, (other) => (other === pod ? unplaced : other));
   return {
-    text: `it has ${nodeName ?? ""}`,
+    text: `it has ${pod.spec?.nodeName ?? ""}`,
     ...sinceOf(pod, "PodScheduled"),
     decidedBy: byProcess("scheduler-1", pod),
-    causes: [
-      { text: "if it were placed now", causes: verdictCauses(explainPlacement(unplaced, snapshotOf(others), defaultPlugins).verdicts) },
-    ],
+    causes: [{ text: "if it were placed now", causes: verdictCauses(verdictsNow(pod, view)) }],
   };
 }
 

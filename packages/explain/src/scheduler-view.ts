@@ -1,8 +1,16 @@
 // A cluster as the scheduler's core wants to see it. Pure.
 import { resources } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { createNodeInfo, type DeviceUse, type NodeSnapshot, type PlacedPod, placePod } from "@lenj/scheduler-framework";
-import { classOfResource, usesOf } from "@lenj/scheduler-framework/plugins";
+import {
+  createNodeInfo,
+  type DeviceUse,
+  explainPlacement,
+  type NodeSnapshot,
+  type NodeVerdict,
+  type PlacedPod,
+  placePod,
+} from "@lenj/scheduler-framework";
+import { classOfResource, defaultPlugins, usesOf } from "@lenj/scheduler-framework/plugins";
 import { type ClusterView, deviceResources } from "./view.js";
 
 /** What pods were given that no object tells of. A snapshot follows additions. */
@@ -35,6 +43,14 @@ export function snapshotOf(view: ClusterView, taken: Taken = { volumes: new Set(
       capacities: () => view.list(resources.csiStorageCapacities),
     },
   };
+}
+
+/** The default profile's filters and scores for a pod of the view, as if it had no node yet. */
+export function verdictsNow(pod: corev1.Pod, view: ClusterView): readonly NodeVerdict[] {
+  const { nodeName: _, ...spec } = pod.spec ?? { containers: [] };
+  const unplaced = { metadata: pod.metadata ?? {}, spec };
+  const others = view.with<corev1.Pod>(resources.pods, (other) => (other === pod ? unplaced : other));
+  return explainPlacement(unplaced, snapshotOf(others), defaultPlugins).verdicts;
 }
 
 function devicesOf(view: ClusterView, taken: Taken): NonNullable<NodeSnapshot["devices"]> {

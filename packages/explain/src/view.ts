@@ -1,4 +1,6 @@
 // A cluster as it was at one moment, for questions about causes. Pure.
+
+import { compareStrings } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import { qualifiedResource, resources } from "@lenj/client";
 import type { LabStatus } from "@lenj/lab/api/control";
@@ -81,6 +83,6 @@ export class ClusterView {
       uid === about.metadata?.uid || (kind === "Node" && about.metadata?.namespace === undefined && uid === about.metadata?.name);
     return [...this.list<corev1.Event>(resources.events)]
       .filter(({ involvedObject, type }) => type === "Warning" && isAbout(involvedObject))
-      .sort((a, b) => (timeOf(a) > timeOf(b) ? -1 : 1));
+      .sort((a, b) => compareStrings(timeOf(b), timeOf(a)));
   }
 }

@@ -1,18 +1,21 @@
 // Runs a client of the user's data store, and records its output. Closing its standard input tells it to read once more and exit.
 import { createInterface } from "node:readline";
+import { SystemClock } from "@lenj/base";
 import { parseHistory } from "@lenj/consistency";
 import type { ClientLoad } from "../experiment.js";
 import type { ClientRecord } from "../record.js";
+import type { RunningClient } from "../run/ports.js";
+import { startMsMax } from "../run/recovery.js";
+import { PermanentError, retry, withTimeout } from "../run/waiting.js";
 import { historyBytesMax } from "../verdict/clients.js";
 import type { ClusterNetwork } from "./cluster-network.js";
 import type { Commands, Started } from "./commands.js";
-import { startMsMax } from "./recovery.js";
-import { PermanentError, retry, withTimeout } from "./waiting.js";
 
+const clock = new SystemClock();
 const linesMax = 2_000_000;
 const exitMsMax = 60_000;
 
-export class HistoryClient {
+export class HistoryClient implements RunningClient {
   readonly #lines: string[] = [];
   /** These times are of `performance.now()`, because a client starts before the run. */
   readonly #timesMs: number[] = [];
@@ -50,7 +53,7 @@ export class HistoryClient {
     const variables: NodeJS.ProcessEnv = { PYTHONUNBUFFERED: "1" };
     for (const [name, address] of Object.entries(load.forward)) variables[name] = await network.forward(address, load.namespace);
     const client = new HistoryClient(load, await commands.start(load, variables, signal));
-    await retry(startMsMax, signal, async () => {
+    await retry(clock, startMsMax, signal, async () => {
       const { problem } = parseHistory(client.#lines, load.model);
       if (problem !== undefined) throw new PermanentError(`The output of client ${load.name} is invalid in ${problem}`);
       if (client.#failure !== undefined) throw new PermanentError(`Client ${load.name} ${client.#failure}`);
@@ -58,6 +61,10 @@ export class HistoryClient {
         throw new Error(`Client ${load.name} completed no operation before any fault. Its last line: ${client.#lines.at(-1) ?? "none"}`);
     });
     return client;
+  }
+
+  log(): string {
+    return this.started.log();
   }
 
   /** A client that has failed says nothing about the data store. */
@@ -69,7 +76,7 @@ export class HistoryClient {
     const { name, model } = this.load;
     this.#isFinishing = true;
     this.started.child.stdin.end();
-    await withTimeout(exitMsMax, signal, () => this.started.ended).catch(() => {
+    await withTimeout(clock, exitMsMax, signal, () => this.started.ended).catch(() => {
       this.#failure ??= `did not exit within ${exitMsMax / 1_000} s after its standard input was closed`;
     });
     const timesMs = this.#timesMs.map((atMs) => Math.round((atMs - startMs) * 100) / 100);

@@ -3,9 +3,9 @@
 // C1. A command on the host has its own process group, which is killed when the command's signal aborts.
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { delimiter, dirname } from "node:path";
-import { parsePodTarget } from "@lenj/faults";
 import type { LabClient } from "@lenj/lab/api/lab-client";
 import type { Command } from "../experiment.js";
+import { execArguments } from "../run/exec.js";
 
 const outputLengthMax = 64 * 2 ** 20;
 const errorLengthMax = 16 * 1024;
@@ -52,7 +52,7 @@ export class Commands {
     variables: NodeJS.ProcessEnv | undefined,
     signal: AbortSignal,
   ): Promise<Started> {
-    const { argv, container, namespace, in: pod } = command;
+    const { argv, namespace, in: pod } = command;
     if (pod === undefined) {
       // A command that does not use kubectl must work without it.
       const tools = await this.environment.kubectl().then(
@@ -62,10 +62,8 @@ export class Commands {
       const PATH = [process.env["PATH"], ...tools].join(delimiter);
       return await this.#spawn(argv, { PATH, LENJ_NAMESPACE: namespace, ...variables }, signal);
     }
-    const found =
-      typeof pod === "string" ? { namespace, name: pod } : parsePodTarget((await this.environment.lab?.selectPods(pod))?.[0] ?? "");
-    const flags = [`--namespace=${found?.namespace}`, "--quiet", `--container=${container ?? ""}`, `--stdin=${variables !== undefined}`];
-    return await this.#spawn([await this.environment.kubectl(), "exec", ...flags, found?.name ?? "", "--", ...argv], {}, signal);
+    const args = await execArguments(command, this.environment.lab, variables !== undefined);
+    return await this.#spawn([await this.environment.kubectl(), ...args], {}, signal);
   }
 
   async #spawn([program = "", ...args]: readonly string[], variables: NodeJS.ProcessEnv, signal: AbortSignal): Promise<Started> {

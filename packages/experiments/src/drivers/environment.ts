@@ -1,15 +1,16 @@
 // Where an experiment runs: on a lab that is up, or on a cluster that it starts in its own process.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { parseYAML } from "@lenj/apimachinery/yaml";
 import { SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, loadKubeconfig } from "@lenj/client";
 import type { LabClient } from "@lenj/lab/api/lab-client";
 import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
 import type { Lab } from "@lenj/lab/state/drivers/lab-state";
+import type { RunPorts } from "../run/ports.js";
 import type { Tools } from "./commands.js";
-import { type ApplyOptions, applyManifests } from "./manifests.js";
 
 /** The default of `lenj up`. */
 const inProcessNodes = 3;
@@ -19,8 +20,8 @@ export interface Environment extends Tools {
   readonly client: ApiClient;
   /** What no run here can check. */
   readonly limits: readonly string[];
-  /** Returns the UIDs of all objects in the files. Those that it creates do not outlive the experiment. */
-  applyManifests(files: readonly string[], options: ApplyOptions): Promise<ReadonlySet<string>>;
+  /** Takes absolute paths. */
+  readonly applyDirectly?: RunPorts["applyDirectly"];
   close(): Promise<void>;
 }
 
@@ -33,15 +34,26 @@ function lazily<T>(create: () => Promise<T>): () => Promise<T> {
 export async function openLabEnvironment(stored: Lab, lab: LabClient): Promise<Environment> {
   const state = resolve(stored.paths.state);
   const client = await createApiClient(await loadKubeconfig(`${state}/kubeconfig`), { clock: new SystemClock() });
+  let directory: string | undefined;
   return {
     lab,
     client,
     limits: [],
     variables: { LENJ_STATE: state },
-    kubeconfig: async () => `${state}/kubeconfig`,
+    // The namespace that the user or a lesson has selected must not decide where the experiment's objects go.
+    kubeconfig: lazily(async () => {
+      const config = parseYAML(readFileSync(`${state}/kubeconfig`)).value as { contexts: { context: { namespace?: string } }[] };
+      if (config.contexts.every(({ context }) => (context.namespace ?? "default") === "default")) return `${state}/kubeconfig`;
+      for (const { context } of config.contexts) delete context.namespace;
+      directory = mkdtempSync(`${tmpdir()}/lenj-experiment-`);
+      writeFileSync(`${directory}/kubeconfig`, JSON.stringify(config), { mode: 0o600 });
+      return `${directory}/kubeconfig`;
+    }),
     kubectl: lazily(() => resolveKubectl(state)),
-    applyManifests,
-    close: () => client.close().finally(() => lab.close()),
+    close: () => {
+      if (directory !== undefined) rmSync(directory, { recursive: true, force: true });
+      return client.close().finally(() => lab.close());
+    },
   };
 }
 
@@ -60,10 +72,8 @@ export async function startInProcessEnvironment(seed: number): Promise<Environme
       return `${temporary()}/kubeconfig`;
     }),
     kubectl: lazily(() => resolveKubectl(temporary())),
-    applyManifests: async (files, options) => {
-      if (options.namespace !== "default") return await applyManifests(files, options);
-      // This needs no kubectl.
-      const objects = await cluster.apply(files.map((file) => pathToFileURL(resolve(options.commands.directory, file))));
+    applyDirectly: async (files) => {
+      const objects = await cluster.apply(files.map((file) => pathToFileURL(file)));
       return new Set(objects.map(({ metadata }) => metadata?.uid ?? ""));
     },
     close: () => close().finally(() => directory && rmSync(directory, { recursive: true, force: true })),

@@ -6,30 +6,21 @@ import { isIP, type Socket } from "node:net";
 import { connect as connectTLS } from "node:tls";
 import { healthpb } from "@lenj/proto/etcd";
 import type { Check } from "../experiment.js";
+import { type HTTPRequest, type HTTPResponse, methodOf } from "../run/requests.js";
 
 /** The rest of a response is read and discarded. */
 const bodyLengthMax = 64 * 2 ** 20;
 const grpcPrefixBytes = 5;
 const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
 
-export type HTTPRequest = Pick<Check<"http">, "url" | "method" | "headers" | "send">;
-
-export function addressOfURL(url: string): string {
-  const { hostname, port, protocol } = new URL(url);
-  return `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
-}
-
-/** Like the kubelet's probes, it does not verify certificates. `path` replaces that of the URL, without being normalized. */
-export async function requestHTTP(
-  socket: Socket,
-  { url, method, headers, send }: HTTPRequest,
-  path?: string,
-): Promise<{ status: number; body: string }> {
+/** Like the kubelet's probes, it does not verify certificates. */
+export async function requestHTTP(socket: Socket, given: HTTPRequest): Promise<HTTPResponse> {
+  const { url, path, headers, send } = given;
   const { protocol, host, hostname, pathname, search } = new URL(url);
   const servername = isIP(hostname) === 0 ? hostname : "";
   const call = request({
     createConnection: () => (protocol === "https:" ? connectTLS({ socket, servername, rejectUnauthorized: false }) : socket),
-    method: method ?? (send === undefined ? "GET" : "POST"),
+    method: methodOf(given),
     path: path ?? pathname + search,
     headers: { host, connection: "close", ...headers },
   });
@@ -39,9 +30,6 @@ export async function requestHTTP(
   for await (const text of response.setEncoding("utf8")) if (body.length < bodyLengthMax) body += text;
   return { status: response.statusCode ?? 0, body };
 }
-
-export const isExpectedStatus = (status: number, statuses?: readonly number[]): boolean =>
-  statuses?.includes(status) ?? (status >= 200 && status < 400);
 
 /** Rejects unless grpc.health.v1.Health/Check says SERVING. */
 export async function checkGRPCHealth(socket: Socket, { address, service }: Check<"grpc">): Promise<void> {

@@ -17,8 +17,8 @@ const openRowsMax = 25;
 export function formatPage(outcome: Outcome, readAssets: () => PageAssets): string {
   const { experiment, record, verdict } = outcome;
   const { style, library, script } = readAssets();
-  const data = plotDataOf(outcome);
-  const spans = spansOf(outcome).map(({ kind, name, fromMs, untilMs }, index) =>
+  const data = plotDataOf(record, verdict.violations[0]?.atMs);
+  const spans = spansOf(record).map(({ kind, name, fromMs, untilMs }, index) =>
     row(kind, `#${index + 1}`, seconds(fromMs), seconds(untilMs), name),
   );
   const measurements = verdict.measurements.map(({ subject, name, expected = "", measured, isMet }) =>
@@ -58,7 +58,8 @@ ${details("Timeline", formatTimeline(record.timeline), record.timeline.length <=
 ${(record.logs ?? []).map(({ name, text }) => details(`Log of ${name}`, `<pre>${escapeXML(text)}</pre>`)).join("\n")}
 <script type="application/json" id="data">${JSON.stringify(data).replaceAll("<", "\\u003c")}</script>
 <script>${library}</script>
-<script type="module">${script}</script>
+<script type="module">${script}
+drawReport(uPlot);</script>
 </html>
 `;
 }

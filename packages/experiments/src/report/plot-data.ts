@@ -1,8 +1,8 @@
-// What the HTML report plots: latency and rates in intervals of time, and when faults and steps were in effect. Times are seconds. Pure.
+// What the report and the dashboard plot: latency and rates in intervals of time, and when faults and steps were in effect.
+// Times are seconds. Pure.
 import { groupBy } from "@lenj/consistency";
-import type { History, RequestRecord, Series, Span } from "../record.js";
+import type { History, Progress, RequestRecord, Series, Span } from "../record.js";
 import { seriesOf } from "../verdict/clients.js";
-import type { Outcome } from "./report.js";
 
 const intervalsMax = 200;
 /** Fewer would make the rates jump. */
@@ -28,13 +28,13 @@ export interface PlotData {
 }
 
 /** Numbered in this order, in the plots and in the table. */
-export const spansOf = ({ record: { faults = [], steps = [] } }: Outcome): (Span & { kind: "fault" | "step" })[] =>
+export const spansOf = ({ faults = [], steps = [] }: Progress): (Span & { kind: "fault" | "step" })[] =>
   [...faults.map((span) => ({ ...span, kind: "fault" as const })), ...steps.map((span) => ({ ...span, kind: "step" as const }))].sort(
     (a, b) => a.fromMs - b.fromMs,
   );
 
-export function plotDataOf(outcome: Outcome): PlotData {
-  const { requests, probes = [], clients = [], history, endedMs } = outcome.record;
+export function plotDataOf(record: Progress, violationAtMs?: number): PlotData {
+  const { requests, probes = [], clients = [], history, endedMs } = record;
   const all: Series[] = [
     ...clients.map((client) => ({ ...seriesOf(client), name: `Client ${client.name}` })),
     ...requests.map(({ name, calls }) => ({ name: `Requests to ${name}`, calls })),
@@ -42,15 +42,14 @@ export function plotDataOf(outcome: Outcome): PlotData {
     ...(history === undefined ? [] : [{ name: "API writes", calls: writesOf(history) }]),
   ];
   const lengthMs = Math.max(1, endedMs, ...all.map(({ calls }) => calls.at(-1)?.atMs ?? 0));
-  const [first] = outcome.verdict.violations;
   return {
     lanes: all.map((series) => laneOf(series, lengthMs)),
-    bands: spansOf(outcome).map(({ kind, fromMs, untilMs }) => ({ kind, from: fromMs / 1_000, until: untilMs / 1_000 })),
-    violationAt: first && first.atMs / 1_000,
+    bands: spansOf(record).map(({ kind, fromMs, untilMs }) => ({ kind, from: fromMs / 1_000, until: untilMs / 1_000 })),
+    violationAt: violationAtMs && violationAtMs / 1_000,
   };
 }
 
-function writesOf({ calls }: History): RequestRecord[] {
+function writesOf({ calls }: Pick<History, "calls">): RequestRecord[] {
   return [...calls.values()]
     .flat()
     .flatMap((call) =>

@@ -1,15 +1,19 @@
-// Runs in the HTML report, and draws its plots with uPlot. It is inlined as it is, so it imports only types.
+// Draws the plots of the HTML report and of the dashboard with uPlot. The report inlines this file, so it imports only types.
 /// <reference lib="dom" />
 import type Plot from "uplot";
-import type { PlotData } from "./plot-data.js";
+import type { Lane, PlotData } from "./plot-data.js";
 
-declare const uPlot: typeof Plot;
+export interface Canvas {
+  readonly uPlot: typeof Plot;
+  /** Takes the name of a variable of page.css. */
+  readonly color: (name: string) => string;
+  readonly marks: () => Omit<PlotData, "lanes">;
+}
 
 const height = 190;
-const data = JSON.parse(document.getElementById("data")?.textContent ?? "") as PlotData;
-const color = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(`--${name}`);
 
-function drawBands(plot: Plot): void {
+function drawBands({ color, marks }: Canvas, plot: Plot): void {
+  const data = marks();
   const { ctx, bbox } = plot;
   const x = (time: number): number => plot.valToPos(time, "x", true);
   ctx.save();
@@ -32,15 +36,17 @@ function drawBands(plot: Plot): void {
 }
 
 function draw(
+  canvas: Canvas,
   parent: HTMLElement,
   label: string,
   y: Plot.Scale,
   colors: Readonly<Record<string, string>>,
   columns: Plot.AlignedData,
-): void {
+): Plot {
+  const { uPlot, color } = canvas;
   const line = { stroke: color("line"), width: 1 };
   const axis = { stroke: () => color("text"), grid: line, ticks: line, labelFont: "12px system-ui", labelSize: 18 };
-  const paths = uPlot.paths.stepped?.({ align: 1 }) as Plot.Series.PathBuilder;
+  const paths = uPlot.paths.stepped?.({ align: 1, alignGaps: 1 }) as Plot.Series.PathBuilder;
   const options: Plot.Options = {
     width: parent.clientWidth,
     height,
@@ -61,17 +67,34 @@ function draw(
         points: { show: false },
       })),
     ],
-    hooks: { drawClear: [drawBands] },
+    hooks: { drawClear: [(plot) => drawBands(canvas, plot)] },
   };
-  const plot = new uPlot(options, columns, parent);
-  addEventListener("resize", () => plot.setSize({ width: parent.clientWidth, height }));
+  return new uPlot(options, columns, parent);
 }
 
-const logarithmic: Plot.Scale = { distr: 3, range: (_, min, max) => uPlot.rangeLog(min ?? 1, (max ?? 1) * 1.01, 10, true) };
-const fromZero: Plot.Scale = { range: (_, __, max) => [0, (max || 1) * 1.1] };
+/** Appends the plots of latency and of rates to `parent`. */
+export function drawLane(canvas: Canvas, parent: HTMLElement, lane: Lane): Plot[] {
+  const logarithmic: Plot.Scale = { distr: 3, range: (_, min, max) => canvas.uPlot.rangeLog(min ?? 1, (max ?? 1) * 1.01, 10, true) };
+  const fromZero: Plot.Scale = { range: (_, __, max) => [0, (max || 1) * 1.1] };
+  const [latency, rates] = columnsOf(lane);
+  return [
+    draw(canvas, parent, "Latency (ms)", logarithmic, { slowest: "muted", median: "accent" }, latency),
+    draw(canvas, parent, "Calls per second", fromZero, { succeeded: "ok", failed: "bad" }, rates),
+  ];
+}
 
-for (const [index, { times, median, slowest, succeeded, failed }] of data.lanes.entries()) {
-  const parent = document.getElementById(`lane-${index}`) as HTMLElement;
-  draw(parent, "Latency (ms)", logarithmic, { slowest: "muted", median: "accent" }, [times, slowest, median]);
-  draw(parent, "Calls per second", fromZero, { succeeded: "ok", failed: "bad" }, [times, succeeded, failed]);
+/** The data of the plots of `drawLane`. */
+export const columnsOf = ({ times, median, slowest, succeeded, failed }: Lane): [Plot.AlignedData, Plot.AlignedData] => [
+  [times, slowest, median],
+  [times, succeeded, failed],
+];
+
+export function drawReport(uPlot: typeof Plot): void {
+  const data = JSON.parse(document.getElementById("data")?.textContent ?? "") as PlotData;
+  const color = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(`--${name}`);
+  for (const [index, lane] of data.lanes.entries()) {
+    const parent = document.getElementById(`lane-${index}`) as HTMLElement;
+    for (const plot of drawLane({ uPlot, color, marks: () => data }, parent, lane))
+      addEventListener("resize", () => plot.setSize({ width: parent.clientWidth, height }));
+  }
 }

@@ -3,7 +3,7 @@ import type { Fault, LinkQuality } from "@lenj/faults";
 import type { ProcessPhase } from "../backends/namespaces/process-state.js";
 import type { StoreStatus } from "../status/store-status.js";
 
-export type BackendName = "namespaces" | "process" | "compose" | "in-process";
+export type BackendName = "namespaces" | "process" | "compose" | "in-process" | "virtual";
 
 export interface ProcessStatus {
   readonly name: string;

@@ -2,6 +2,8 @@
 //
 // `connectLab` (drivers/connect.ts) returns a client of a running lab. `LabService` implements the interface directly on a backend.
 // Methods reject with LabError when the lab refuses, and with LabDownError when it does not respond.
+
+import type { JournalPage } from "@lenj/base/journal";
 import type { Fault, FaultType, PodSelection } from "@lenj/faults";
 import type { HostFlow } from "../backends/namespaces/network/host-flows.js";
 import type { ActiveFault, BackendName, LabStatus } from "./control.js";
@@ -101,6 +103,8 @@ export interface LabOperations {
   deleteSnapshot(name: string): Promise<void>;
   /** Traffic counters between hosts. */
   flows(): Promise<HostFlow[]>;
+  /** The journal of an API server, store member or scheduler after a cursor; "" reads all of it. Rejects if the process is down. */
+  readJournal(process: string, cursor: string): Promise<JournalPage>;
   /** The targets of the running pods that match, sorted. Rejects with NOT_FOUND if there is none. */
   selectPods(selection: PodSelection): Promise<string[]>;
   openServiceProxy(): Promise<ServiceProxy>;

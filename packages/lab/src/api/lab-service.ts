@@ -54,6 +54,11 @@ export class LabService implements LabClient {
     return this.#keeper.failures.length > 0;
   }
 
+  /** Unlike `faults()`, it changes nothing, so it may list a fault that something else has just ended. */
+  get knownFaults(): ActiveFault[] {
+    return this.#keeper.faults;
+  }
+
   async status(): Promise<LabStatus> {
     const [status, faults] = await Promise.all([this.backend.status(), this.faults()]);
     return { ...status, backend: this.backend.name, faults, failedUndos: this.#keeper.failures };
@@ -156,6 +161,7 @@ export class LabService implements LabClient {
   readonly listSnapshots: LabOperations["listSnapshots"] = async () => this.#operation("listSnapshots")();
   readonly deleteSnapshot: LabOperations["deleteSnapshot"] = async (name) => this.#operation("deleteSnapshot")(name);
   readonly flows: LabOperations["flows"] = async () => this.#operation("flows")();
+  readonly readJournal: LabOperations["readJournal"] = async (name, cursor) => this.#operation("readJournal")(name, cursor);
   readonly openServiceProxy: LabOperations["openServiceProxy"] = async () => this.#operation("openServiceProxy")();
 
   close(): void {

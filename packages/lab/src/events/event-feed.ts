@@ -5,6 +5,10 @@ import type { EventOptions, LabEvent } from "../api/lab-client.js";
 /** A follower that falls further behind misses events. */
 const retainedMax = 10_000;
 
+/** A line of `lenj events`. */
+export const formatEvent = ({ timeMs, subject, text }: LabEvent): string =>
+  `${new Date(timeMs).toISOString()}  ${subject.padEnd(20)}  ${text}\n`;
+
 export class EventFeed {
   readonly #events: LabEvent[];
   /** How many events have been dropped from the front. */

@@ -1,4 +1,6 @@
 // LabClient over lenj.lab.v1.
+
+import type { JournalPage } from "@lenj/base/journal";
 import { type Fault, toFault } from "@lenj/faults";
 import { LabServiceService as methods } from "@lenj/proto/lab";
 import { LabDownError, LabError, messageOf } from "../errors.js";
@@ -59,6 +61,10 @@ export function createLabClient(channel: LabChannel): LabClient {
     deleteSnapshot: async (name) => void (await channel.call(methods.deleteSnapshot, { name })),
     flows: async () =>
       (await channel.call(methods.listFlows, {})).flows.map(({ source, destination, bytes }) => ({ from: source, to: destination, bytes })),
+    readJournal: async (name, after) => {
+      const { entriesJson, cursor } = await channel.call(methods.readJournal, { process: name, cursor: after });
+      return { entries: JSON.parse(entriesJson) as JournalPage["entries"], cursor };
+    },
     selectPods: async ({ where = [], namedBy = [], ...rest }) =>
       (await channel.call(methods.selectPods, { ...rest, where: [...where], namedBy: [...namedBy] })).targets,
     openServiceProxy: async () => {

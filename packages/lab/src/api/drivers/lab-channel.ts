@@ -20,6 +20,8 @@ export class LabChannel {
       "grpc.enable_http_proxy": 0,
       "grpc.enable_retries": 0,
       "grpc.max_reconnect_backoff_ms": 1_000,
+      // A full journal exceeds the default of 4 MiB.
+      "grpc.max_receive_message_length": 64 * 1024 * 1024,
     });
   }
 

@@ -92,6 +92,10 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
       for await (const event of lab.events({ ...defined(request), signal })) send(event);
     },
     listFlows: async () => ({ flows: (await lab.flows()).map(({ from, to, bytes }) => ({ source: from, destination: to, bytes })) }),
+    readJournal: async (request) => {
+      const { entries, cursor } = await lab.readJournal(request.process, request.cursor);
+      return { entriesJson: JSON.stringify(entries), cursor };
+    },
     selectPods: async (request) => ({ targets: await lab.selectPods(defined(request)) }),
     injectFault: async ({ fault: message, spec, ...options }) => {
       if (message !== undefined && spec !== undefined) throw new LabError("INVALID_ARGUMENT", "Set either fault or spec");

@@ -1,9 +1,9 @@
 import { SeededRandom } from "@lenj/base";
 import { pickCount, toFault } from "@lenj/faults";
+import { parsePeer } from "@lenj/faults/effects/peer";
 import { compileGlob } from "./file-calls.js";
 import { mostNamed, sample } from "./selection.js";
 import { bandwidthShaper, delayShaper, lossShaper, type Shaper } from "./shapers.js";
-import { parsePeer } from "./traffic-rules.js";
 
 describe("a selection", () => {
   const pods = [1, 10].map((number) => ({ name: `db-${number}`, addresses: [`10.244.0.${number}`, `fd00::${number}`] }));

@@ -3,14 +3,9 @@
 // T1. The forward hook runs after a Service's address has been replaced by an endpoint's, so a peer matches through Services too.
 // T2. The rules see every packet, so they also apply to established connections.
 // T3. Connections that the node opens, such as probes, are exempt unless the node is among the peers.
-import { parseIP, parseIPRange } from "@lenj/base";
-import type { FaultParameters } from "@lenj/faults";
 
-export interface Peer {
-  /** An IP address or a CIDR. */
-  readonly range: string;
-  readonly port?: number;
-}
+import type { FaultParameters } from "@lenj/faults";
+import type { Peer } from "@lenj/faults/effects/peer";
 
 export interface Traffic {
   readonly addresses: readonly string[];
@@ -21,17 +16,6 @@ export interface Traffic {
 
 /** The chains that the selected packets enter. */
 export const trafficChains = ["sent", "received"] as const;
-
-/** An address or CIDR, for IPv4 with an optional ":PORT". Undefined for other text. */
-export function parsePeer(text: string): Peer | undefined {
-  const [, range = text, port] = /^([^:]+):(\d+)$/.exec(text) ?? [];
-  if (Number(port) > 65_535) return undefined;
-  try {
-    return { range: parseIP(range) === undefined ? parseIPRange(range).text : range, ...(port !== undefined && { port: Number(port) }) };
-  } catch {
-    return undefined;
-  }
-}
 
 const familyOf = (address: string): string => (address.includes(":") ? "ip6" : "ip");
 

@@ -37,6 +37,7 @@ const operations: Readonly<Record<keyof LabOperations, true>> = {
   listSnapshots: true,
   deleteSnapshot: true,
   flows: true,
+  readJournal: true,
   selectPods: true,
   openServiceProxy: true,
 };
@@ -51,6 +52,7 @@ export const contract: readonly ContractCase[] = [
   { name: "a fault ends after its duration, with its session, or by the opposite operation", run: checkEnds },
   { name: "delay, loss and bandwidth on one host end independently", run: checkComposition },
   { name: "operations that are not declared are refused", run: checkOperations },
+  { name: "the control plane's journals can be read, or are refused", run: checkJournals },
 ];
 
 /** A valid fault of any type, made of its descriptor's examples. */
@@ -137,11 +139,22 @@ async function checkOperations({ lab }: ContractSubject): Promise<void> {
   for (const name of Object.keys(operations) as (keyof LabOperations)[]) {
     if (declared.includes(name)) continue;
     const message = `The ${backend} backend does not support the ${name} operation. It supports ${declared.join(", ")}.`;
-    await assert.rejects(name === "scale" ? lab.scale(1) : name === "selectPods" ? lab.selectPods({}) : lab[name]("name"), {
+    await assert.rejects(name === "scale" ? lab.scale(1) : name === "selectPods" ? lab.selectPods({}) : lab[name]("name", "other"), {
       code: "UNIMPLEMENTED",
       message,
     });
   }
+}
+
+async function checkJournals({ lab }: ContractSubject): Promise<void> {
+  await assert.rejects(lab.readJournal("store-99", ""), /store-99|does not support/);
+  if (!(await lab.capabilities()).operations.includes("readJournal")) return;
+  // An earlier case may have restarted the process.
+  for (const name of ["store-1", "apiserver-1", "scheduler-1"])
+    await eventually(`the journal of ${name}`, async () => {
+      const page = await lab.readJournal(name, "").catch(() => undefined);
+      return name === "store-1" ? page?.entries.some((entry) => "role" in entry) : Array.isArray(page?.entries);
+    });
 }
 
 const untilEffect = ({ fault, isInEffect }: Probe, expected: boolean): Promise<unknown> =>

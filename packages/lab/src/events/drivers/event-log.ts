@@ -4,7 +4,7 @@ import type { Clock } from "@lenj/base";
 import type { LabEvent } from "../../api/lab-client.js";
 import { keepLogsBounded } from "../../state/drivers/rotate-logs.js";
 import type { LabPaths } from "../../topology/config.js";
-import { EventFeed } from "../event-feed.js";
+import { EventFeed, formatEvent } from "../event-feed.js";
 
 /** While the disk is full, this many of the latest events wait in memory. */
 const unwrittenMax = 1_000;
@@ -33,7 +33,7 @@ export class EventLog extends EventFeed {
   /** `subject`: the process or host that it happened to, or "lab". Never throws: a full disk must not stop the caller from repairing the lab. */
   override add(subject: string, text: string): LabEvent {
     const event = super.add(subject, text);
-    this.#unwritten.push(`${new Date(event.timeMs).toISOString()}  ${subject.padEnd(20)}  ${text}\n`);
+    this.#unwritten.push(formatEvent(event));
     try {
       appendFileSync(this.#file, this.#unwritten.join(""));
       this.#unwritten = [];

@@ -182,13 +182,24 @@ function writeKubeconfigs(config: LabConfig, paths: LabPaths): void {
   write(
     `${paths.state}/kubeconfig`,
     kubeconfigOf(paths, "admin", {
+      ...namespaceIn(`${paths.state}/kubeconfig`),
       server: `https://127.0.0.1:${config.ports.apiserver}`,
       ...(servesGrpc(config) && { grpcServer: `127.0.0.1:${config.ports.grpc}` }),
     }),
   );
 }
 
-function kubeconfigOf(paths: Pick<LabPaths, "pki">, user: string, endpoint: { server: string; grpcServer?: string }): string {
+/** The namespace that `lenj learn` (in JSON) or `kubectl config set-context` (in YAML) has selected outlasts a restart. */
+function namespaceIn(file: string): { namespace?: string } {
+  const namespace = existsSync(file) ? /^ +"?namespace"?: "?([a-z\d-]+)/m.exec(readFileSync(file, "utf8"))?.[1] : undefined;
+  return namespace === undefined ? {} : { namespace };
+}
+
+function kubeconfigOf(
+  paths: Pick<LabPaths, "pki">,
+  user: string,
+  endpoint: { server: string; grpcServer?: string; namespace?: string },
+): string {
   const { cert, key } = readKeyed(`${paths.pki}/${user}`);
   return formatKubeconfig({ ...endpoint, cluster: "lenj", user, ca: readFileSync(`${paths.pki}/ca.crt`, "utf8"), cert, key });
 }

@@ -8,9 +8,11 @@ import { parseStoreStatus, type StoreStatus } from "../../../status/store-status
 import { storePorts } from "../../../topology/addresses.js";
 import type { FaultHandlers, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
+import { readJournal } from "../../drivers/read-journal.js";
 import { isNodeReady } from "../../namespaces/drivers/bring-up.js";
-import { canThrottle, Throttles } from "../../namespaces/faults/drivers/throttle.js";
+import { Throttles } from "../../namespaces/faults/drivers/throttle.js";
 import { withSkew } from "../../namespaces/faults/skewed-clock.js";
+import { canThrottle } from "../../namespaces/faults/throttled-users.js";
 import { describeHeal, linkHandlers } from "../../network-faults.js";
 import { everybody, healed } from "../network-rules.js";
 import { addressOf, type Container, isNode, lasting, nameOf, statusOfContainers } from "../status.js";
@@ -138,6 +140,11 @@ export class ComposeBackend implements LabBackend {
       },
       heal: (host, other) => this.#heal(host, other).then(() => describeHeal(host, other)),
       flows: async () => [],
+      readJournal: async (target, cursor) => {
+        const [{ paths }, containers] = [this.lab, await this.#engine.containers()];
+        const hosts = lasting(containers).map((container) => ({ name: nameOf(container), address: addressOf(container) ?? "" }));
+        return await readJournal({ paths, hosts, tunnel: findTunnel(containers, paths) }, target, cursor);
+      },
       openServiceProxy: async () => {
         const server = findTunnel(await this.#engine.containers(), this.lab.paths);
         if (server !== undefined) return { server, close: async () => {} };

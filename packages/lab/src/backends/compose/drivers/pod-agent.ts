@@ -10,8 +10,9 @@ import { LabError, type LabErrorCode, messageOf } from "../../../api/errors.js";
 import { runtimeSocket } from "../../../topology/nodes.js";
 import type { ObjectFaultHandler } from "../../backend.js";
 import { podFaultHandlers } from "../../pods/drivers/injectors.js";
+import { localPods } from "../../pods/drivers/local-pods.js";
 import type { PodHost } from "../../pods/drivers/running-pod.js";
-import { localPods, type SelectablePods } from "../../pods/drivers/select-pods.js";
+import type { SelectablePods } from "../../pods/drivers/select-pods.js";
 
 /** `key` identifies one injection. */
 export type AgentRequest =

@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { setTimeout } from "node:timers/promises";
 import { actsOnResponse, type Header, type HTTPFaultParameters } from "@lenj/faults";
-import { editMessage, type Message, matchesRequest, matchesResponse, withoutHeaders } from "../http-edits.js";
+import { editMessage, type Message, matchesRequest, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
 import type { ProxyPorts } from "../redirect-rules.js";
 import type { ProxySockets } from "./sockets.js";
 

@@ -55,6 +55,10 @@ export class SupervisedProcess {
     return this.#record;
   }
 
+  get isRunning(): boolean {
+    return this.pid() !== undefined;
+  }
+
   /** Whether `pause` is in effect. Unlike `phase` it does not read /proc, where a signal shows only after a while. */
   get isPaused(): boolean {
     return this.#isPaused;

@@ -1,10 +1,11 @@
 // Partitions a pod, and delays, drops or limits its packets. The rules are on its node, where the pod cannot see or change them.
 import { SystemRandom } from "@lenj/base";
 import { type Fault, parsePodTarget } from "@lenj/faults";
+import { type Peer, parsePeer } from "@lenj/faults/effects/peer";
 import { LabError } from "../../../api/errors.js";
 import { lossMatch } from "../../netem/link-plan.js";
 import { bandwidthShaper, delayShaper, lossShaper } from "../shapers.js";
-import { formatDuplication, formatTrafficRules, markForDuplication, type Peer, parsePeer } from "../traffic-rules.js";
+import { formatDuplication, formatTrafficRules, markForDuplication } from "../traffic-rules.js";
 import { addTable } from "./nft.js";
 import { shapePackets } from "./packet-queue.js";
 import type { PodInjector } from "./pod-faults.js";

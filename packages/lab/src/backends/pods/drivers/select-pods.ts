@@ -5,10 +5,8 @@ import { type PodSelection, pickCount, podTarget } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LabError, messageOf } from "../../../api/errors.js";
 import { mostNamed, type Named, sample } from "../selection.js";
-import { addressesOf, callMsMax, type PodHost, RunningPod } from "./running-pod.js";
 
-/** A command may hang in a pod that is paused or partitioned. */
-const commandSecondsMax = 5;
+const listTimeoutMs = 20_000;
 const reportCharactersMax = 200;
 
 interface Candidate extends Named {
@@ -22,12 +20,6 @@ export interface SelectablePods {
   /** Resolves with the standard output if the command succeeds. An empty name means the first container. */
   readonly exec: (pod: corev1.Pod, container: string, command: readonly string[]) => Promise<string>;
 }
-
-export const localPods = (host: PodHost): SelectablePods => ({
-  client: host.client,
-  hasNode: (name) => host.initPidOf(name) !== undefined,
-  exec: async (pod, container, command) => (await RunningPod.find(host, pod)).exec(container || undefined, command, commandSecondsMax),
-});
 
 export async function selectPods(pods: SelectablePods, selection: PodSelection): Promise<string[]> {
   const { namespace = "default", selector = "", pick = "one", where = [], namedBy = [], container = "", seed } = selection;
@@ -69,7 +61,7 @@ export async function selectPods(pods: SelectablePods, selection: PodSelection):
 
 async function listRunning({ client, hasNode }: SelectablePods, namespace: string, labelSelector: string): Promise<Candidate[]> {
   const { items } = await client
-    .list<corev1.Pod>(resources.pods, { namespace, labelSelector, signal: AbortSignal.timeout(callMsMax) })
+    .list<corev1.Pod>(resources.pods, { namespace, labelSelector, signal: AbortSignal.timeout(listTimeoutMs) })
     .catch((error: unknown) => {
       const isInvalid = error instanceof ApiError && error.code === 400;
       throw new LabError(isInvalid ? "INVALID_ARGUMENT" : "FAILED_PRECONDITION", `Cannot select pods: ${messageOf(error)}`);
@@ -77,6 +69,6 @@ async function listRunning({ client, hasNode }: SelectablePods, namespace: strin
   return items
     .filter(({ metadata, spec }) => metadata?.deletionTimestamp === undefined && hasNode(spec?.nodeName ?? ""))
     .filter(({ status }) => status?.containerStatuses?.some(({ state }) => state?.running !== undefined))
-    .map((pod) => ({ pod, name: pod.metadata?.name ?? "", addresses: addressesOf(pod) }))
+    .map((pod) => ({ pod, name: pod.metadata?.name ?? "", addresses: (pod.status?.podIPs ?? []).flatMap(({ ip }) => ip ?? []) }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -1,9 +1,20 @@
 // The faults that every supervisor can inject.
 import { LabError } from "../../../api/errors.js";
 import type { FaultHandlers } from "../../backend.js";
-import { canThrottle, type Throttles } from "../../namespaces/faults/drivers/throttle.js";
+import type { SupervisedProcess } from "../../namespaces/drivers/supervised-process.js";
+import type { Throttles } from "../../namespaces/faults/drivers/throttle.js";
+import { canThrottle } from "../../namespaces/faults/throttled-users.js";
 import { linkHandlers } from "../../network-faults.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
+
+type Power = "node" | "isPoweredOn" | "powerOff" | "powerOn";
+type Network = "hosts" | "cuts" | "partition" | "heal" | "linkOf" | "setLink";
+
+/** What the handlers need of a supervisor. */
+export interface FaultTargets
+  extends Pick<LabSupervisor, Power | Network | "processNames" | "restart" | "checkHasClock" | "skew" | "skewsMs"> {
+  process(name: string): Pick<SupervisedProcess, "kill" | "start" | "pause" | "resume" | "isRunning" | "isPaused" | "isKeptDown">;
+}
 
 /** Pauses all processes of a node. */
 export interface NodeFreezer {
@@ -24,7 +35,11 @@ async function unlessGone(clear: () => unknown): Promise<void> {
 }
 
 /** `throttles` is absent on a node that joined a lab on another host. */
-export function commonFaultHandlers(supervisor: LabSupervisor, freezer: NodeFreezer, throttles: Throttles | undefined): FaultHandlers {
+export function commonFaultHandlers(
+  supervisor: FaultTargets,
+  freezer: NodeFreezer,
+  throttles: Pick<Throttles, "add" | "remove"> | undefined,
+): FaultHandlers {
   const processes = (): string[] => supervisor.processNames;
   const hosts = (): string[] => supervisor.hosts.map(({ name }) => name);
   const nodes = (): string[] => supervisor.hosts.flatMap(({ name, kind }) => (kind === "node" ? [name] : []));
@@ -44,7 +59,7 @@ export function commonFaultHandlers(supervisor: LabSupervisor, freezer: NodeFree
         unlessGone(() => {
           if (!exists(target)) return freezer.thaw(target);
           const process = supervisor.process(target);
-          return process.pid() !== undefined && process.resume();
+          return process.isRunning && process.resume();
         }),
       isActive: ({ target }) => (exists(target) ? supervisor.process(target).isPaused : freezer.isFrozen(target)),
     },

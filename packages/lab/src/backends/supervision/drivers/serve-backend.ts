@@ -9,6 +9,7 @@ import type { Change, LabOperations } from "../../../api/lab-client.js";
 import { LabService } from "../../../api/lab-service.js";
 import type { BackendStatus, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
+import { readJournal } from "../../drivers/read-journal.js";
 import type { Progress } from "../../namespaces/drivers/bring-up.js";
 import type { Throttles } from "../../namespaces/faults/drivers/throttle.js";
 import { describeHeal } from "../../network-faults.js";
@@ -78,6 +79,7 @@ function backendOf({ name, freezer, faults, podFaults, supervisor, client, statu
       powerOn: (node) => supervisor.powerOn(node).then(() => change(node, "powered on")),
       heal: (host, other) => supervisor.heal(host, other).then(() => describeHeal(host, other)),
       flows: () => supervisor.flows(),
+      readJournal: (target, cursor) => readJournal(supervisor, target, cursor),
       ...operations,
     },
   };

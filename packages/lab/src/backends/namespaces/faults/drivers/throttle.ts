@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject } from "@lenj/client";
 import { PartialChangeError } from "../../../backend.js";
+import { subjectsOf } from "../throttled-users.js";
 
 const group = "flowcontrol.apiserver.k8s.io";
 const schemas: GroupVersionResource = { group, version: "v1", resource: "flowschemas" };
@@ -11,20 +12,6 @@ const levels: GroupVersionResource = { group, version: "v1", resource: "priority
 const deleteTimeoutMs = 10_000;
 const retryMs = 250;
 const label = "lenj.dev/fault";
-
-/** Whom a process is to the api-server. Undefined: it asks nothing of it. */
-function subjectsOf(process: string): object[] | undefined {
-  const user = (name: string): object => ({ kind: "User", user: { name } });
-  const kubelet = /^([a-z0-9-]+-\d+)\/kubelet$/.exec(process)?.[1];
-  if (kubelet !== undefined) return [user(`system:node:${kubelet}`)];
-  if (/^scheduler-\d+$/.test(process)) return [user("system:kube-scheduler")];
-  // Each controller has a service account of its own.
-  if (/^controller-manager-\d+$/.test(process))
-    return [user("system:kube-controller-manager"), { kind: "Group", group: { name: "system:serviceaccounts:kube-system" } }];
-  return undefined;
-}
-
-export const canThrottle = (process: string): boolean => subjectsOf(process) !== undefined;
 
 export class Throttles {
   constructor(readonly client: ApiClient) {}

@@ -18,6 +18,7 @@ export class Gateway {
   readonly #healthPort: number;
   readonly #readyMsMax: number;
   #users = 0;
+  #stopped: Promise<void> = Promise.resolve();
 
   /** `healthPort`: of the process, on 127.0.0.1. `readyMsMax`: it is given up, and ended, when it is not ready by then. */
   constructor(process: SupervisedProcess, options: { readonly healthPort?: number; readonly readyMsMax?: number } = {}) {
@@ -39,6 +40,8 @@ export class Gateway {
   /** Resolves when Services can be reached. Each `acquire` wants a `release`. */
   async acquire(): Promise<void> {
     this.#users++;
+    // A proxy that is stopping may still report ready, but would leave its rules outdated.
+    await this.#stopped;
     this.#process.start();
     const deadlineMs = performance.now() + this.#readyMsMax;
     while (!(await this.#isReady())) {
@@ -57,7 +60,8 @@ export class Gateway {
   }
 
   async close(): Promise<void> {
-    await this.#process.stop(stopGraceMs);
+    this.#stopped = this.#process.stop(stopGraceMs);
+    await this.#stopped;
   }
 
   async #isReady(): Promise<boolean> {

@@ -1,13 +1,11 @@
 // Applies an experiment's manifests, and has the lab delete exactly those objects that did not exist before.
 
-import { resolve } from "node:path";
 import { parseAPIVersion } from "@lenj/apimachinery";
-import { type ApiClient, type GroupVersionResource, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
+import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab/api/lab-client";
-import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
-import type { Commands } from "./commands.js";
+import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
-import { retry } from "./waiting.js";
+import { retry, withDeadline } from "./waiting.js";
 
 const applyMsMax = 600_000;
 
@@ -24,14 +22,14 @@ export function deleteWithSession(
 export interface ApplyOptions {
   /** Other than "default", it must be the namespace of every object that names one. */
   readonly namespace: string;
-  readonly commands: Commands;
+  readonly ports: RunPorts;
   readonly session: LabSession;
   readonly signal: AbortSignal;
 }
 
 /** Creates the namespace for the session unless it exists. That of an earlier run may still be terminating. */
-export async function ensureNamespace(client: ApiClient, { namespace: name, session, signal }: ApplyOptions): Promise<void> {
-  const exists = await retry(startMsMax, signal, async () => {
+export async function ensureNamespace({ ports: { client, clock }, namespace: name, session, signal }: ApplyOptions): Promise<void> {
+  const exists = await retry(clock, startMsMax, signal, async () => {
     const [found] = (await client.list(resources.namespaces, { fieldSelector: `metadata.name=${name}`, signal })).items;
     if (found?.metadata?.deletionTimestamp)
       throw new Error(`Namespace ${name} is terminating. \`lenj why namespace/${name}\` explains why.`);
@@ -40,21 +38,18 @@ export async function ensureNamespace(client: ApiClient, { namespace: name, sess
   if (exists) return;
   const created = await client.create(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata: { name } });
   await deleteWithSession(session, resources.namespaces, created);
-  await retry(startMsMax, signal, () => client.get(resources.serviceAccounts, { namespace: name, name: "default" }));
+  await retry(clock, startMsMax, signal, () => client.get(resources.serviceAccounts, { namespace: name, name: "default" }));
 }
 
 /** Returns the UIDs of all objects in the files. Those that it creates are deleted with `session`, even if others are refused. */
-export async function applyManifests(
-  files: readonly string[],
-  { namespace, commands, session }: ApplyOptions,
-): Promise<ReadonlySet<string>> {
+export async function applyManifests(files: readonly string[], { namespace, ports, session }: ApplyOptions): Promise<ReadonlySet<string>> {
   if (files.length === 0) return new Set();
-  const kubeconfig = await commands.environment.kubeconfig();
-  // kubectl reads the value of --filename as CSV.
-  const flags = files.map((file) => `--filename="${resolve(commands.directory, file).replaceAll('"', '""')}"`);
+  if (namespace === "default" && ports.applyDirectly !== undefined) return await ports.applyDirectly(files);
+  const flags = files.map((file) => `--filename=${ports.filenameOf(file)}`);
   if (namespace !== "default") flags.push(`--namespace=${namespace}`);
   // An interruption must not come between creating an object and handing it to the session.
-  const kubectl = (...args: string[]): Promise<string> => commands.kubectl([...args, ...flags], AbortSignal.timeout(applyMsMax));
+  const kubectl = (...args: string[]): Promise<string> =>
+    withDeadline(ports.clock, applyMsMax, (signal) => ports.kubectl([...args, ...flags], signal));
   const existing = async (): Promise<Map<string, KubeObject>> => {
     const output = JSON.parse((await kubectl("get", "--ignore-not-found", "--output=json")).trim() || '{"kind":"List"}') as KubeObject;
     const objects = output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
@@ -63,7 +58,7 @@ export async function applyManifests(
   const before = await existing();
   const [applied] = await Promise.allSettled([kubectl("apply")]);
   const after = await existing();
-  const served = await discoverResources(await loadKubeconfig(kubeconfig));
+  const served = await ports.discover();
   for (const [uid, object] of after) {
     const { group } = parseAPIVersion(object.apiVersion ?? "");
     const resource = served.find((one) => one.group === group && one.kind === object.kind);

@@ -1,12 +1,13 @@
 // What the lab itself did during a run, for the timeline, and what the pods logged.
-import { setTimeout as sleep } from "node:timers/promises";
+
+import { delay } from "@lenj/base";
 import type { LabStatus } from "@lenj/lab/api/control";
 import type { LabClient } from "@lenj/lab/api/lab-client";
 import { isClusterObject } from "@lenj/lab/events/cluster-events";
 import { changesBetween } from "@lenj/lab/events/status-changes";
 import type { TimelineEntry } from "../record.js";
-import type { Commands } from "./commands.js";
-import { pollMs } from "./waiting.js";
+import type { RunPorts } from "./ports.js";
+import { pollMs, withDeadline } from "./waiting.js";
 
 const logLines = 100;
 const logLengthMax = 2 ** 20;
@@ -20,18 +21,18 @@ export function inNamespace(entry: TimelineEntry, namespace = "default"): Timeli
 
 /** Reports changes of the store's leader and of the nodes' readiness, until `signal` aborts. */
 export async function watchLab(
-  lab: LabClient,
+  { lab, clock }: RunPorts,
   onChange: (change: Pick<TimelineEntry, "subject" | "text">) => void,
   signal: AbortSignal,
 ): Promise<void> {
   let last: LabStatus | undefined;
   while (!signal.aborted) {
-    const sinceMs = performance.now();
+    const sinceMs = clock.monotonicMs();
     const status = await lab.status().catch(() => undefined);
     if (status !== undefined && last !== undefined) for (const change of changesBetween(last, status)) onChange(change);
     last = status ?? last;
     // On a busy host, polling takes at most half of the time.
-    await sleep(Math.max(pollMs, performance.now() - sinceMs), undefined, { signal }).catch(() => {}); // The run has ended.
+    await delay(clock, Math.max(pollMs, clock.monotonicMs() - sinceMs), signal).catch(() => {}); // The run has ended.
   }
 }
 
@@ -54,11 +55,11 @@ export async function labEntries(
   return entries.filter(({ subject, text }) => !faults.has(`${subject} ${text}`));
 }
 
-export async function readPodLogs(namespace: string, commands: Commands): Promise<{ name: string; text: string }> {
+export async function readPodLogs(namespace: string, ports: RunPorts): Promise<{ name: string; text: string }> {
   // kubectl needs a selector, and every pod lacks this label.
   const flags = ["--selector=!no-such-label", "--all-containers", "--prefix", "--timestamps", "--ignore-errors", `--tail=${logLines}`];
-  const text = await commands
-    .kubectl(["logs", `--namespace=${namespace}`, ...flags], AbortSignal.timeout(logTimeoutMs))
-    .catch((error: Error) => `Cannot read the logs: ${error.message}`);
+  const text = await withDeadline(ports.clock, logTimeoutMs, (signal) =>
+    ports.kubectl(["logs", `--namespace=${namespace}`, ...flags], signal),
+  ).catch((error: Error) => `Cannot read the logs: ${error.message}`);
   return { name: `pods in namespace ${namespace}`, text: text.slice(0, logLengthMax) };
 }

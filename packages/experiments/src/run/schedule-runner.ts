@@ -1,15 +1,14 @@
 // Starts an experiment's faults and steps at their times or on their conditions. The lab times and undoes the faults.
-import { setTimeout as sleep } from "node:timers/promises";
-import { SeededRandom } from "@lenj/base";
+import { delay, SeededRandom } from "@lenj/base";
 import { type Fault, faultDescriptors, isLasting } from "@lenj/faults";
 import type { LabSession } from "@lenj/lab/api/lab-client";
 import type { Check, Experiment, Step, Trigger } from "../experiment.js";
-import type { FaultRecord, Span, TimelineEntry } from "../record.js";
+import type { FaultRecord, Progress, Span, TimelineEntry } from "../record.js";
 import { type PlannedFault, planEndMs, planFaults } from "../schedule.js";
 import { abridge, seconds } from "../verdict/findings.js";
 import type { Actions } from "./actions.js";
 import type { Checks } from "./checks.js";
-import type { Environment } from "./environment.js";
+import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
 import { retry } from "./waiting.js";
 
@@ -18,7 +17,7 @@ const targetWaitMsMax = 10_000;
 
 export interface ScheduleOptions {
   readonly experiment: Experiment;
-  readonly environment: Environment;
+  readonly ports: RunPorts;
   readonly session: LabSession;
   readonly checks: Checks;
   readonly actions: Actions;
@@ -36,11 +35,13 @@ export class ScheduleRunner {
   readonly deviations: string[] = [];
   /** The nodes, processes and pods that a fault has killed. */
   readonly killed = new Set<string>();
+  readonly #activeFaults = new Map<PlannedFault, Omit<Span, "untilMs">>();
+  readonly #activeSteps = new Map<Step, Omit<Span, "untilMs">>();
   readonly #planned: readonly PlannedFault[];
   readonly #endMs: number;
 
   constructor(readonly options: ScheduleOptions) {
-    this.#planned = planFaults(options.experiment, new SeededRandom(options.seed), Date.now());
+    this.#planned = planFaults(options.experiment, new SeededRandom(options.seed), options.ports.clock.wallMs());
     for (const { schedule, chaos, target } of options.experiment.faults)
       if (schedule !== undefined && !this.#planned.some((one) => one.chaos === chaos))
         this.faultsMissed.push(`${target} is not due within the run`);
@@ -61,6 +62,15 @@ export class ScheduleRunner {
     await Promise.all([...running, this.#sleepUntil(this.#endMs)]);
   }
 
+  /** The faults and steps that are still in effect last until now. */
+  observeSpans(): Pick<Progress, "faults" | "steps"> {
+    const untilNow = (span: Omit<Span, "untilMs">): Span => ({ ...span, untilMs: this.options.nowMs() });
+    return {
+      faults: [...this.faults, ...Array.from(this.#activeFaults.values(), untilNow)],
+      steps: [...this.steps, ...Array.from(this.#activeSteps.values(), untilNow)],
+    };
+  }
+
   async #runStep(step: Step): Promise<void> {
     const { actions, nowMs, signal } = this.options;
     const { name } = step;
@@ -68,7 +78,11 @@ export class ScheduleRunner {
       await this.#awaitTrigger(step);
       const fromMs = nowMs();
       this.#note(name, "started", { isStep: true });
-      await actions.perform(step, signal).finally(() => this.steps.push({ name, fromMs, untilMs: nowMs() }));
+      this.#activeSteps.set(step, { name, fromMs });
+      await actions.perform(step, signal).finally(() => {
+        this.#activeSteps.delete(step);
+        this.steps.push({ name, fromMs, untilMs: nowMs() });
+      });
       this.#note(name, "finished");
     } catch (error) {
       if (signal.aborted) return;
@@ -89,8 +103,10 @@ export class ScheduleRunner {
         `pod/${this.options.experiment.namespace ?? "default"}/`,
         "pod/",
       );
+      this.#activeFaults.set(planned, { name, fromMs });
       if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, name, ids);
       else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
+      this.#activeFaults.delete(planned);
       this.faults.push({ name, fromMs, untilMs: nowMs(), key, path, atMs, seed, ...chosenTarget(planned, targets) });
     } catch (error) {
       if (signal.aborted) return;
@@ -102,7 +118,7 @@ export class ScheduleRunner {
 
   /** The targets are chosen again until the first injection succeeds. */
   async #inject(planned: PlannedFault): Promise<{ faults: readonly Fault[]; ids: string[]; fromMs: number }> {
-    const { environment, session, nowMs, signal } = this.options;
+    const { ports, session, nowMs, signal } = this.options;
     let faults: readonly Fault[] = [];
     let fromMs = 0;
     const injected = new Map<Fault, string | undefined>();
@@ -118,8 +134,8 @@ export class ScheduleRunner {
       if (faultDescriptors[fault.type].terminates) this.killed.add(fault.target);
     };
     const isConditional = planned.when !== undefined || planned.until !== undefined;
-    await retry(isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
-      if (injected.size === 0) faults = await resolveFaults(planned, environment);
+    await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
+      if (injected.size === 0) faults = await resolveFaults(planned, ports);
       const results = await Promise.allSettled(faults.filter((fault) => !injected.has(fault)).map(inject));
       for (const result of results) if (result.status === "rejected") throw result.reason;
     });
@@ -127,7 +143,7 @@ export class ScheduleRunner {
   }
 
   async #clearWhen(until: Check, withinMs: number, name: string, ids: readonly string[]): Promise<void> {
-    const { lab } = this.options.environment;
+    const { lab } = this.options.ports;
     try {
       await this.#awaitCheck("until", until, withinMs);
       await lab.clear({ ids: (await lab.faults()).map(({ id }) => id).filter((id) => ids.includes(id)) });
@@ -143,14 +159,14 @@ export class ScheduleRunner {
 
   async #awaitCheck(key: string, check: Check, withinMs: number): Promise<void> {
     const { checks, signal } = this.options;
-    await retry(withinMs, signal, () => checks.perform(check, signal)).catch((cause: Error) => {
+    await retry(checks.ports.clock, withinMs, signal, () => checks.perform(check, signal)).catch((cause: Error) => {
       throw new Error(`its \`${key}\` condition did not hold within ${seconds(withinMs)}: ${cause.message}`, { cause });
     });
   }
 
   async #sleepUntil(atMs: number): Promise<void> {
     const { nowMs, signal } = this.options;
-    await sleep(Math.max(0, atMs - nowMs()), undefined, { signal }).catch(() => {}); // The caller reports the interruption.
+    await delay(this.options.ports.clock, Math.max(0, atMs - nowMs()), signal).catch(() => {}); // The caller reports the interruption.
   }
 
   #note(subject: string, text: string, more: Partial<TimelineEntry> = {}): void {

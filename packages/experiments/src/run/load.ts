@@ -1,15 +1,17 @@
 // Everything that an experiment measures with: requests, API writes, clients and probes.
 //
 // Owns:  the run's clock, the samplers and the writers. `signal` kills the clients.
+
+import type { Clock } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab/api/lab-client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
-import type { ExperimentRecord } from "../record.js";
+import type { ExperimentRecord, Progress } from "../record.js";
 import { isBeyondBounds } from "../verdict/series.js";
 import type { Checks } from "./checks.js";
-import { HistoryClient } from "./client-load.js";
 import { deleteWithSession } from "./manifests.js";
+import type { RunningClient } from "./ports.js";
 import { startMsMax } from "./recovery.js";
 import { openRequestsMax, prepareRequests } from "./request-load.js";
 import { Sampler } from "./sampler.js";
@@ -34,13 +36,16 @@ type Measured = Pick<ExperimentRecord, "history"> &
 export class Load {
   readonly #requests: Sampler[] = [];
   readonly #probes: Sampler[];
-  readonly #clients: HistoryClient[] = [];
+  readonly #clients: RunningClient[] = [];
   #writers: Writers | undefined;
-  #startMs = performance.now();
+  readonly #clock: Clock;
+  #startMs: number;
   /** Since `start`. */
-  readonly nowMs = (): number => performance.now() - this.#startMs;
+  readonly nowMs = (): number => this.#clock.monotonicMs() - this.#startMs;
 
   constructor(readonly options: LoadOptions) {
+    this.#clock = options.checks.ports.clock;
+    this.#startMs = this.#clock.monotonicMs();
     this.#probes = this.#probesOf("during").map(({ name, check, everyMs }) => {
       const openMax = check.type === "run" ? openCommandsMax : openRequestsMax;
       return new Sampler({ name, everyMs, openMax, attempt: () => options.checks.perform(check, options.signal) });
@@ -63,6 +68,7 @@ export class Load {
     const { experiment, checks, signal } = this.options;
     for (const { name, check } of this.#probesOf("before"))
       await retry(
+        this.#clock,
         startMsMax,
         signal,
         () => checks.perform(check, signal),
@@ -70,15 +76,24 @@ export class Load {
       ).catch((cause: Error) => {
         throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
       });
-    for (const load of experiment.requests) this.#requests.push(await prepareRequests(load, checks.network, signal));
+    for (const load of experiment.requests) this.#requests.push(await prepareRequests(load, checks.ports, signal));
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
-    for (const load of experiment.clients) this.#clients.push(await HistoryClient.start(load, checks.commands, checks.network, signal));
+    for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal));
   }
 
   start(): void {
-    this.#startMs = performance.now();
+    this.#startMs = this.#clock.monotonicMs();
     this.#writers?.start();
-    for (const sampler of [...this.#requests, ...this.#probes]) sampler.start(this.nowMs);
+    for (const sampler of [...this.#requests, ...this.#probes]) sampler.start(this.#clock, this.nowMs);
+  }
+
+  /** The calls that have ended so far. */
+  observeCalls(): Pick<Progress, "requests" | "probes" | "history"> {
+    return {
+      requests: this.#requests.map((sampler) => sampler.observe()),
+      probes: this.#probes.map((sampler) => sampler.observe()),
+      ...(this.#writers && { history: { calls: this.#writers.calls } }),
+    };
   }
 
   /** Names a load or probe whose bounds can no longer be met. */
@@ -131,7 +146,7 @@ export class Load {
       probesAfter: this.#probesOf("after").map(({ name }) => name),
       clients: clients.map(({ record }) => record),
       deviations: clients.flatMap(({ failures }) => failures),
-      logs: this.#clients.map(({ load, started }) => ({ name: `client ${load.name}`, text: started.log() })),
+      logs: this.#clients.map((client) => ({ name: `client ${client.load.name}`, text: client.log() })),
     };
   }
 
@@ -152,11 +167,11 @@ export class Load {
   /** The namespace gets a generated name, because that of an earlier run with the same seed may still be terminating. */
   async #prepareWriters(load: WriteLoad): Promise<void> {
     const { checks, seed, session } = this.options;
-    const { client } = checks.environment;
+    const { client, clock } = checks.ports;
     const metadata = { generateName: `lenj-experiment-${seed}-`, labels: { "lenj.dev/experiment": "" } };
     const namespace = await client.create<corev1.Namespace>(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata });
     await deleteWithSession(session, resources.namespaces, namespace);
-    this.#writers = new Writers({ load, client, namespace: namespace.metadata?.name ?? "", nowMs: this.nowMs });
+    this.#writers = new Writers({ load, client, clock, namespace: namespace.metadata?.name ?? "", nowMs: this.nowMs });
     await this.#writers.prepare();
   }
 }

@@ -4,13 +4,14 @@ import { resolveChaos } from "@lenj/chaos-mesh";
 import { type Fault, pickCount } from "@lenj/faults";
 import type { FaultRecord } from "../record.js";
 import { isRole, NoTargetError, type PlannedFault, resolveTarget } from "../schedule.js";
-import type { Environment } from "./environment.js";
+import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
+import { withDeadline } from "./waiting.js";
 
-export async function resolveFaults(planned: PlannedFault, { lab, client }: Environment): Promise<Fault[]> {
+export async function resolveFaults(planned: PlannedFault, { lab, client, clock }: RunPorts): Promise<Fault[]> {
   const { faults, pods, peers, seed, chaos } = planned;
   if (chaos !== undefined)
-    return await resolveChaos(chaos, { client, random: new SeededRandom(seed), signal: AbortSignal.timeout(listTimeoutMs) });
+    return await withDeadline(clock, listTimeoutMs, (signal) => resolveChaos(chaos, { client, random: new SeededRandom(seed), signal }));
   let targets = [planned.target];
   if (pods !== undefined) targets = await lab.selectPods({ ...pods, seed });
   else if (isRole(planned.target)) targets = [resolveTarget(planned.target, await lab.status(), new SeededRandom(seed))];

@@ -1,9 +1,9 @@
 // Performs the user's steps with kubectl, so that each does what it would do when typed.
 import type { LabSession } from "@lenj/lab/api/lab-client";
 import type { Action } from "../experiment.js";
-import type { Commands } from "./commands.js";
-import type { Environment } from "./environment.js";
-import { TimeoutError, withTimeout } from "./waiting.js";
+import { applyManifests } from "./manifests.js";
+import type { RunPorts } from "./ports.js";
+import { TimeoutError, withDeadline, withTimeout } from "./waiting.js";
 
 const uncordonMsMax = 30_000;
 
@@ -12,30 +12,30 @@ export class Actions {
 
   /** `objects` owns what the steps apply. */
   constructor(
-    readonly environment: Environment,
-    readonly commands: Commands,
+    readonly ports: RunPorts,
     readonly objects: LabSession,
   ) {}
 
   async perform(action: Action, signal: AbortSignal): Promise<void> {
-    await withTimeout(action.timeoutMs, signal, (own) => this.#perform(action, own)).catch((cause: Error) => {
+    await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own)).catch((cause: Error) => {
       throw cause instanceof TimeoutError ? new Error(`it did not finish within ${action.timeoutMs / 1_000} s`, { cause }) : cause;
     });
   }
 
   /** Uncordons the nodes that a step cordoned. */
   async close(): Promise<void> {
-    if (this.#cordoned.size > 0) await this.commands.kubectl(["uncordon", ...this.#cordoned], AbortSignal.timeout(uncordonMsMax));
+    if (this.#cordoned.size > 0)
+      await withDeadline(this.ports.clock, uncordonMsMax, (signal) => this.ports.kubectl(["uncordon", ...this.#cordoned], signal));
     this.#cordoned.clear();
   }
 
   async #perform(action: Action, signal: AbortSignal): Promise<unknown> {
-    const { commands, objects } = this;
+    const { ports, objects } = this;
     const { namespace } = action;
-    const kubectl = (...args: string[]): Promise<string> => commands.kubectl([...args, `--namespace=${namespace}`], signal);
+    const kubectl = (...args: string[]): Promise<string> => ports.kubectl([...args, `--namespace=${namespace}`], signal);
     switch (action.type) {
       case "apply":
-        return await this.environment.applyManifests([action.file], { namespace, commands, session: objects, signal });
+        return await applyManifests([action.file], { namespace, ports, session: objects, signal });
       case "rollout": {
         const { workload, image } = action;
         if (image === undefined) await kubectl("rollout", "restart", workload);
@@ -50,7 +50,7 @@ export class Actions {
           this.#cordoned.add(action.node);
         return await kubectl("drain", action.node, "--ignore-daemonsets", "--delete-emptydir-data");
       case "run":
-        return await commands.run(action, signal);
+        return await ports.run(action, signal);
     }
   }
 }

@@ -1,7 +1,7 @@
 // The real write load and the real judge against a real api-server, behind a proxy that seeds one bug at a time.
 import { setTimeout as sleep } from "node:timers/promises";
 import { TestServer } from "@lenj/apiserver/testing";
-import { SeededRandom } from "@lenj/base";
+import { SeededRandom, SystemClock } from "@lenj/base";
 import { type ApiClient, ApiError, resources, type WatchEvent } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { judge, type Verdict } from "../verdict/judge.js";
@@ -51,7 +51,13 @@ describe("the judge", () => {
     } as unknown as ApiClient;
     const startMs = performance.now();
     const nowMs = (): number => performance.now() - startMs;
-    const writers = new Writers({ load: { clients: 3, perSecond: 300, timeoutMs: 60_000 }, client, namespace: `run-${++runs}`, nowMs });
+    const writers = new Writers({
+      load: { clients: 3, perSecond: 300, timeoutMs: 60_000 },
+      client,
+      clock: new SystemClock(),
+      namespace: `run-${++runs}`,
+      nowMs,
+    });
     await writers.prepare();
     writers.start();
     while (events < eventsMin && updates < 6 * eventsMin) await sleep(10);

@@ -1,13 +1,10 @@
 // Performs the checks of probes and conditions.
-import { loadKubeconfig, type ServedResource } from "@lenj/client";
-import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
+import type { ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab/text/suggest";
 import { compileCondition, compileSeriesSelector, parseSampleValue } from "../conditions.js";
 import type { Check } from "../experiment.js";
-import type { ClusterNetwork } from "./cluster-network.js";
-import type { Commands } from "./commands.js";
-import type { Environment } from "./environment.js";
-import { addressOfURL, checkGRPCHealth, type HTTPRequest, isExpectedStatus, requestHTTP } from "./protocols.js";
+import type { RunPorts } from "./ports.js";
+import { addressOfCheck, addressOfURL, type HTTPRequest, isExpectedStatus } from "./requests.js";
 import { withTimeout } from "./waiting.js";
 
 const quotedLengthMax = 100;
@@ -15,25 +12,21 @@ const quotedLengthMax = 100;
 export class Checks {
   #served: readonly ServedResource[] = [];
 
-  constructor(
-    readonly environment: Pick<Environment, "client" | "kubeconfig">,
-    readonly network: ClusterNetwork,
-    readonly commands: Commands,
-  ) {}
+  constructor(readonly ports: RunPorts) {}
 
   async prepare(check: Check): Promise<void> {
-    if ("url" in check) await this.network.prepare(addressOfURL(check.url));
-    if ("address" in check) await this.network.prepare(check.address);
+    const address = addressOfCheck(check);
+    if (address !== undefined) await this.ports.network.prepare(address);
   }
 
   /** Rejects with the reason unless the check passes. */
   perform(check: Check, signal: AbortSignal): Promise<void> {
-    return withTimeout(check.timeoutMs, signal, (own) => this.#perform(check, own));
+    return withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
   }
 
   async #perform(check: Check, signal: AbortSignal): Promise<void> {
     const fetchBody = async (request: HTTPRequest, statuses?: readonly number[]): Promise<string> => {
-      const { status, body } = await requestHTTP(await this.network.connect(addressOfURL(request.url), check.namespace, signal), request);
+      const { status, body } = await this.ports.network.request(addressOfURL(request.url), check.namespace, request, signal);
       if (!isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
       return body;
     };
@@ -41,11 +34,10 @@ export class Checks {
       case "http":
         return checkText("body", await fetchBody(check, check.statuses), check.body);
       case "grpc":
-        return await checkGRPCHealth(await this.network.connect(check.address, check.namespace, signal), check);
       case "tcp":
-        return void (await this.network.connect(check.address, check.namespace, signal));
+        return await this.ports.network.checkPort(check, signal);
       case "run":
-        return checkText("output", await this.commands.run(check, signal), check.output);
+        return checkText("output", await this.ports.run(check, signal), check.output);
       case "cel":
         return await this.#evaluate(check, signal);
       case "metric": {
@@ -60,7 +52,7 @@ export class Checks {
   }
 
   async #evaluate({ expression, resource: kind, name, selector = "", namespace }: Check<"cel">, signal: AbortSignal): Promise<void> {
-    const { client } = this.environment;
+    const { client } = this.ports;
     const resource = await this.#findResource(kind.toLowerCase());
     const scope = resource.namespaced ? { namespace } : {};
     if (name !== undefined) compileCondition(expression, "object")(await client.get(resource, { ...scope, name }, { signal }));
@@ -72,7 +64,7 @@ export class Checks {
     const namesOf = ({ kind, resource, group }: ServedResource): string[] =>
       [kind.toLowerCase(), resource].flatMap((name) => [name, `${name}.${group}`]);
     const find = (): ServedResource | undefined => this.#served.find((one) => namesOf(one).includes(wanted));
-    if (find() === undefined) this.#served = await discoverResources(await loadKubeconfig(await this.environment.kubeconfig()));
+    if (find() === undefined) this.#served = await this.ports.discover();
     const found = find();
     if (found === undefined) throw new Error(`the server has no kind ${wanted}.${suggest(wanted, this.#served.flatMap(namesOf))}`);
     return found;

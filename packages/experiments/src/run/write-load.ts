@@ -2,12 +2,14 @@
 //
 // Each writer alternates between a counter of its own and a counter that all share; each counter is a ConfigMap. A round reads the
 // counter, updates it and reads it again. The update of the shared counter is sent twice at once, with identical bodies: at most one may win.
-import { setMaxListeners } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
+
+import { type Clock, delay } from "@lenj/base";
+import { allowListeners } from "@lenj/base/listeners";
 import { type ApiClient, ApiError, isExpired, isNotFound, type ListResult, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { WriteLoad } from "../experiment.js";
 import type { CounterCall, CounterState, History, WatchedChange, WriteOutcome } from "../record.js";
+import { withDeadline } from "./waiting.js";
 
 const retryMs = 50;
 const sharedKey = "shared";
@@ -17,6 +19,7 @@ const settleMsDefault = 30_000;
 export interface WriteLoadOptions {
   readonly load: WriteLoad;
   readonly client: ApiClient;
+  readonly clock: Clock;
   /** An empty namespace for the counters. */
   readonly namespace: string;
   readonly nowMs: () => number;
@@ -44,6 +47,10 @@ export class Writers {
     return this.#acknowledgedMs;
   }
 
+  get calls(): History["calls"] {
+    return this.#calls;
+  }
+
   /** Creates the counters. */
   async prepare(): Promise<void> {
     const { client, namespace, load } = this.options;
@@ -59,19 +66,20 @@ export class Writers {
   }
 
   start(): void {
-    setMaxListeners(0, this.#stop.signal);
+    allowListeners(this.#stop.signal);
     this.#watcher = this.#watch();
     this.#writers = Promise.all(Array.from({ length: this.options.load.clients }, (_, index) => this.#runWriter(index)));
   }
 
   /** Stops the load and returns what it saw. An unhealthy cluster gets one attempt at the last LIST, and its watch may lag. */
   async finish(isHealthy: boolean, settleMs: number = settleMsDefault): Promise<History> {
+    const { clock } = this.options;
     const stoppedMs = this.options.nowMs();
     this.#stop.abort();
     await this.#writers;
     const retry = async (isDone: () => Promise<boolean>): Promise<void> => {
-      const deadlineMs = performance.now() + (isHealthy ? settleMs : 0);
-      while (!(await isDone()) && performance.now() < deadlineMs) await sleep(retryMs);
+      const deadlineMs = clock.monotonicMs() + (isHealthy ? settleMs : 0);
+      while (!(await isDone()) && clock.monotonicMs() < deadlineMs) await delay(clock, retryMs);
     };
     const atMs = this.options.nowMs();
     let counters: corev1.ConfigMap[] | undefined;
@@ -98,10 +106,10 @@ export class Writers {
   }
 
   async #runWriter(index: number): Promise<void> {
-    const { load, nowMs } = this.options;
+    const { load, clock, nowMs } = this.options;
     const { signal } = this.#stop;
     const intervalMs = (1_000 * load.clients) / load.perSecond;
-    const pause = (ms: number): Promise<void> => sleep(Math.max(0, ms), undefined, { signal }).catch(() => {}); // Stopped.
+    const pause = (ms: number): Promise<void> => delay(clock, Math.max(0, ms), signal).catch(() => {}); // Stopped.
     await pause((index * intervalMs) / load.clients);
     for (let round = index; !signal.aborted; round++) {
       const atMs = nowMs();
@@ -117,13 +125,13 @@ export class Writers {
   }
 
   async #increment(counter: corev1.ConfigMap): Promise<void> {
-    const { client, load, nowMs } = this.options;
+    const { client, load, clock, nowMs } = this.options;
     const [atMs, value] = [nowMs(), stateOf(counter).value + 1];
     const record = (result: { outcome: WriteOutcome; resourceVersion?: number }): void =>
       void this.#calls.get(nameOf(counter))?.push({ type: "write", atMs, endMs: nowMs(), value, ...result });
     try {
       const desired = { ...counter, data: { value: String(value) } };
-      const written = await client.update(resources.configMaps, desired, { signal: AbortSignal.timeout(load.timeoutMs) });
+      const written = await withDeadline(clock, load.timeoutMs, (signal) => client.update(resources.configMaps, desired, { signal }));
       record({ outcome: "acknowledged", resourceVersion: stateOf(written).resourceVersion });
       this.#acknowledgedMs = nowMs();
     } catch (error) {
@@ -133,11 +141,12 @@ export class Writers {
 
   /** Undefined if there is no response or no object. */
   async #get(name: string): Promise<corev1.ConfigMap | undefined> {
-    const { client, namespace, load, nowMs } = this.options;
+    const { client, namespace, load, clock, nowMs } = this.options;
     const atMs = nowMs();
     try {
-      const signal = AbortSignal.timeout(load.timeoutMs);
-      const counter = await client.get<corev1.ConfigMap>(resources.configMaps, { namespace, name }, { signal });
+      const counter = await withDeadline(clock, load.timeoutMs, (signal) =>
+        client.get<corev1.ConfigMap>(resources.configMaps, { namespace, name }, { signal }),
+      );
       this.#recordRead(name, atMs, counter);
       return counter;
     } catch (error) {
@@ -148,14 +157,12 @@ export class Writers {
 
   /** Lists one counter, or all. Undefined if there is no response. */
   async #list(name: string | undefined, timeoutMs: number): Promise<ListResult<corev1.ConfigMap> | undefined> {
-    const { client, namespace, nowMs } = this.options;
+    const { client, namespace, clock, nowMs } = this.options;
     const atMs = nowMs();
-    const options = {
-      namespace,
-      signal: AbortSignal.timeout(timeoutMs),
-      ...(name !== undefined && { fieldSelector: `metadata.name=${name}` }),
-    };
-    const list = await client.list<corev1.ConfigMap>(resources.configMaps, options).catch(() => undefined);
+    const options = { namespace, ...(name !== undefined && { fieldSelector: `metadata.name=${name}` }) };
+    const list = await withDeadline(clock, timeoutMs, (signal) =>
+      client.list<corev1.ConfigMap>(resources.configMaps, { ...options, signal }),
+    ).catch(() => undefined);
     if (list === undefined) return undefined;
     const counters = new Map(list.items.filter((item) => this.#calls.has(nameOf(item))).map((item) => [nameOf(item), item]));
     for (const key of name === undefined ? this.#calls.keys() : [name]) this.#recordRead(key, atMs, counters.get(key));
@@ -172,7 +179,7 @@ export class Writers {
 
   /** Resumes as an informer does, and relists after 410 Gone. */
   async #watch(): Promise<void> {
-    const { client, namespace, nowMs } = this.options;
+    const { client, namespace, clock, nowMs } = this.options;
     const { signal } = this.#stopWatch;
     while (!signal.aborted) {
       const watch = this.#currentWatch;
@@ -188,7 +195,7 @@ export class Writers {
         const list = isExpired(error) ? await this.#list(undefined, this.options.load.timeoutMs) : undefined;
         if (list !== undefined) this.#beginWatch(list);
       }
-      await sleep(retryMs);
+      await delay(clock, retryMs);
     }
   }
 }

@@ -1,6 +1,7 @@
 // Which messages an HTTP fault selects, and how it changes them: first replacements, then additions. Pure.
 import { applyMergePatch } from "@lenj/apimachinery";
-import { actsOnResponse, type Header, type HTTPFaultParameters, parseHeaders } from "@lenj/faults";
+import { decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
+import { actsOnResponse, type Header, type HTTPFaultParameters, parseHeaders } from "../traffic.js";
 import { matchesWildcard } from "./wildcard.js";
 
 /** A request, or a response with the method and URL of its request. */
@@ -10,7 +11,7 @@ export interface Message {
   readonly code: number;
   readonly headers: readonly Header[];
   /** Absent if the body is streamed unchanged. */
-  readonly body?: Buffer;
+  readonly body?: Uint8Array;
 }
 
 const isSameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
@@ -38,7 +39,7 @@ export const matchesResponse = (fault: HTTPFaultParameters, response: Message): 
 export function editMessage(message: Message, fault: HTTPFaultParameters): Message {
   const replaced = parseHeaders(fault.setHeaders);
   const outdated = [...replaced.map(([name]) => name), ...(fault.setBody === undefined ? [] : ["Content-Encoding"])];
-  const body = fault.setBody === undefined ? message.body : Buffer.from(fault.setBody);
+  const body = fault.setBody === undefined ? message.body : encodeUTF8(fault.setBody);
   return {
     method: fault.setMethod ?? message.method,
     url: editURL(message.url, fault),
@@ -58,9 +59,9 @@ function editURL(url: string, { setPath, setQuery, addQuery }: HTTPFaultParamete
 }
 
 /** A body that is not JSON stays as it is. */
-function patchJSON(body: Buffer, patch: string): Buffer {
+function patchJSON(body: Uint8Array, patch: string): Uint8Array {
   try {
-    return Buffer.from(JSON.stringify(applyMergePatch(JSON.parse(body.toString()), JSON.parse(patch))));
+    return encodeUTF8(JSON.stringify(applyMergePatch(JSON.parse(decodeUTF8(body)), JSON.parse(patch))));
   } catch {
     return body;
   }

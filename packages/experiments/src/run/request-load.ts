@@ -2,30 +2,30 @@
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { RequestLoad } from "../experiment.js";
-import type { ClusterNetwork } from "./cluster-network.js";
-import { isExpectedStatus, requestHTTP } from "./protocols.js";
+import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
+import { isExpectedStatus } from "./requests.js";
 import { Sampler } from "./sampler.js";
 import { retry, withTimeout } from "./waiting.js";
 
 export const openRequestsMax = 500;
 
 /** Waits until the Service responds. A status of 500 or above that is not expected means that it is still starting. Throws Error. */
-export async function prepareRequests(load: RequestLoad, network: ClusterNetwork, signal: AbortSignal): Promise<Sampler> {
+export async function prepareRequests(load: RequestLoad, { client, clock, network }: RunPorts, signal: AbortSignal): Promise<Sampler> {
   const { namespace, service, statuses } = load;
   const name = `${namespace}/${service}`;
-  const { spec } = await network.environment.client.get<corev1.Service>(resources.services, { namespace, name: service });
+  const { spec } = await client.get<corev1.Service>(resources.services, { namespace, name: service });
   const ports = (spec?.ports ?? []).map(({ port }) => port);
   if ((spec?.clusterIP || "None") === "None") throw new Error(`Service ${name} has no cluster IP to send requests to`);
   if (!ports.includes(load.port)) throw new Error(`Service ${name} has no port ${load.port}. Set \`port\` to one of ${ports.join(", ")}.`);
   const address = `${spec?.clusterIP}:${load.port}`;
   const request = (toleratedBelow: number): Promise<void> =>
-    withTimeout(load.timeoutMs, signal, async (own) => {
-      const { status } = await requestHTTP(await network.connect(address, namespace, own), { url: `http://${service}` }, load.path);
+    withTimeout(clock, load.timeoutMs, signal, async (own) => {
+      const { status } = await network.request(address, namespace, { url: `http://${service}`, path: load.path }, own);
       if (status >= toleratedBelow && !isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
     });
   await network.prepare(address);
-  await retry(startMsMax, signal, () => request(500)).catch((cause: Error) => {
+  await retry(clock, startMsMax, signal, () => request(500)).catch((cause: Error) => {
     throw new Error(`Service ${name} does not respond before any fault: ${cause.message}`, { cause });
   });
   return new Sampler({ name, everyMs: 1_000 / load.perSecond, openMax: openRequestsMax, attempt: () => request(0) });

@@ -2,24 +2,24 @@
 //
 // Owns:  the load, and two sessions with the lab: one for the faults and one for the objects that the run creates.
 // X1. No fault and no object outlives its session, and a session does not outlive this process.
-import { setMaxListeners } from "node:events";
-import type { LabClient } from "@lenj/lab/api/lab-client";
-import { lastingProblems } from "@lenj/lab/status/drivers/lasting-problems";
+import { allowListeners } from "@lenj/base/listeners";
+import { lastingProblems } from "@lenj/lab/status/lasting-problems";
 import { problemsOf } from "@lenj/lab/status/problems";
+import { checkTargets, readLabFacts, rehearseFaults } from "../check-targets.js";
 import type { Experiment } from "../experiment.js";
-import type { ExperimentRecord, TimelineEntry } from "../record.js";
+import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";
+import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
 import { seconds } from "../verdict/findings.js";
 import { isHealthy, observeWorkloads, type WorkloadObjects, withoutDeadContainers, workloadProblems } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { Checks } from "./checks.js";
-import { ClusterNetwork } from "./cluster-network.js";
-import { Commands } from "./commands.js";
-import type { Environment } from "./environment.js";
 import { Load } from "./load.js";
-import { ensureNamespace } from "./manifests.js";
+import { applyManifests, ensureNamespace } from "./manifests.js";
+import type { RunPorts } from "./ports.js";
 import { awaitRecovery, awaitWorkloads, listWorkloads } from "./recovery.js";
 import { ScheduleRunner } from "./schedule-runner.js";
 import { inNamespace, labEntries, readPodLogs, watchLab } from "./timeline.js";
+import { repeat } from "./waiting.js";
 
 const abortCheckMs = 500;
 /** How long a lab may take to recover from what happened before the experiment. */
@@ -27,24 +27,27 @@ const recoveryMsMax = 60_000;
 
 export interface RunOptions {
   readonly experiment: Experiment;
-  /** Of its file. Paths are relative to it, and commands run in it. */
-  readonly directory: string;
-  readonly environment: Environment;
+  readonly ports: RunPorts;
   readonly seed: number;
   /** Called for each entry of the timeline as it happens. */
   readonly onEntry: (entry: TimelineEntry) => void;
   /** Called now and then with what delays the start. */
   readonly onWait: (reason: string) => void;
+  /** Called when the load begins. `observe` has no side effects, and may be called at any time. */
+  readonly onStart?: (observe: () => Progress) => void;
   readonly signal: AbortSignal;
 }
 
-/** Throws Error if the lab is unhealthy and does not recover by itself. */
-export async function awaitHealthyLab(lab: LabClient, signal: AbortSignal): Promise<void> {
-  const problems = await lastingProblems(lab, recoveryMsMax, signal).finally(() => signal.throwIfAborted());
+/** Throws if the lab does not accept the experiment's faults, or is unhealthy and does not recover by itself. */
+export async function checkLab(file: ExperimentFile, experiment: Experiment, { lab, clock }: RunPorts, signal: AbortSignal): Promise<void> {
+  const facts = await readLabFacts(lab);
+  refuseProblems(file, checkTargets(experiment, facts));
+  const problems = await lastingProblems(lab, clock, recoveryMsMax, signal).finally(() => signal.throwIfAborted());
   if (problems.length > 0) throw new Error(`An experiment needs a healthy lab:${problems.map((text) => `\n  ${text}`).join("")}`);
+  refuseProblems(file, await rehearseFaults(experiment, facts, lab));
 }
 
-/** Resolves with what was seen on a lab that was healthy (see `awaitHealthyLab`). Throws the reason of `signal` when it aborts. */
+/** Resolves with what was seen on a lab that was healthy (see `checkLab`). Throws the reason of `signal` when it aborts. */
 export async function runExperiment(options: RunOptions): Promise<ExperimentRecord> {
   const run = new Run(options);
   try {
@@ -77,21 +80,22 @@ class Run {
   };
 
   constructor(readonly options: RunOptions) {
-    setMaxListeners(0, this.#stopped.signal, this.#ended.signal);
+    allowListeners(this.#stopped.signal);
+    allowListeners(this.#ended.signal);
     options.signal.addEventListener("abort", this.#abort);
   }
 
   async execute(): Promise<ExperimentRecord> {
-    const { experiment, environment, signal, seed } = this.options;
-    const { lab, limits } = environment;
+    const { experiment, ports, signal, seed } = this.options;
+    const { lab, clock, limits } = ports;
     signal.throwIfAborted();
     const prepared = await this.#prepare();
-    const { load, before, actions, checks } = prepared;
+    const { load, before, actions } = prepared;
     const { nowMs } = load;
     const workloads = observeWorkloads(before);
-    const startedAt = new Date();
+    const startedAt = new Date(clock.wallMs());
     load.start();
-    void watchLab(lab, (change) => this.#note({ atMs: nowMs(), ...change, isFault: false }), this.#ended.signal);
+    void watchLab(ports, (change) => this.#note({ atMs: nowMs(), ...change, isFault: false }), this.#ended.signal);
     const schedule = await this.#runSchedule(prepared);
     const endedMs = nowMs();
     const recoveryWaitMs = experiment.expect.healedWithinMs;
@@ -102,10 +106,10 @@ class Run {
       );
       return [...uncordoned, ...(await this.#observeCluster(before, schedule.killed)), ...(await load.observeProblems(endedMs))];
     };
-    const recovery = await awaitRecovery({ observeProblems, deadlineMs: endedMs + recoveryWaitMs, nowMs, signal });
+    const recovery = await awaitRecovery({ observeProblems, clock, deadlineMs: endedMs + recoveryWaitMs, nowMs, signal });
     const { deviations, logs, ...measured } = await load.finish(recovery.healedMs !== undefined);
     const hasOwnPods = limits.length === 0 && (experiment.manifests.length > 0 || experiment.namespace !== undefined);
-    const podLogs = hasOwnPods ? [await readPodLogs(experiment.namespace ?? "default", checks.commands)] : [];
+    const podLogs = hasOwnPods ? [await readPodLogs(experiment.namespace ?? "default", ports)] : [];
     signal.throwIfAborted();
     return {
       seed,
@@ -138,53 +142,53 @@ class Run {
   }
 
   async #prepare(): Promise<Prepared> {
-    const { experiment, environment, directory, seed, onWait } = this.options;
+    const { experiment, ports, seed, onWait } = this.options;
     const { signal } = this.#ended;
-    const { lab, client } = environment;
-    const session = this.#own(await lab.openSession());
-    const commands = new Commands(environment, directory);
-    const checks = new Checks(environment, this.#own(new ClusterNetwork(environment)), commands);
-    const actions = this.#own(new Actions(environment, commands, session));
-    const where = { namespace: experiment.namespace ?? "default", commands, session, signal };
-    await ensureNamespace(client, where);
-    const applied = await environment.applyManifests(experiment.manifests, where).catch((cause: Error) => {
+    const session = this.#own(await ports.lab.openSession());
+    this.#own(ports.network);
+    const checks = new Checks(ports);
+    const actions = this.#own(new Actions(ports, session));
+    const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
+    await ensureNamespace(where);
+    const applied = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
       throw new Error(`Cannot apply the experiment's manifests: ${cause.message}`, { cause });
     });
     const load = this.#own(new Load({ experiment, checks, session, seed, onWait, signal }));
-    await Promise.all([load.prepareNetwork(), awaitWorkloads(client, applied, signal, onWait)]);
+    await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, applied, signal, onWait)]);
     for (const action of experiment.setup)
       await actions.perform(action, signal).catch((cause: Error) => {
         throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
       });
     await load.prepare();
-    return { checks, actions, load, before: await listWorkloads(client, experiment.namespace) };
+    return { checks, actions, load, before: await listWorkloads(ports, experiment.namespace) };
   }
 
   async #runSchedule({ load, checks, actions }: Prepared): Promise<ScheduleRunner> {
-    const { experiment, environment, seed } = this.options;
+    const { experiment, ports, seed } = this.options;
     const { nowMs } = load;
     const { signal } = this.#stopped;
-    const session = this.#own(await environment.lab.openSession());
+    const session = this.#own(await ports.lab.openSession());
     const onEntry = (entry: TimelineEntry): void => this.#note(entry);
-    const schedule = new ScheduleRunner({ experiment, environment, session, checks, actions, seed, nowMs, onEntry, signal });
-    const timer = setInterval(() => {
+    const schedule = new ScheduleRunner({ experiment, ports, session, checks, actions, seed, nowMs, onEntry, signal });
+    this.options.onStart?.(() => ({ endedMs: nowMs(), ...load.observeCalls(), ...schedule.observeSpans() }));
+    const timer = repeat(ports.clock, abortCheckMs, () => {
       const subject = experiment.expect.abortsEarly && !signal.aborted ? load.findBreach() : undefined;
       if (subject === undefined) return;
       this.#note({ atMs: nowMs(), subject, text: "exceeded a bound, so the run is aborted", isFault: false });
       schedule.deviations.push(`the run was aborted at ${seconds(nowMs())}, so later faults and steps were not tried`);
       this.#stopped.abort();
-    }, abortCheckMs);
-    await schedule.run().finally(() => clearInterval(timer));
+    });
+    await schedule.run().finally(() => timer.cancel());
     this.options.signal.throwIfAborted();
     await session.close();
     return schedule;
   }
 
   async #observeCluster(before: WorkloadObjects, killed: ReadonlySet<string>): Promise<string[]> {
-    const { lab, client } = this.options.environment;
-    const ofLab = await lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
+    const { ports } = this.options;
+    const ofLab = await ports.lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
     const healthy = observeWorkloads(before).filter(isHealthy);
-    const ofWorkloads = await listWorkloads(client, this.options.experiment.namespace).then(
+    const ofWorkloads = await listWorkloads(ports, this.options.experiment.namespace).then(
       (now) => workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, killed))),
       (error: Error) => [`cannot list the workloads: ${error.message}`],
     );

@@ -1,6 +1,8 @@
 // Repeats a request or check at a fixed rate, whether or not earlier ones have ended, so that a stall counts for as long as it lasts.
+
+import type { Clock, Timer } from "@lenj/base";
 import type { RequestRecord, Series } from "../record.js";
-import { TimeoutError } from "./waiting.js";
+import { repeat, TimeoutError } from "./waiting.js";
 
 export interface SamplerOptions {
   readonly name: string;
@@ -14,7 +16,7 @@ export class Sampler {
   /** In the order of their start; undefined while in flight. */
   readonly #calls: (RequestRecord | undefined)[] = [];
   readonly #open = new Set<Promise<void>>();
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   /** When the latest successful attempt ended. */
   succeededMs: number | undefined;
 
@@ -26,12 +28,17 @@ export class Sampler {
     return this.#calls.slice(0, open < 0 ? undefined : open) as RequestRecord[];
   }
 
-  start(nowMs: () => number): void {
+  /** All attempts that have ended. */
+  observe(): Series {
+    return { name: this.options.name, calls: this.#calls.filter((call) => call !== undefined) };
+  }
+
+  start(clock: Clock, nowMs: () => number): void {
     const { everyMs, openMax, attempt } = this.options;
     const send = (): void => {
       const atMs = nowMs();
       const index = this.#calls.push(undefined) - 1;
-      const record = (error?: NodeJS.ErrnoException): void => {
+      const record = (error?: Error & { readonly code?: string }): void => {
         const failure = error && { error: error.message || String(error.code), ...(error instanceof TimeoutError && { isTimeout: true }) };
         this.#calls[index] = { atMs, tookMs: nowMs() - atMs, ...failure };
         if (error === undefined) this.succeededMs = nowMs();
@@ -42,14 +49,14 @@ export class Sampler {
         .finally(() => this.#open.delete(call));
       this.#open.add(call);
     };
-    this.#timer = setInterval(send, everyMs);
+    this.#timer = repeat(clock, everyMs, send);
     send();
   }
 
   /** Resolves when the last attempt has ended. */
   async close(): Promise<Series> {
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
     await Promise.all(this.#open);
-    return { name: this.options.name, calls: this.calls };
+    return this.observe();
   }
 }

@@ -1,0 +1,32 @@
+// The ports of a run that may use the user's host: its files, commands and network.
+import { resolve } from "node:path";
+import { SystemClock } from "@lenj/base";
+import { loadKubeconfig } from "@lenj/client";
+import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
+import type { RunPorts } from "../run/ports.js";
+import { HistoryClient } from "./client-load.js";
+import { ClusterNetwork } from "./cluster-network.js";
+import { Commands } from "./commands.js";
+import type { Environment } from "./environment.js";
+
+/** Paths are relative to `directory`, and commands run in it. */
+export function createHostPorts(environment: Environment, directory: string): RunPorts {
+  const { lab, client, limits, applyDirectly } = environment;
+  const clock = new SystemClock();
+  const commands = new Commands(environment, directory);
+  const network = new ClusterNetwork({ lab, client, clock });
+  return {
+    lab,
+    client,
+    clock,
+    limits,
+    network,
+    discover: async () => discoverResources(await loadKubeconfig(await environment.kubeconfig())),
+    kubectl: (args, signal) => commands.kubectl(args, signal),
+    run: (command, signal) => commands.run(command, signal),
+    // kubectl reads the value as CSV.
+    filenameOf: (file) => `"${resolve(directory, file).replaceAll('"', '""')}"`,
+    applyDirectly: applyDirectly && ((files) => applyDirectly(files.map((file) => resolve(directory, file)))),
+    startClient: (load, signal) => HistoryClient.start(load, commands, network, signal),
+  };
+}

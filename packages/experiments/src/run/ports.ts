@@ -1,0 +1,45 @@
+// What a run needs from outside. drivers/host-ports.ts provides it for the command line, and submitted/ports.ts for the dashboard.
+import type { Clock } from "@lenj/base";
+import type { ApiClient, ServedResource } from "@lenj/client";
+import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { Check, ClientLoad, Command } from "../experiment.js";
+import type { ClientRecord } from "../record.js";
+import type { HTTPRequest, HTTPResponse } from "./requests.js";
+
+export interface RunPorts {
+  readonly lab: LabClient;
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  /** What no run here can check. */
+  readonly limits: readonly string[];
+  /** The run closes it. */
+  readonly network: Network;
+  discover(): Promise<readonly ServedResource[]>;
+  /** These two return standard output, and reject with the end of standard error. */
+  kubectl(args: readonly string[], signal: AbortSignal): Promise<string>;
+  run(command: Command & { readonly namespace: string }, signal: AbortSignal): Promise<string>;
+  /** The value of kubectl's --filename for a file that the experiment names. */
+  filenameOf(file: string): string;
+  /** For a cluster that ends with the run: applies files to the default namespace without kubectl, and returns their objects' UIDs. */
+  readonly applyDirectly?: ((files: readonly string[]) => Promise<ReadonlySet<string>>) | undefined;
+  /** Resolves after the client's first successful operation. The client is killed when `signal` aborts. */
+  startClient(load: ClientLoad, signal: AbortSignal): Promise<RunningClient>;
+}
+
+/** An address is HOST:PORT, as a pod in `namespace` would write it. */
+export interface Network {
+  /** Starts what a connection to `address` needs, so that the first one does not take longer. */
+  prepare(address: string): Promise<void>;
+  /** Each request has its own connection. */
+  request(address: string, namespace: string, request: HTTPRequest, signal: AbortSignal): Promise<HTTPResponse>;
+  checkPort(check: Check<"tcp" | "grpc">, signal: AbortSignal): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Times are those of `clock.monotonicMs`. */
+export interface RunningClient {
+  readonly load: ClientLoad;
+  log(): string;
+  isStalled(sinceMs: number): boolean;
+  finish(startMs: number, signal: AbortSignal): Promise<{ record: ClientRecord; failures: string[] }>;
+}

@@ -1,0 +1,58 @@
+// Resolves the names that a pod would use, through the API.
+//
+// N1. A name that was resolved once stays usable while the api-server is down, as it does with the cluster's DNS.
+import { parseIP } from "@lenj/base";
+import { resources } from "@lenj/client";
+import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
+import type { RunPorts } from "./ports.js";
+import { withDeadline } from "./waiting.js";
+
+const cacheMs = 1_000;
+const lookupTimeoutMs = 10_000;
+
+export class ServiceNames {
+  readonly #addresses = new Map<string, { address: string; atMs: number }>();
+
+  constructor(readonly ports: Pick<RunPorts, "client" | "clock">) {}
+
+  async resolve(host: string, namespace: string): Promise<string> {
+    if (parseIP(host) !== undefined) return host;
+    const { clock } = this.ports;
+    const key = `${namespace}/${host}`;
+    const refresh = async (): Promise<string> => {
+      const address = await withDeadline(clock, lookupTimeoutMs, (signal) => this.#lookUp(host, namespace, signal));
+      this.#addresses.set(key, { address, atMs: clock.monotonicMs() });
+      return address;
+    };
+    const cached = this.#addresses.get(key);
+    if (cached === undefined) return await refresh();
+    if (clock.monotonicMs() - cached.atMs > cacheMs) {
+      cached.atMs = clock.monotonicMs();
+      refresh().catch(() => {}); // N1
+    }
+    return cached.address;
+  }
+
+  /** [POD.]SERVICE[.NAMESPACE[.svc[.cluster.local]]], in the order of a pod's search path. */
+  async #lookUp(host: string, defaultNamespace: string, signal: AbortSignal): Promise<string> {
+    const { client } = this.ports;
+    for (const name of [`${host}.${defaultNamespace}`, host.replace(/\.svc(\.cluster\.local\.?)?$/, "")]) {
+      const [namespace = "", service, pod, ...more] = name.split(".").reverse();
+      if (service === undefined || more.length > 0) continue;
+      const services = await client.list<corev1.Service>(resources.services, {
+        namespace,
+        fieldSelector: `metadata.name=${service}`,
+        signal,
+      });
+      const clusterIP = services.items[0]?.spec?.clusterIP ?? "";
+      if (pod === undefined && parseIP(clusterIP) !== undefined) return clusterIP;
+      const labelSelector = `kubernetes.io/service-name=${service}`;
+      const slices = await client.list<discoveryv1.EndpointSlice>(resources.endpointSlices, { namespace, labelSelector, signal });
+      const address = slices.items
+        .flatMap(({ endpoints, addressType }) => (addressType === "IPv4" ? (endpoints ?? []) : []))
+        .find(({ hostname, conditions }) => (pod === undefined ? conditions?.ready !== false : hostname === pod))?.addresses?.[0];
+      if (address !== undefined) return address;
+    }
+    throw new Error(`cannot resolve ${host} in namespace ${defaultNamespace}: no such Service or endpoint`);
+  }
+}

@@ -1,0 +1,63 @@
+// The ports of a submitted experiment. They have no way to start a process or to open a file: kubectl is Lenj's own, on files in memory.
+import type { Clock } from "@lenj/base";
+import type { ApiClient } from "@lenj/client";
+import { readError } from "@lenj/client/raw/response-error";
+import { type RawTransport, readBody } from "@lenj/client/raw/transport";
+import { type GroupDiscoveryList, parseDiscovery } from "@lenj/client/resource-service";
+import { createKubectl } from "@lenj/kubectl/kubectl";
+import type { LabClient } from "@lenj/lab/api/lab-client";
+import { MemoryFiles, resolvePath } from "@lenj/shell/files";
+import { inputOf } from "@lenj/shell/process";
+import { execArguments } from "../run/exec.js";
+import type { Network, RunPorts } from "../run/ports.js";
+import type { ExampleFiles } from "./submission.js";
+
+export interface SubmissionAccess {
+  readonly client: ApiClient;
+  readonly transport: RawTransport;
+  readonly lab: LabClient;
+  readonly clock: Clock;
+  readonly examples: ExampleFiles;
+  readonly openNetwork: () => Network;
+  /** What no run on this lab can check. */
+  readonly limits?: readonly string[];
+}
+
+const outputLengthMax = 16 * 2 ** 20;
+const quotedLengthMax = 500;
+const accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+
+export function createSubmissionPorts(access: SubmissionAccess, cwd: string): RunPorts {
+  const { client, transport, lab, clock, examples, limits = [] } = access;
+  const files = new MemoryFiles(Object.fromEntries(Object.entries(examples).map(([path, text]) => [`/${path}`, text])));
+  const command = createKubectl({ transport });
+  const kubectl: RunPorts["kubectl"] = async (args, signal) => {
+    let [output, errors] = ["", ""];
+    const stdout = (text: string): void => {
+      if (output.length < outputLengthMax) output += text;
+    };
+    const stderr = (text: string): void => {
+      errors = (errors + text).slice(-quotedLengthMax);
+    };
+    const code = await command({ args, env: {}, cwd, files, stdin: inputOf(""), stdout, stderr, clock, signal, commands: {} });
+    if (code !== 0) throw new Error(`exit code ${code}: ${errors.trim()}`);
+    return output;
+  };
+  const readGroups = async (path: string): Promise<GroupDiscoveryList> => {
+    const response = await transport.request({ method: "GET", path, headers: { accept } });
+    if (response.status !== 200) throw await readError(response);
+    return JSON.parse(await readBody(response)) as GroupDiscoveryList;
+  };
+  return {
+    lab,
+    client,
+    clock,
+    limits,
+    kubectl,
+    network: access.openNetwork(),
+    discover: async () => parseDiscovery([await readGroups("/api"), await readGroups("/apis")]).resources,
+    run: async (inPod, signal) => kubectl(await execArguments(inPod, lab, false), signal),
+    filenameOf: (file) => resolvePath(cwd, file),
+    startClient: ({ name }) => Promise.reject(new Error(`Cannot start client ${name} from the dashboard`)),
+  };
+}

@@ -1,0 +1,148 @@
+// The commands that inject, list and clear faults. There is one command for each descriptor of @lenj/faults.
+import {
+  describeFault,
+  expectationOf,
+  type FaultType,
+  type FieldParameter,
+  faultDescriptors,
+  faultTypes,
+  isLasting,
+  parametersOf,
+  scopesOf,
+} from "@lenj/faults";
+import { readParameter } from "@lenj/lab/api/fault-text";
+import { changeLab, type LabContext } from "./context.js";
+import { injectFault, injectInto } from "./inject.js";
+import { parseCommand, parseMilliseconds, parseWholeNumber } from "./parsers.js";
+import type { ArgumentSyntax, OptionSyntax, Parser, Runnable } from "./syntax.js";
+import { formatTable } from "./table.js";
+
+const podHeading = "Options for pods:";
+
+const selectionOptions: readonly OptionSyntax[] = [
+  { usage: "-l, --selector <labels>", help: "label selector (default: all running pods of the namespace)" },
+  { usage: "--pick <amount>", help: "one (default), all, a number, or a percentage such as 30%" },
+  { usage: "--where <command>", help: "only pods in which this command succeeds: shell text, or a JSON array", parse: parseCommand },
+  { usage: "--named-by <command>", help: "only the pod whose name or address this command prints in the pods", parse: parseCommand },
+  { usage: "--seed <number>", help: "make the pick repeatable", parse: parseWholeNumber },
+].map((option) => ({ ...option, heading: 'Options that select pods, with the target "pods":' }));
+
+export const faultCommands: readonly Runnable<LabContext>[] = [
+  ...faultTypes.map(faultCommand),
+  { name: "faults", description: "list the faults that are in effect", run: listFaults },
+  {
+    name: "clear",
+    description: "end faults by the IDs that `lenj faults` shows",
+    arguments: [{ usage: "[id...]" }],
+    options: [{ usage: "--all", help: "end all faults", default: false }],
+    async run(context, [ids]: [string[]], { all }: { all: boolean }) {
+      if (all === ids.length > 0) throw new Error("Give either the IDs of faults or --all. `lenj faults` lists them.");
+      await changeLab(context, async (lab) => {
+        const changes = await lab.clear(all ? {} : { ids });
+        return changes.length > 0 ? changes : { subject: "lab", text: "has no faults" };
+      });
+    },
+  },
+  repairCommand("resume", "resume a paused process, node or pod"),
+  repairCommand("start", "start a process or pod that is held or stopped"),
+  repairCommand("replace", "replace a store member whose disk is lost or damaged by a new member with an empty disk"),
+  {
+    name: "power",
+    description: "power a node on, or off like `lenj power-off`",
+    arguments: [{ usage: "<state>" }, { usage: "<node>" }],
+    options: [
+      { usage: "--graceful", help: faultDescriptors["power-off"].parameters.graceful.help, default: false },
+      { usage: "--for <duration>", help: "power it on again after this time", parse: parseMilliseconds },
+    ],
+    async run(context, [to, target]: [string, string], options: { graceful: boolean; for?: number }) {
+      if (to === "on") return changeLab(context, (lab) => lab.powerOn(target));
+      if (to !== "off") throw new Error(`Unknown power state ${JSON.stringify(to)}: must be on or off`);
+      await injectFault(context, { type: "power-off", target, graceful: options.graceful }, options.for);
+    },
+  },
+  {
+    name: "heal",
+    isHidden: true,
+    description: "deprecated: use clear. Ends all partitions, those of one host, or the one between two hosts",
+    arguments: [{ usage: "[a]" }, { usage: "[b]" }],
+    run: (context, [a, b]: [string?, string?]) => changeLab(context, (lab) => lab.heal(a, b)),
+  },
+];
+
+function repairCommand(name: "resume" | "start" | "replace", description: string): Runnable<LabContext> {
+  return {
+    name,
+    description,
+    arguments: [{ usage: "<process>" }],
+    run: (context, [target]: [string]) => changeLab(context, (lab) => lab[name](target)),
+  };
+}
+
+function faultCommand(type: FaultType): Runnable<LabContext> {
+  const { summary, target } = faultDescriptors[type];
+  const parameters = parametersOf(type);
+  const positional = parameters.filter(({ isPositional }) => isPositional);
+  const scopes = scopesOf(type);
+  const forms = { lab: `a ${target}`, pod: 'pod/NAME, or "pods" with a selector', "service account": "serviceaccount/NAME" };
+  const options = parameters.filter(({ isPositional }) => !isPositional).map(optionOf);
+  if (isLasting({ type, target: "", hold: true } as never))
+    options.push({ usage: "--for <duration>", help: "clear the fault after this time", parse: parseMilliseconds });
+  if (scopes.some((scope) => scope !== "lab"))
+    options.push({ usage: "-n, --namespace <name>", help: 'namespace of the target (default "default")' });
+  if (scopes.includes("pod")) options.push(...selectionOptions);
+  if (scopes.includes("pod") && parameters.some(({ field }) => field === "from"))
+    options.push({ usage: "--from-selector <labels>", help: "use the other pods with these labels as the peers", heading: podHeading });
+  return {
+    name: type,
+    description: summary,
+    // Shell completion goes by the names of the arguments.
+    arguments: [
+      { usage: `<${target.split(" or ")[0]?.replace(" ", "")}>`, help: `the target: ${scopes.map((scope) => forms[scope]).join(", ")}` },
+      ...positional.map(argumentOf),
+    ],
+    options,
+    // A negative offset looks like an option.
+    allowsUnknownOptions: parameters.some(({ unit }) => unit === "offset"),
+    run(context, [name, ...rest]: [string, ...unknown[]], given: Record<string, unknown>) {
+      const values = parameters.map((one) => [one.field, one.isPositional ? rest[positional.indexOf(one)] : given[one.name]]);
+      return injectInto(context, name, { type, ...Object.fromEntries(values) }, given);
+    },
+  };
+}
+
+function argumentOf(parameter: FieldParameter): ArgumentSyntax {
+  const { name, isRequired } = parameter;
+  return { usage: isRequired ? `<${name}>` : `[${name}]`, help: helpOf(parameter), parse: parserOf(parameter) };
+}
+
+function optionOf(parameter: FieldParameter): OptionSyntax {
+  const { name, unit, scope } = parameter;
+  const flag = `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+  return {
+    help: helpOf(parameter),
+    ...(scope === "pod" && { heading: podHeading }),
+    ...(unit === "flag" ? { usage: flag } : { usage: `${flag} <${unit === "choice" ? "name" : unit}>`, parse: parserOf(parameter) }),
+  };
+}
+
+function helpOf({ help, example }: FieldParameter): string {
+  return example === undefined ? help : `${help}, e.g. ${example}`;
+}
+
+function parserOf(parameter: FieldParameter): Parser {
+  return (text) => {
+    const value = readParameter(parameter, text);
+    if (value === undefined) throw new Error(`Must be ${expectationOf(parameter)}.`);
+    return value;
+  };
+}
+
+async function listFaults(context: LabContext): Promise<void> {
+  const faults = await context.withLab((lab) => lab.faults());
+  const rows = faults.map(({ id, fault, injectedAtMs, durationMs, session, clearError }) => {
+    const untimed = session === undefined ? "when cleared" : "with its session";
+    const end = durationMs === undefined ? untimed : new Date(injectedAtMs + durationMs).toISOString();
+    return [id, fault.type, fault.target, clearError === undefined ? end : `retrying: ${clearError}`, describeFault(fault)];
+  });
+  context.stdout(rows.length === 0 ? "No faults\n" : formatTable(["ID", "TYPE", "TARGET", "ENDS", "EFFECT"], rows));
+}

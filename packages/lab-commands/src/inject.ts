@@ -1,0 +1,72 @@
+// Injects a fault into a target by name, or into each pod of a selection.
+import { type Fault, type PodSelection, parsePodTarget, qualifyTarget, scopeOf, toFault, withDuration } from "@lenj/faults";
+import type { Change, LabClient } from "@lenj/lab/api/lab-client";
+import { defined } from "@lenj/lab/api/messages";
+import { changeLab, type LabContext } from "./context.js";
+
+export interface TargetOptions extends PodSelection {
+  readonly fromSelector?: string;
+  readonly for?: number;
+}
+
+/** `values` are the fault's type and parameters. */
+export async function injectInto(
+  context: LabContext,
+  name: string,
+  values: Readonly<Record<string, unknown>>,
+  options: TargetOptions,
+): Promise<void> {
+  const { selector, pick, where, namedBy, seed, fromSelector } = options;
+  const selection = defined({ selector, pick, where, namedBy, seed });
+  const isSelection = name === "pods";
+  if (!isSelection && Object.keys(selection).length > 0) throw new Error(`To select pods, use the target "pods" instead of "${name}"`);
+  const named = qualifyTarget(isSelection ? "pod/any" : name, options.namespace);
+  // Invalid parameters are reported before any command runs in a pod.
+  const fault = toFault({ ...values, target: named });
+  if (fromSelector !== undefined && scopeOf(named) !== "pod") throw new Error("--from-selector applies only to pods");
+  if (options.namespace !== undefined && scopeOf(named) === "lab")
+    throw new Error(`${name} is in no namespace. For a pod, write pod/${name}.`);
+  const namespace = parsePodTarget(named)?.namespace;
+  if (namespace === undefined) return await injectFault(context, fault, options.for);
+
+  await changeLab(context, async (lab) => {
+    const container = options.container?.split(",")[0];
+    const targets = isSelection ? await lab.selectPods({ ...selection, ...defined({ namespace, container }) }) : [named];
+    const listed = "from" in fault ? fault.from.split(",").map((peer) => qualifyTarget(peer, options.namespace)) : [];
+    const labelled = fromSelector === undefined ? [] : await lab.selectPods({ namespace, selector: fromSelector, pick: "all" });
+    const others = labelled.filter((peer) => !targets.includes(peer));
+    const faultOn = (target: string): Fault => {
+      // If every peer is a target too, the targets are each other's peers.
+      const peers = [...listed, ...(others.length > 0 ? others : labelled.filter((peer) => peer !== target))];
+      if (fromSelector !== undefined && peers.length === 0) throw new Error(`--from-selector matches only ${target} itself`);
+      return toFault({ ...fault, target, from: peers.join(",") || undefined });
+    };
+    const changes: Change[] = [];
+    for (const result of await Promise.allSettled(targets.map(faultOn).map((one) => injectAll(context, lab, [one], options.for)))) {
+      if (result.status === "fulfilled") changes.push(...result.value);
+      else {
+        context.stderr(`lenj: ${(result.reason as Error).message}\n`);
+        context.fail();
+      }
+    }
+    return changes;
+  });
+}
+
+export async function injectFault(context: LabContext, fault: Fault, forMs: number | undefined): Promise<void> {
+  await changeLab(context, (lab) => injectAll(context, lab, [forMs === undefined ? fault : withDuration(fault)], forMs));
+  if (fault.type === "power-off" && forMs === undefined) context.stdout(`${await context.describeEviction()}\n`);
+}
+
+/** In a Compose lab this waits for the duration, and the faults end at once if the command dies. A duration of 0 is none. */
+export async function injectAll(context: LabContext, lab: LabClient, faults: readonly Fault[], durationMs = 0): Promise<Change[]> {
+  const options = durationMs > 0 ? { durationMs } : {};
+  const session = durationMs > 0 && (await lab.capabilities()).backend === "compose" ? await lab.openSession() : undefined;
+  const changes: Change[] = [];
+  for (const fault of faults) changes.push(await (session ?? lab).inject(fault, options));
+  if (session === undefined) return changes;
+  await context.sleep(durationMs);
+  await session.close();
+  const { failedUndos = [] } = await lab.status();
+  return [...changes, ...failedUndos.map((text) => ({ subject: "lab", text }))];
+}

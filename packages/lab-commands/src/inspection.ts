@@ -1,0 +1,47 @@
+// The syntax of the commands that inspect a lab. The CLI reads files for them, and the playground reads memory.
+import type { CommandSyntax, OptionSyntax } from "./syntax.js";
+
+const tail: OptionSyntax = { usage: "--tail <lines>", help: "number of recent lines to show; -1 shows all", default: "-1" };
+
+export const statusSyntax: CommandSyntax = {
+  name: "status",
+  description: "show the lab's processes, store replicas, nodes and active faults",
+  options: [
+    { usage: "-o, --output <format>", help: "output format: text or json", default: "text" },
+    { usage: "-w, --watch", help: "refresh every second until Ctrl-C", default: false },
+  ],
+};
+
+export const eventsSyntax: CommandSyntax = {
+  name: "events",
+  description: "show the lab's event log: injected faults, process exits and restarts",
+  options: [{ usage: "-f, --follow", help: "keep printing new events", default: false }, tail],
+};
+
+export const logsSyntax: CommandSyntax = {
+  name: "logs",
+  description: "show the log of one of the lab's processes",
+  arguments: [{ usage: "<process>", help: "process name from `lenj status`, such as store-1 or node-1/kubelet, or `supervisor`" }],
+  options: [{ usage: "-f, --follow", help: "keep printing new lines", default: false }, tail],
+};
+
+export const whySyntax: CommandSyntax = {
+  name: "why",
+  summary: "explain the state of an object, such as a pod that is not Ready",
+  description: "Explain the state of an object as a chain of causes, down to the responsible process and its log line.",
+  arguments: [
+    {
+      usage: "<object>",
+      help: "KIND/NAME, such as pod/web-0, deployment/web, pvc/data, service/web, ingress/web, httproute/web or node/node-1",
+    },
+  ],
+  options: [{ usage: "-n, --namespace <name>", help: "namespace of the object", default: "default" }],
+};
+
+export const placeSyntax: CommandSyntax = {
+  name: "place",
+  summary: "show where the scheduler would place pods, from files alone",
+  description:
+    "Show where the scheduler would place pending pods, and those that Deployments, StatefulSets, Jobs and DaemonSets still lack. Needs no running cluster.",
+  arguments: [{ usage: "<files...>", help: "output of `kubectl get nodes,pods -A -o yaml`, and your manifests; - reads standard input" }],
+};

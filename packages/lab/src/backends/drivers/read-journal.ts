@@ -1,0 +1,56 @@
+// Reads the journal of a control plane process over the lab's network.
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { get, type IncomingMessage } from "node:http";
+import { connect, type Socket } from "node:net";
+import { json } from "node:stream/consumers";
+import { connect as connectTLS } from "node:tls";
+import { type JournalPage, journalPath } from "@lenj/base/journal";
+import { connectInside } from "../../api/drivers/tunnels.js";
+import { messageOf, unknownName } from "../../api/errors.js";
+import type { ServiceProxy } from "../../api/lab-client.js";
+import { apiserverPorts, schedulerAddress, storePorts } from "../../topology/addresses.js";
+import type { LabPaths } from "../../topology/config.js";
+
+export interface JournalNetwork {
+  readonly paths: LabPaths;
+  readonly hosts: readonly { readonly name: string; readonly address: string }[];
+  /** Absent inside the lab's network. */
+  readonly tunnel?: ServiceProxy["server"] | undefined;
+}
+
+const ports = { store: storePorts.metrics, apiserver: apiserverPorts.rest, scheduler: 10_259 };
+const responseMsMax = 3_000;
+
+export async function readJournal({ paths, hosts, tunnel }: JournalNetwork, name: string, cursor: string): Promise<JournalPage> {
+  // A compact lab's scheduler has an address, but no host of its own.
+  const addresses = new Map([["scheduler-1", schedulerAddress]]);
+  for (const host of hosts) if (/^(store|apiserver)-\d+$/.test(host.name)) addresses.set(host.name, host.address);
+  const host = addresses.get(name);
+  if (host === undefined) throw unknownName("journal", name, [...addresses.keys()]);
+  const kind = name.split("-")[0] as keyof typeof ports;
+  const port = ports[kind];
+  const signal = AbortSignal.timeout(responseMsMax);
+  let socket: Socket | undefined;
+  try {
+    if (!host) throw new Error("it is not running");
+    socket = tunnel === undefined ? connect({ host, port }) : await connectInside(tunnel, `${host}:${port}`, signal);
+    if (socket.on("error", () => {}).connecting) await once(socket, "connect", { signal });
+    // The scheduler's certificate is self-signed, so it gets no credentials.
+    if (kind === "scheduler") socket = connectTLS({ socket, rejectUnauthorized: false });
+    if (kind === "apiserver") {
+      const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readFileSync(`${paths.pki}/${file}`));
+      socket = connectTLS({ socket, host, ca, cert, key });
+    }
+    const path = `${journalPath}?cursor=${encodeURIComponent(cursor)}`;
+    // `once` and `json` report errors.
+    const request = get({ host, port, path, signal, createConnection: () => socket }).on("error", () => {});
+    const [response] = (await once(request, "response")) as [IncomingMessage];
+    if (response.statusCode !== 200) throw new Error(`it responded with status ${response.statusCode}`);
+    return (await json(response)) as JournalPage;
+  } catch (cause) {
+    throw new Error(`Cannot read the journal of ${name}: ${signal.aborted ? "it does not respond" : messageOf(cause)}`, { cause });
+  } finally {
+    socket?.destroy();
+  }
+}
