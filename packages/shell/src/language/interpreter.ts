@@ -1,0 +1,177 @@
+// Executes a syntax tree.
+import { delay } from "@lenj/base";
+import { childController } from "../cancellation.js";
+import { FileError } from "../files.js";
+import { LineReader, Pipe } from "../pipe.js";
+import { inputOf } from "../process.js";
+import { spawn } from "../spawn.js";
+import { builtins, terminatedCode } from "./builtins.js";
+import { Expander } from "./expander.js";
+import { escapePattern, matchesPattern } from "./glob.js";
+import { parseScript } from "./parser.js";
+import { redirect } from "./redirect.js";
+import { type Context, copyState, environmentOf, Jump } from "./state.js";
+import { ShellError, type Statement } from "./syntax.js";
+
+/** Commands take no virtual time, so an endless loop would stop the clock. After this many instant iterations, each further one waits. */
+const instantIterationsMax = 200;
+const iterationMs = 10;
+/** `wait` and `kill` know this many of the latest background jobs. */
+const jobsMax = 1_000;
+
+/** Throws Jump, ShellError, or the reason of the signal. */
+export async function execute(statement: Statement, context: Context): Promise<number> {
+  const { state, signal, isCondition } = context;
+  signal.throwIfAborted();
+  const status = await dispatch(statement, context);
+  const trap = state.pendingTrap;
+  state.pendingTrap = undefined;
+  if (trap !== undefined) await execute(parseScript(trap), context);
+  state.status = status;
+  const isFatal = status !== 0 && !isCondition && state.options.has("e") && ["simple", "|", "subshell"].includes(statement.type);
+  if (isFatal) throw new Jump("exit", status);
+  return status;
+}
+
+/** The exit code of a shell that `error` ended. */
+export function exitCodeOf(error: unknown, { signal, stderr }: Pick<Context, "signal" | "stderr">): number {
+  if (signal.aborted) return terminatedCode;
+  if (error instanceof Jump) return error.status;
+  if (!(error instanceof ShellError || error instanceof FileError)) throw error;
+  stderr(`sh: ${error.message}\n`);
+  return 2;
+}
+
+const succeeds = async (statement: Statement, context: Context): Promise<boolean> =>
+  (await execute(statement, { ...context, isCondition: true })) === 0;
+
+async function dispatch(statement: Statement, context: Context): Promise<number> {
+  switch (statement.type) {
+    case "simple":
+      return await runSimple(statement, context);
+    case "redirected":
+      return await runRedirected(statement, context);
+    case "list":
+      for (const each of statement.statements) await execute(each, context);
+      return context.state.status;
+    case "&&":
+      return (await succeeds(statement.left, context)) ? await execute(statement.right, context) : context.state.status;
+    case "||":
+      return (await succeeds(statement.left, context)) ? 0 : await execute(statement.right, context);
+    case "|":
+      return await runPipeline(statement.left, statement.right, context);
+    case "not":
+      return Number(await succeeds(statement.body, context));
+    case "background":
+      return startJob(statement.body, context);
+    case "subshell":
+      return await runSubshell(statement.body, context);
+    case "if": {
+      const branch = (await succeeds(statement.condition, context)) ? statement.body : statement.otherwise;
+      return branch === undefined ? 0 : await execute(branch, context);
+    }
+    case "case":
+      return await runCase(statement, context);
+    case "while":
+      return await runLoop(statement.body, context, () => succeeds(statement.condition, context));
+    case "until":
+      return await runLoop(statement.body, context, async () => !(await succeeds(statement.condition, context)));
+    case "for": {
+      const values = await new Expander(context, runSubshell).fields(statement.words);
+      return await runLoop(statement.body, context, () => {
+        const value = values.shift();
+        if (value !== undefined) context.state.variables.set(statement.name, value);
+        return value !== undefined;
+      });
+    }
+  }
+}
+
+function runSubshell(body: Statement, context: Context): Promise<number> {
+  const subshell = { ...context, state: copyState(context.state), onTerminate: undefined };
+  return execute(body, subshell).catch((error: unknown) => exitCodeOf(error, context));
+}
+
+async function runSimple({ words, assignments }: Statement & { type: "simple" }, context: Context): Promise<number> {
+  const { state } = context;
+  const expander = new Expander(context, runSubshell);
+  const [first, ...rest] = await expander.fields(words);
+  const assigned = first === undefined ? state.variables : new Map<string, string>();
+  for (const [variable, word] of assignments) assigned.set(variable, await expander.text(word));
+  context.signal.throwIfAborted();
+  if (first === undefined) return expander.status;
+  const [name = "", ...args] = [...(state.aliases.get(first)?.trim().split(/\s+/) ?? [first]), ...rest];
+  if (state.options.has("x")) context.stderr(`+ ${[name, ...args].join(" ")}\n`);
+  if (name === "eval") return await execute(parseScript(args.join(" ")), context);
+  const builtin = builtins.get(name);
+  // A container can bring a kill that knows its processes.
+  const isReplaced = name === "kill" && state.jobs.size === 0 && "kill" in context.commands;
+  if (builtin !== undefined && !isReplaced) return (await builtin(args, context)) ?? 0;
+  const child = { ...context, cwd: state.cwd, env: { ...environmentOf(state), ...Object.fromEntries(assigned) } };
+  if (name !== "exec") return await spawn([name, ...args], { ...child, onTerminate: undefined });
+  if (args.length === 0) throw new ShellError("exec: a command is required");
+  throw new Jump("exit", await spawn(args, child));
+}
+
+async function runRedirected({ body, redirections }: Statement & { type: "redirected" }, outer: Context): Promise<number> {
+  let context = outer;
+  try {
+    for (const each of redirections) context = redirect(context, each, await new Expander(outer, runSubshell).text(each.target));
+  } catch (error) {
+    if (outer.state.options.has("e") && !outer.isCondition) throw error;
+    return exitCodeOf(error, context);
+  }
+  return await execute(body, context);
+}
+
+async function runCase({ subject, branches }: Statement & { type: "case" }, context: Context): Promise<number> {
+  const expander = new Expander(context, runSubshell);
+  const text = await expander.text(subject);
+  context.state.status = 0;
+  for (const [pattern, body] of branches)
+    if (matchesPattern(await expander.text(pattern, escapePattern), text)) return await execute(body, context);
+  return 0;
+}
+
+async function runPipeline(left: Statement, right: Statement, context: Context): Promise<number> {
+  const pipe = new Pipe();
+  const writer = childController(context.signal);
+  let hasReader = true;
+  // As with SIGPIPE, the writer stops at its first write after the reader has exited.
+  const stdout = (text: string): void => (hasReader ? pipe.write(text) : writer.abort());
+  const writing = runSubshell(left, { ...context, stdout, signal: writer.signal }).finally(pipe.end);
+  const reading = runSubshell(right, { ...context, stdin: new LineReader(pipe), terminal: undefined }).finally(() => {
+    hasReader = false;
+  });
+  const [, status] = await Promise.all([writing, reading]);
+  writer.abort();
+  return status;
+}
+
+function startJob(body: Statement, context: Context): number {
+  const { variables, jobs } = context.state;
+  const job = childController(context.signal);
+  const kill = (): void => job.abort();
+  const id = Number(variables.get("!") ?? 0) + 1;
+  const exited = runSubshell(body, { ...context, stdin: new LineReader(inputOf("")), terminal: undefined, signal: job.signal });
+  jobs.set(String(id), { exited: exited.finally(kill), kill });
+  jobs.delete(String(id - jobsMax));
+  variables.set("!", String(id));
+  return 0;
+}
+
+async function runLoop(body: Statement, context: Context, advance: () => Promise<boolean> | boolean): Promise<number> {
+  const { clock, signal } = context;
+  let [status, instantIterations] = [0, 0];
+  for (let startMs = clock.monotonicMs(); await advance(); startMs = clock.monotonicMs()) {
+    try {
+      status = await execute(body, context);
+    } catch (error) {
+      if (!(error instanceof Jump) || error.kind === "exit") throw error;
+      status = 0;
+      if (error.kind === "break") break;
+    }
+    if (clock.monotonicMs() - startMs < 1 && ++instantIterations > instantIterationsMax) await delay(clock, iterationMs, signal);
+  }
+  return status;
+}

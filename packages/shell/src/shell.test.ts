@@ -1,0 +1,70 @@
+import { setImmediate as settle } from "node:timers/promises";
+import { ManualClock } from "@lenj/base/testing";
+import { standardCommands } from "./commands.js";
+import { MemoryFiles } from "./files.js";
+import { Pipe } from "./pipe.js";
+import { Shell } from "./shell.js";
+
+function start(script: string) {
+  const [clock, stdin, controller] = [new ManualClock(), new Pipe(), new AbortController()];
+  const seen = { output: "", terminate() {} };
+  const write = (text: string) => void (seen.output += text);
+  const exited = new Shell({ files: new MemoryFiles(), commands: standardCommands, clock }).run(script, {
+    stdin,
+    stdout: write,
+    stderr: write,
+    signal: controller.signal,
+    terminal: { setRawMode() {} },
+    onTerminate: (handler) => void (seen.terminate = handler),
+  });
+  const type = async (...inputs: string[]) => {
+    for (const keys of inputs) await settle(stdin.write(keys));
+  };
+  const advance = async (ms: number) => {
+    await settle();
+    await settle(clock.advance(ms));
+  };
+  return Object.assign(seen, { exited, type, advance, interrupt: () => controller.abort() });
+}
+
+it("lets time pass in an endless loop, and stops when interrupted", async () => {
+  const run = start("while true; do :; done");
+  await run.advance(100);
+  run.interrupt();
+  expect(await run.exited).toBe(130);
+});
+
+it("runs a trap after the foreground command, but at once during wait", async () => {
+  const [sleeping, waiting] = [start("trap 'date; exit 7' TERM; sleep 5"), start("trap 'exit 8' TERM; sleep infinity & wait")];
+  await settle();
+  for (const run of [sleeping, waiting]) run.terminate();
+  expect(await waiting.exited).toBe(8);
+  await sleeping.advance(5_000);
+  expect([await sleeping.exited, sleeping.output]).toEqual([7, "Thu Jan  1 00:00:05 UTC 2026\n"]);
+});
+
+it("follows a file that does not exist yet", async () => {
+  const run = start("tail -F log & sleep 1; echo one >> log; sleep 1; echo two >> log");
+  for (let second = 0; second < 3; second++) await run.advance(1_000);
+  expect(run.output).toBe("one\ntwo\n");
+});
+
+it("edits, continues, recalls and interrupts lines on a terminal", async () => {
+  const run = start("sh > /dev/null; cat log");
+  await run.type("cho ax\x7f >> log\x01e\r", "\x1b[A\r", "cat >> log <<E\rb\rE\r", "sleep 9; echo no >> log\r", "\x03");
+  await run.type("echo 'no\r", "\x03", "cat >> log\r", "c\r", "\x04", "echo d >> log\r", "\x04");
+  expect([await run.exited, run.output]).toEqual([0, "a\na\nb\nc\nd\n"]);
+});
+
+it.each([
+  ["\uFEFFecho a\r\necho b\r\n", "a\nb\n"],
+  ["echo a\nfi", 'sh: 2: Syntax error: "fi" unexpected (expecting a command)\n'],
+  ["f() { :; }", "sh: This shell does not support functions\n"],
+  ["grep -P a", "grep: option -P is not supported\n"],
+  ["echo ./self > self; ./self", "sh: more than 100 nested shells\n"],
+  ["constructor", "sh: constructor: not found\n"],
+])("%j prints %j", async (script, output) => {
+  const run = start(script);
+  await run.exited;
+  expect(run.output).toBe(output);
+});

@@ -1,0 +1,67 @@
+// Utilities that wait, test conditions or run other commands.
+import { delay, startDeadline } from "@lenj/base";
+import { resolvePath } from "../files.js";
+import { type Command, inputOf, type Process, readAll } from "../process.js";
+import { spawn } from "../spawn.js";
+import { parseInteger } from "./utility.js";
+
+const dayMs = 86_400_000;
+const unitsMs: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: dayMs };
+
+function parseIntervalMs(text = ""): number {
+  if (/^inf(inity)?$/.test(text)) return Number.POSITIVE_INFINITY;
+  if (!/^\d*\.?\d+[smhd]?$/.test(text)) throw new Error(`invalid time interval '${text}'`);
+  return Math.round(Number.parseFloat(text) * (unitsMs[text.slice(-1)] ?? 1_000));
+}
+
+export const sleep: Command = async ({ args, clock, signal }) => {
+  for (let leftMs = parseIntervalMs(args[0]); leftMs > 0; leftMs -= dayMs) await delay(clock, Math.min(leftMs, dayMs), signal);
+  return 0;
+};
+
+export const timeout: Command = async ({ args: [interval, ...command], ...parent }) => {
+  const deadline = startDeadline(parent.clock, parseIntervalMs(interval), parent.signal);
+  try {
+    return await spawn(command, { ...parent, signal: deadline.signal });
+  } catch {
+    return 124;
+  } finally {
+    deadline.cancel();
+  }
+};
+
+export const env: Command = ({ args: [first = "printenv", ...args], ...parent }) => {
+  const [name = "", value] = first.split(/=(.*)/s);
+  return value === undefined ? spawn([first, ...args], parent) : env({ ...parent, args, env: { ...parent.env, [name]: value } });
+};
+
+export const xargs: Command = async ({ args, ...parent }) => {
+  if (args[0]?.startsWith("-")) throw new Error(`option ${args[0]} is not supported`);
+  const words = (await readAll(parent.stdin)).match(/\S+/g) ?? [];
+  return (await spawn([...(args.length === 0 ? ["echo"] : args), ...words], { ...parent, stdin: inputOf("") })) === 0 ? 0 : 123;
+};
+
+/** The signs of the difference for which each comparison holds. */
+const comparisons = new Map(Object.entries({ "-eq": [0], "-ne": [-1, 1], "-lt": [-1], "-le": [-1, 0], "-gt": [1], "-ge": [0, 1] }));
+
+function holds(args: readonly string[], caller: Process): boolean {
+  const [first = "", second = "", third = ""] = args;
+  if (args.length < 2) return first !== "";
+  if (args.length === 3 && (second === "=" || second === "!=")) return (first === third) === (second === "=");
+  if (first === "!") return !holds(args.slice(1), caller);
+  const signs = comparisons.get(second);
+  if (args.length === 3 && signs !== undefined) return signs.includes(Math.sign(parseInteger(first) - parseInteger(third)));
+  if (args.length > 2 || !/^-[nzerfds]$/.test(first)) throw new Error(`${args.join(" ")}: unexpected operator`);
+  if (first === "-n" || first === "-z") return (second === "") === (first === "-z");
+  const path = resolvePath(caller.cwd, second);
+  const type = second === "" ? undefined : caller.files.typeOf(path);
+  if (first === "-f" || first === "-d") return type === (first === "-f" ? "file" : "directory");
+  return first === "-s" && type === "file" ? caller.files.read(path) !== "" : type !== undefined;
+}
+
+export const test: Command = (caller) => (holds(caller.args, caller) ? 0 : 1);
+
+export const bracket: Command = (caller) => {
+  if (caller.args.at(-1) !== "]") throw new Error("missing ]");
+  return test({ ...caller, args: caller.args.slice(0, -1) });
+};

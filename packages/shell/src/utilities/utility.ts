@@ -1,0 +1,85 @@
+// What the utilities share: options, input files and POSIX regular expressions.
+import { resolvePath } from "../files.js";
+import { LineReader } from "../pipe.js";
+import { type Command, inputOf, type Process } from "../process.js";
+
+export interface Invocation extends Process {
+  /** The values of each option that was given, by its letter. */
+  readonly options: ReadonlyMap<string, readonly string[]>;
+  readonly operands: readonly string[];
+}
+
+const longOptions: Readonly<Record<string, string>> = { "--decode": "-d" };
+
+/** `letters` is an option string as for getopt. With "n:", -5 means -n 5. A result that is no number means exit code 0. */
+export function utility(letters: string, run: (invocation: Invocation) => unknown): Command {
+  return async (caller) => {
+    const result = await run({ ...caller, ...parseOptions(letters, [...caller.args]) });
+    return typeof result === "number" ? result : 0;
+  };
+}
+
+function parseOptions(letters: string, args: string[]): Pick<Invocation, "options" | "operands"> {
+  const options = new Map<string, string[]>();
+  const operands: string[] = [];
+  for (let arg = args.shift(); arg !== undefined && arg !== "--"; arg = args.shift()) {
+    if (!/^-./.test(arg)) {
+      operands.push(arg);
+      continue;
+    }
+    const option = longOptions[arg] ?? (letters.includes("n:") ? arg.replace(/^-(?=\d)/, "-n") : arg);
+    const [letter, rest] = [option.charAt(1), option.slice(2)];
+    if (!letters.includes(letter)) throw new Error(`option ${arg} is not supported`);
+    const takesValue = letters.includes(`${letter}:`);
+    const value = takesValue ? rest || args.shift() : "";
+    if (value === undefined) throw new Error(`option ${arg} requires an argument`);
+    if (!takesValue && rest !== "") args.unshift(`-${rest}`);
+    options.set(letter, [...(options.get(letter) ?? []), value]);
+  }
+  return { options, operands: [...operands, ...args] };
+}
+
+export function parseInteger(text: string | undefined): number {
+  if (!/^\s*[-+]?\d+\s*$/.test(text ?? "")) throw new Error(`invalid number: '${text ?? ""}'`);
+  return Number(text);
+}
+
+/** The contents of the files, or standard input if there is none. */
+export async function* contentsOf({ files, cwd, stdin, operands }: Invocation, paths = operands): AsyncIterable<string> {
+  for (const path of paths.length === 0 ? ["-"] : paths)
+    if (path !== "/dev/null") yield* path === "-" ? stdin : inputOf(files.read(resolvePath(cwd, path)));
+}
+
+/** Without their newlines. */
+export async function* linesOf(invocation: Invocation, paths = invocation.operands): AsyncIterable<string> {
+  for await (const line of new LineReader(contentsOf(invocation, paths)).lines()) yield line.replace(/\n$/, "");
+}
+
+export const formatLines = (lines: readonly unknown[]): string => lines.map((line) => `${line}\n`).join("");
+
+const escapes: Readonly<Record<string, string>> = { n: "\n", t: "\t", r: "\r", "\\": "\\" };
+
+export const unescapeText = (text: string): string =>
+  text.replace(/\\([ntr\\]|[0-7]{1,3})/g, (_, code: string) => escapes[code] ?? String.fromCharCode(Number.parseInt(code, 8)));
+
+const classes: Readonly<Record<string, string>> = {
+  alnum: "0-9A-Za-z",
+  alpha: "A-Za-z",
+  blank: " \t",
+  digit: "0-9",
+  lower: "a-z",
+  space: " \t-\r",
+  upper: "A-Z",
+};
+
+export const expandClasses = (text: string): string => text.replace(/\[:(\w+):\]/g, (whole, name: string) => classes[name] ?? whole);
+
+export function compileRegExp(pattern: string, isExtended: boolean, flags: string): RegExp {
+  // In a basic regular expression, a backslash gives these characters their special meaning.
+  const toggle = (token: string): string => (token.length === 1 ? `\\${token}` : token.replace(/^\\(?=[(){}|+?])/, ""));
+  try {
+    return new RegExp(expandClasses(isExtended ? pattern : pattern.replace(/\\.|[(){}|+?]/g, toggle)), flags);
+  } catch {
+    throw new Error(`invalid regular expression: ${pattern}`);
+  }
+}
