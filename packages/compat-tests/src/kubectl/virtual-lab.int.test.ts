@@ -1,0 +1,169 @@
+// The built-in kubectl on a virtual lab, whose pods log and run commands, and where every wait must pass in virtual time.
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describeNeeding } from "@lenj/base/testing";
+import { readBody } from "@lenj/client/raw/transport";
+import { createKubectl, type Kubectl } from "@lenj/kubectl/kubectl";
+import { inputOf } from "@lenj/shell/process";
+import type { VirtualLab } from "@lenj/virtual-lab/types";
+import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
+import { openTerminal, readScript, realKubectl, referenceKubectl, type Terminal } from "./harness.js";
+
+const image = "--image=lenj.local/web:1";
+let lab: VirtualLab;
+let kubectl: Kubectl;
+let run: Terminal;
+let edit: (text: string) => string;
+
+async function output(line: string): Promise<string> {
+  const { stdout, ...rest } = await run(line);
+  expect(rest).toEqual({ stderr: "", code: 0 });
+  return stdout;
+}
+
+beforeAll(async () => {
+  lab = await startVirtualLab({ seed: 1, nodes: 2 });
+  kubectl = createKubectl({ transport: lab.user.transport, edit: async (text) => edit(text) });
+  const terminal = openTerminal({ kubectl }, lab.clock);
+  run = (line, streams) => lab.finish(terminal(line, streams));
+  await output(`kubectl apply -f talker.yaml && kubectl create deploy web ${image} && kubectl rollout status deploy/web && sleep 35`);
+});
+afterAll(() => lab.close());
+
+describeNeeding([referenceKubectl], "logs and top, compared with the real kubectl while time stands still", () => {
+  const server = createServer(({ url: path = "", headers: { accept = "" } }, response) => {
+    lab.observer.transport
+      .request({ method: "GET", path, headers: { accept } })
+      .then(async (result) => response.writeHead(result.status, result.headers).end(await readBody(result)))
+      .catch(() => response.destroy());
+  });
+  let directory: string;
+  beforeAll(async () => {
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    directory = mkdtempSync(join(tmpdir(), "lenj-kubectl-"));
+    const clusters = [{ name: "lab", cluster: { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` } }];
+    const contexts = [{ name: "lab", context: { cluster: "lab" } }];
+    writeFileSync(join(directory, "kubeconfig"), JSON.stringify({ clusters, contexts, "current-context": "lab" }));
+  });
+  afterAll(() => {
+    server.close();
+    rmSync(directory, { recursive: true });
+  });
+
+  for (const line of readScript("observe.sh"))
+    it(line, async () => {
+      const expected = await openTerminal({ kubectl: realKubectl(join(directory, "kubeconfig")) })(line);
+      expect(await openTerminal({ kubectl: createKubectl(lab.observer) })(line)).toEqual(expected);
+      expect(expected.code !== 0).toBe(line.endsWith("# fails"));
+    });
+});
+
+it.each([
+  ["ro", ["rollout"]],
+  ["rollout re", ["restart", "resume"]],
+  ["get depl", ["deployments"]],
+  ["get deploy ", ["web"]],
+  ["scale deploy/", ["deploy/web"]],
+  ["logs t", ["talker"]],
+  ["drain ", ["node-1", "node-2"]],
+  ["get -n kube-s", ["kube-system"]],
+  ["-n kube-system get svc kube-d", ["kube-dns"]],
+  ["get pods --show-l", ["--show-labels"]],
+  ["get pods -o j", ["json", "jsonpath"]],
+  ["get nonsense ", []],
+])("completes %j", async (line, candidates) => {
+  expect(await kubectl.complete(line.split(" "), lab.observer.transport)).toEqual(candidates);
+});
+
+it.each([
+  ["port-forward talker 80", 'the command "port-forward"'],
+  ["create secret tls x", 'the command "create secret tls"'],
+  ["apply -f app --prune", "the flag --prune"],
+  ["--context other get pods", "the flag --context"],
+  ["get pods -o go-template=x", 'the output format "go-template"'],
+  ["delete pod talker -o yaml", 'the output format "yaml"'],
+])("refuses %s without a request", async (line, what) => {
+  const { steps } = lab;
+  expect(await run(`kubectl ${line}`)).toEqual({ stdout: "", stderr: expect.stringContaining(`does not support ${what}`), code: 1 });
+  expect(lab.steps).toBe(steps);
+});
+
+it("prints help and versions", async () => {
+  expect(await output("kubectl")).toMatch(/rollout +status, history, undo/);
+  expect(await output("kubectl help rollout undo")).toContain("--to-revision=N");
+  expect(await output("kubectl version")).toMatch(/^Client Version: v1\..*\nServer Version: v1\./);
+});
+
+it("passes input to exec, and leaves raw mode afterwards", async () => {
+  expect(await output("echo hello | kubectl exec -i deploy/web -- cat")).toBe("hello\n");
+  const modes: boolean[] = [];
+  const terminal = { setRawMode: (isRaw: boolean) => void modes.push(isRaw) };
+  const result = await run("kubectl exec -it deploy/web -- sh", { terminal, stdin: inputOf("echo $((6*7))\rexit 4\r") });
+  expect(result).toMatchObject({ stdout: expect.stringContaining("42\r\n"), code: 4 });
+  expect(modes).toEqual([true, false]);
+});
+
+it("runs a command or a shell in a temporary pod", async () => {
+  const temporary = `kubectl run tmp --rm -i --restart=Never ${image} --command --`;
+  expect(await run(`${temporary} sh -c 'echo one; sleep 3; echo two; exit 3'`)).toEqual({
+    stdout: 'one\ntwo\npod "tmp" deleted\n',
+    stderr: "pod default/tmp terminated (Error)\n",
+    code: 3,
+  });
+  expect(await output(`echo hostname | ${temporary} sh`)).toBe('tmp\npod "tmp" deleted\n');
+  expect(await run(`echo lost | ${temporary} cat`)).toMatchObject({ stderr: expect.stringContaining("only to a shell"), code: 1 });
+});
+
+it("opens the editor again after a mistake", async () => {
+  const shown: string[] = [];
+  edit = (text) => text.replace(/(?<=^ +)replicas: .*/m, shown.push(text) === 1 ? "replicas: -1" : "replicas: 2");
+  expect(await output("kubectl edit deploy web")).toBe("deployment.apps/web edited\n");
+  expect(shown[1]).toContain('# The Deployment "web" is invalid: spec.replicas');
+  expect(await output("kubectl get deploy web -o jsonpath={.spec.replicas}")).toBe("2");
+});
+
+it("times out on the lab's clock", async () => {
+  const startMs = lab.clock.monotonicMs();
+  expect((await run("kubectl wait --for=delete pod/talker --timeout=5s")).stderr).toBe(
+    "error: timed out waiting for the condition on pods/talker\n",
+  );
+  expect(Math.round((lab.clock.monotonicMs() - startMs) / 1000)).toBe(5);
+});
+
+it("restarts a Deployment, and follows the rollout across an API server restart", async () => {
+  await output("kubectl rollout restart deploy/web");
+  let killed: Promise<unknown> | undefined;
+  const lines: string[] = [];
+  const stdout = (line: string): void => {
+    lines.push(line);
+    killed ??= lab.user.lab.inject({ type: "kill", target: "apiserver-1" });
+  };
+  expect(await run("kubectl rollout status deploy/web", { stdout })).toMatchObject({ stderr: "", code: 0 });
+  await killed;
+  expect([lines[0], lines.at(-1)]).toEqual([expect.stringMatching(/^Waiting/), 'deployment "web" successfully rolled out\n']);
+  expect(await output("kubectl rollout history deploy/web")).toMatch(/^2 /m);
+});
+
+it("retries evictions until a PodDisruptionBudget allows them", async () => {
+  await output(
+    "kubectl create pdb web --selector=app=web --min-available=2 && kubectl wait pdb/web --for=jsonpath={.status.currentHealthy}=2",
+  );
+  const drain = "kubectl drain node-1 node-2 --pod-selector=app=web";
+  expect(await run(`${drain} --timeout=1s`)).toMatchObject({ stderr: expect.stringContaining("global timeout reached: 1s"), code: 1 });
+  expect(await run(`sleep 2 && kubectl delete pdb web & ${drain}`)).toMatchObject({
+    stderr: expect.stringContaining("will retry after 5s"),
+    code: 0,
+  });
+  expect(await output("kubectl get pods -l app=web --field-selector spec.nodeName!= -o name")).toBe("");
+  await output("kubectl wait --for=create pods -l app=web --field-selector status.phase=Pending");
+});
+
+it("waits until a deleted pod is gone", async () => {
+  expect(await output("kubectl delete pod talker --grace-period=3; kubectl get pod talker --ignore-not-found")).toBe(
+    'pod "talker" deleted\n',
+  );
+});

@@ -1,0 +1,99 @@
+// One run of a subcommand: its command line, its API client, its output and the errors that did not stop it.
+import type { KubeObject } from "@lenj/client";
+import type { RawTransport } from "@lenj/client/raw/transport";
+import type { Process } from "@lenj/shell/process";
+import { Api, type Query } from "../api/api.js";
+import { discover, type ResourceType } from "../api/resource-types.js";
+import { createPrinter, qualifiedName } from "../print/printer.js";
+import type { CommandLine } from "./flags.js";
+
+/** What outlives an invocation. */
+export interface Session {
+  readonly transport: RawTransport;
+  readonly edit?: ((text: string, io: Process) => Promise<string>) | undefined;
+  namespace: string;
+  /** The result of the last discovery, for completion. */
+  knownTypes?: readonly ResourceType[];
+}
+
+const fieldValidations = { strict: "Strict", true: "Strict", warn: "Warn", ignore: "Ignore", false: "Ignore" };
+
+export class Invocation {
+  readonly api: Api;
+  readonly args: readonly string[];
+  readonly namespace: string;
+  readonly dryRun: "client" | "server" | undefined;
+  /** Printed at the end, with exit code 1. */
+  readonly errors: unknown[] = [];
+  /** Present if -o names a format for whole objects. */
+  readonly printer: ((object: object) => string) | undefined;
+  #types: readonly ResourceType[] | undefined;
+
+  constructor(
+    readonly session: Session,
+    readonly io: Process,
+    readonly flags: CommandLine,
+    readonly manager: string,
+  ) {
+    this.args = flags.args;
+    this.namespace = flags.text("namespace") ?? session.namespace;
+    const dryRun = flags.all("dry-run").at(-1) ?? "none";
+    if (dryRun !== "none" && dryRun !== "client" && dryRun !== "server")
+      throw new Error(`Invalid dry-run value (${dryRun}). Must be "none", "server", or "client".`);
+    this.dryRun = dryRun === "none" ? undefined : dryRun;
+    this.printer = createPrinter(flags.text("output") ?? "", flags.is("show-managed-fields"));
+    this.api = new Api(session.transport, io, flags);
+  }
+
+  async types(): Promise<readonly ResourceType[]> {
+    return (this.session.knownTypes = this.#types ??= await discover((path, accept) => this.api.json("GET", path, { accept })));
+  }
+
+  /** Undefined with --all-namespaces. */
+  get scope(): string | undefined {
+    return this.flags.is("all-namespaces") ? undefined : this.namespace;
+  }
+
+  get writeQuery(): Query {
+    return { fieldManager: this.flags.text("field-manager") ?? this.manager, dryRun: this.dryRun && "All" };
+  }
+
+  /** For writes of objects that the user wrote. */
+  get manifestQuery(): Query {
+    const validate = this.flags.choice("validate", ["strict", "warn", "ignore", "true", "false"]) ?? "strict";
+    return { ...this.writeQuery, fieldValidation: fieldValidations[validate] };
+  }
+
+  get dryRunSuffix(): string {
+    return { client: " (dry run)", server: " (server dry run)", none: "" }[this.dryRun ?? "none"];
+  }
+
+  print(line: string): void {
+    this.io.stdout(`${line}\n`);
+  }
+
+  warn(line: string): void {
+    this.io.stderr(`${line}\n`);
+  }
+
+  /** Prints "deployment.apps/web created", or the object if -o is given. */
+  report(object: KubeObject, operation: string): void {
+    this.io.stdout(this.printer?.(object) ?? `${qualifiedName(object)} ${operation}${this.dryRunSuffix}\n`);
+  }
+
+  reportNothingFound(isNamespaced = true): void {
+    this.warn(isNamespaced && this.scope !== undefined ? `No resources found in ${this.scope} namespace.` : "No resources found");
+  }
+
+  /** Visits the items in order. A failure is recorded and does not stop the others. */
+  async each<T>(items: readonly T[], visit: (item: T) => Promise<unknown> | void): Promise<void> {
+    for (const item of items) {
+      try {
+        await visit(item);
+      } catch (error) {
+        this.io.signal.throwIfAborted();
+        this.errors.push(error);
+      }
+    }
+  }
+}

@@ -1,0 +1,150 @@
+// The commands that write manifests: apply, create -f and replace.
+import { parseJSON } from "@lenj/apimachinery";
+import { isConflict, type KubeObject } from "@lenj/client";
+import { ignoreNotFound, pathOf } from "../api/api.js";
+import { createPatch } from "../api/create-patch.js";
+import { migrateToServerSide } from "../api/migrate-apply.js";
+import { manifestTargets, type Target } from "../api/targets.js";
+import { lastAppliedAnnotation, lastAppliedOf, withLastApplied } from "../api/write.js";
+import { failedWhen, quote, reword } from "../cli/errors.js";
+import type { Invocation } from "../cli/invocation.js";
+import { manifestFlags, type Subcommand, selectorFlag } from "../cli/subcommand.js";
+import { formatJSON } from "../print/json.js";
+import { listOf } from "../print/printer.js";
+import { deleteObjects } from "./delete.js";
+
+type Outcome = [object: KubeObject, operation: string];
+
+export const apply: Subcommand = {
+  name: "apply",
+  summary: "Create or update objects from manifests",
+  manager: "kubectl-client-side-apply",
+  flags: {
+    ...manifestFlags,
+    ...selectorFlag,
+    "--server-side": "let the API server merge the fields and track their owners",
+    "--force-conflicts": "with --server-side, take over fields that other managers own",
+  },
+  async run(call) {
+    const isServerSide = call.flags.is("server-side");
+    if (call.flags.is("force-conflicts") && !isServerSide) throw new Error("--force-conflicts only works with --server-side");
+    if (isServerSide && call.dryRun === "client")
+      throw new Error("--dry-run=client doesn't work with --server-side (did you mean --dry-run=server instead?)");
+    const applied: KubeObject[] = [];
+    await call.each(await requireManifests(call, "apply"), async (target) => {
+      const { generateName } = target.object.metadata ?? {};
+      if (target.name === "")
+        throw new Error(
+          generateName ? `from ${generateName}: cannot use generate name with apply` : `${target.source}: resource name may not be empty`,
+        );
+      const [object, operation] = await (isServerSide ? applyOnServer : applyOnClient)(call, target);
+      if (object.metadata?.deletionTimestamp)
+        call.warn(`Warning: Detected changes to resource ${target.name} which is currently being deleted.`);
+      if (call.printer === undefined) call.report(object, operation);
+      else applied.push(object);
+    });
+    for (const object of applied.length > 1 ? [listOf(applied)] : applied) call.report(object, "");
+  },
+};
+
+export const create: Subcommand = {
+  name: "create",
+  summary: "Create objects from manifests or from flags",
+  flags: { ...manifestFlags, ...selectorFlag, "--save-config": "record the manifest for a later kubectl apply" },
+  async run(call) {
+    await call.each(await requireManifests(call, "create"), async (target) => {
+      const object = call.flags.is("save-config") ? withLastApplied(target.object) : target.object;
+      call.report(await createObject(call, { ...target, object }), "created");
+    });
+  },
+};
+
+export const replace: Subcommand = {
+  name: "replace",
+  summary: "Replace whole objects with manifests",
+  flags: { ...manifestFlags, "--force": "delete the objects and create them again" },
+  async run(call) {
+    const isForced = call.flags.is("force");
+    if (isForced && call.dryRun) throw new Error("--dry-run can not be used when --force is set");
+    const targets = await requireManifests(call, "replace");
+    if (targets.some(({ name }) => name === "")) throw new Error("resource name may not be empty");
+    if (isForced) await deleteObjects(call, targets, { ignoreNotFound: true });
+    await call.each(targets, async (target) => {
+      const object = lastAppliedOf(target.object) === undefined ? target.object : withLastApplied(target.object);
+      call.report(await (isForced ? createObject : updateObject)(call, { ...target, object }), "replaced");
+    });
+  },
+};
+
+async function requireManifests(call: Invocation, verb: string): Promise<Target[]> {
+  const targets = await manifestTargets(call);
+  if (targets.length === 0 && call.errors.length === 0) throw new Error(`no objects passed to ${verb}`);
+  return targets;
+}
+
+async function createObject(call: Invocation, target: Target): Promise<KubeObject> {
+  if (call.dryRun === "client") return target.object;
+  const body = { ...target.object, metadata: { ...target.object.metadata, resourceVersion: undefined } };
+  return call.api.create(target, body, call.manifestQuery).catch(failedWhen("creating", target.source));
+}
+
+async function updateObject(call: Invocation, target: Target): Promise<KubeObject> {
+  const { object } = target;
+  if (call.dryRun === "client") return object;
+  const resourceVersion = object.metadata?.resourceVersion ?? (await call.api.get(target).catch(ignoreNotFound))?.metadata?.resourceVersion;
+  const body = { ...object, metadata: { ...object.metadata, resourceVersion } };
+  return call.api.json("PUT", pathOf(target, call.manifestQuery), { body }).catch(failedWhen("replacing", target.source));
+}
+
+async function applyOnServer(call: Invocation, target: Target): Promise<Outcome> {
+  const query = {
+    ...call.manifestQuery,
+    fieldManager: call.flags.text("field-manager") ?? "kubectl",
+    force: call.flags.is("force-conflicts"),
+  };
+  try {
+    const send = (): Promise<KubeObject> => call.api.patch(target, "apply", target.object, query);
+    const object = await send();
+    const hasMigrated = call.dryRun === undefined && (await migrateToServerSide(call.api, { ...target, object }, query.fieldManager));
+    return [hasMigrated ? await send() : object, "serverside-applied"];
+  } catch (error) {
+    if (!isConflict(error)) throw error;
+    throw new Error(
+      `${error.message}\nOther managers own these fields. Remove them from the manifest, match their values, or use --force-conflicts.`,
+    );
+  }
+}
+
+async function applyOnClient(call: Invocation, target: Target): Promise<Outcome> {
+  const source = quote(target.source ?? "");
+  const desired = withLastApplied(target.object);
+  const live = await call.api
+    .get(target)
+    .catch((error: unknown) =>
+      ignoreNotFound(
+        reword(
+          error,
+          (text) => `error when retrieving current configuration of:\n${identify(target)}\nfrom server for: ${source}: ${text}`,
+        ),
+      ),
+    );
+  if (live === undefined) return [await createObject(call, { ...target, object: desired }), "created"];
+  const previous = lastAppliedOf(live);
+  if (previous === undefined)
+    call.warn(
+      `Warning: resource ${target.type.resource}/${target.name} is missing the ${lastAppliedAnnotation} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.`,
+    );
+  if (call.dryRun === "client") return [live, "configured"];
+  const patch = createPatch(live, desired, parseJSON(previous || "{}"));
+  if (patch === undefined) return [live, "unchanged"];
+  try {
+    return [await call.api.patch(target, patch.type, patch.body, call.manifestQuery), "configured"];
+  } catch (error) {
+    const context = `error when applying patch:\n${formatJSON(patch.body)}\nto:\n${identify(target)}\nfor: ${source}`;
+    throw reword(error, (text) => `${context}: error when patching ${source}: ${text}`);
+  }
+}
+
+function identify({ type: { group, version, resource, kind }, name, namespace = "" }: Target): string {
+  return `Resource: "${group}/${version}, Resource=${resource}", GroupVersionKind: "${group}/${version}, Kind=${kind}"\nName: "${name}", Namespace: "${namespace}"`;
+}

@@ -1,0 +1,94 @@
+import type { rbacv1 } from "@lenj/proto/k8s";
+import { findType } from "../api/resource-types.js";
+import { PlainError, quote } from "../cli/errors.js";
+import { cut } from "../cli/flags.js";
+import type { Invocation } from "../cli/invocation.js";
+import type { Subcommand } from "../cli/subcommand.js";
+import { sortBy } from "../print/order.js";
+import { generator } from "./generator.js";
+
+const apiGroup = "rbac.authorization.k8s.io";
+const apiVersion = `${apiGroup}/v1`;
+
+export const standardVerbs = "* get list watch create update patch delete deletecollection proxy use bind escalate impersonate".split(" ");
+
+function role(kind: "Role" | "ClusterRole"): Subcommand {
+  return generator<rbacv1.Role>({
+    name: `create ${kind.toLowerCase()}`,
+    summary: `Create a ${kind}`,
+    flags: {
+      "--verb=VERBS": "allowed verbs, such as get,list,watch",
+      "--resource=TYPES": "resources, such as pods,pods/log,deployments",
+      "--resource-name=NAME": "allow only this object; repeatable",
+    },
+    generate: async (name, call) => ({ apiVersion, kind, metadata: { name }, rules: await rulesOf(call) }),
+  });
+}
+
+async function rulesOf(call: Invocation): Promise<rbacv1.PolicyRule[]> {
+  const { flags } = call;
+  for (const name of ["verb", "resource"]) if (!flags.has(name)) throw new Error(`at least one ${name} must be specified`);
+  const verbs = flags.list("verb").includes("*") ? ["*"] : [...new Set(flags.list("verb"))];
+  for (const verb of verbs) if (!standardVerbs.includes(verb)) call.warn(`Warning: '${verb}' is not a standard resource verb`);
+  const byGroup = new Map<string, Set<string>>();
+  for (const word of flags.list("resource")) {
+    const [name, subresource] = cut(word, "/");
+    const type = name.startsWith("*") ? { resource: "*", group: name.slice(2) } : findType(await call.types(), name);
+    if (type === undefined) throw new PlainError(`the server doesn't have a resource type ${quote(name)}`);
+    const { resource, group } = type;
+    byGroup.set(group, new Set(byGroup.get(group)).add(subresource === undefined ? resource : `${resource}/${subresource}`));
+  }
+  const resourceNames = flags.all("resource-name");
+  return sortBy([...byGroup], ([group]) => group).map(([group, names]) => ({
+    apiGroups: [group],
+    resources: [...names],
+    resourceNames,
+    verbs,
+  }));
+}
+
+function binding(kind: "RoleBinding" | "ClusterRoleBinding"): Subcommand {
+  return generator<rbacv1.RoleBinding>({
+    name: `create ${kind.toLowerCase()}`,
+    summary: `Create a ${kind}`,
+    failure: `failed to create ${kind.toLowerCase()}:`,
+    flags: {
+      ...(kind === "RoleBinding" && { "--role=NAME": "Role to grant" }),
+      "--clusterrole=NAME": "ClusterRole to grant",
+      "--user=NAME": "grant it to a user; repeatable",
+      "--group=NAME": "grant it to a group; repeatable",
+      "--serviceaccount=NAMESPACE:NAME": "grant it to a service account; repeatable",
+    },
+    generate(name, { flags }) {
+      if (kind === "RoleBinding" && flags.has("role") === flags.has("clusterrole"))
+        throw new Error("exactly one of clusterrole or role must be specified");
+      const roleRef = {
+        apiGroup,
+        kind: flags.has("role") ? "Role" : "ClusterRole",
+        name: flags.text("role") ?? flags.require("clusterrole"),
+      };
+      const subjects = [
+        ...flags.all("user").map((user) => ({ apiGroup, kind: "User", name: user })),
+        ...flags.all("group").map((group) => ({ apiGroup, kind: "Group", name: group })),
+        ...flags.all("serviceaccount").map(serviceAccountSubject),
+      ];
+      return { apiVersion, kind, metadata: { name }, roleRef, subjects };
+    },
+  });
+}
+
+function serviceAccountSubject(word: string): rbacv1.Subject {
+  const [namespace, name, extra] = word.split(":");
+  if (!namespace || !name || extra !== undefined) throw new Error("serviceaccount must be <namespace>:<name>");
+  return { kind: "ServiceAccount", namespace, name };
+}
+
+const serviceAccount = generator({
+  name: "create serviceaccount",
+  aliases: ["sa"],
+  summary: "Create a ServiceAccount",
+  failure: "failed to create serviceaccount:",
+  generate: (name) => ({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name } }),
+});
+
+export const rbacGenerators = [serviceAccount, role("Role"), role("ClusterRole"), binding("RoleBinding"), binding("ClusterRoleBinding")];
