@@ -1,0 +1,36 @@
+// Records how the cluster reacts to faults, as a real lab does: new leaders, nodes that are not Ready, rollouts and evictions.
+
+import { delay } from "@lenj/base";
+import type { LabService } from "@lenj/lab/api/lab-service";
+import { changeOf, toldReasons } from "@lenj/lab/events/cluster-events";
+import { changesBetween } from "@lenj/lab/events/status-changes";
+import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
+import { decodeObject, keyRoot, type Mirror } from "../store/mirror.js";
+import type { Supervisor } from "./supervisor.js";
+
+const statusPeriodMs = 500;
+
+export function recordWrites(supervisor: Supervisor, mirror: Mirror): void {
+  mirror.listeners.add((change) => {
+    if (change.key.startsWith(`${keyRoot}events/`)) {
+      const event = decodeObject<corev1.Event>(change);
+      if (event === undefined || !toldReasons.some((reason) => reason === event.reason)) return;
+      const { subject, text } = changeOf(event);
+      supervisor.record(subject, text);
+    } else if (change.key.startsWith(`${keyRoot}leases/kube-system/`)) {
+      const [before, after] = [change.previous, change].map(decodeObject<coordinationv1.Lease>);
+      const holder = after?.spec?.holderIdentity;
+      if (holder && holder !== before?.spec?.holderIdentity) supervisor.record(after.metadata?.name ?? "", `is led by ${holder}`);
+    }
+  });
+}
+
+/** Runs as long as virtual time does. */
+export async function recordStatusChanges(supervisor: Supervisor, lab: LabService): Promise<never> {
+  for (let before = await lab.status(); ; ) {
+    await delay(supervisor.own.clock, statusPeriodMs);
+    const after = await lab.status();
+    for (const { subject, text } of changesBetween(before, after)) supervisor.record(subject, text);
+    before = after;
+  }
+}

@@ -1,0 +1,46 @@
+// The status of a virtual lab. Reading it sends no message and changes nothing.
+import type { ProcessStatus } from "@lenj/lab/api/control";
+import type { BackendStatus } from "@lenj/lab/backends/backend";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { APIServers } from "../api/api-servers.js";
+import type { Mirror } from "../store/mirror.js";
+
+export function observeStatus(servers: APIServers, mirror: Mirror): BackendStatus {
+  const { supervisor } = servers;
+  const stores = new Map(servers.stores.map((host) => [host.identity.name, host.status()]));
+  const commit = Math.max(...[...stores.values()].map((store) => store?.commit ?? 0));
+  const apiAnswers = servers.processes.some((server) => servers.isReady(server));
+  const processes = supervisor.processes.map(({ definition: { name, kind }, record, isPaused }): ProcessStatus => {
+    const store = stores.get(name);
+    return {
+      name,
+      kind,
+      state: isPaused ? "paused" : record.phase,
+      pid: null,
+      restarts: record.restarts,
+      ...(kind === "store" && { role: store?.role ?? "unknown" }),
+      ...(store && { store: { ...store, lag: Math.max(0, commit - store.applied) } }),
+      ...(record.lastExit !== undefined && { lastExit: record.lastExit }),
+    };
+  });
+  return {
+    id: "virtual",
+    phase: "ready",
+    processes,
+    nodes: supervisor.hosts
+      .filter(({ kind }) => kind === "node")
+      .map(({ name, address }) => ({
+        name,
+        address,
+        power: supervisor.isPoweredOn(name) ? "on" : "off",
+        ready: apiAnswers && isReady(mirror.object(`minions/${name}`)),
+      })),
+    apiAnswers,
+    cuts: supervisor.cuts,
+    links: [...supervisor.network.links].map(([host, quality]) => ({ host, ...quality })),
+    hosts: supervisor.hosts.map(({ name }) => name),
+  };
+}
+
+export const isReady = (node: corev1.Node | undefined): boolean =>
+  node?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;

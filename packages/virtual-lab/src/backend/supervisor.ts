@@ -1,0 +1,134 @@
+// The hosts and processes of a virtual lab, as the targets of a real lab's fault handlers.
+//
+// Owns:  every process; killAll() kills them.
+import type { LinkQuality } from "@lenj/faults";
+import { LabError, unknownName } from "@lenj/lab/api/errors";
+import type { FaultTargets } from "@lenj/lab/backends/supervision/drivers/fault-handlers";
+import { EventFeed } from "@lenj/lab/events/event-feed";
+import type { Host } from "@lenj/lab/topology/spec";
+import { Incarnation } from "../kernel/incarnation.js";
+import type { LabLoop } from "../kernel/lab-loop.js";
+import { LabProcess, type ProcessDefinition, type Program, type Supervision } from "../kernel/lab-process.js";
+import { HostNetwork } from "../network/host-network.js";
+
+export class Supervisor implements FaultTargets, Supervision {
+  /** Its own process, which no fault affects. */
+  readonly own: Incarnation;
+  readonly network: HostNetwork;
+  readonly events: EventFeed;
+  readonly hosts: Host[] = [];
+  readonly processes: LabProcess[] = [];
+  /** The power switch of each node. */
+  readonly switches = new Map<string, { powerOff(): void; powerOn(): void }>();
+  readonly skewsMs = new Map<string, number>();
+  /** The processes whose API requests are rejected with 429. */
+  readonly throttled = new Set<string>();
+  readonly #poweredOff = new Set<string>();
+
+  constructor(readonly loop: LabLoop) {
+    this.own = new Incarnation(loop, "lab");
+    this.network = new HostNetwork(loop);
+    this.events = new EventFeed(this.own.clock);
+  }
+
+  get processNames(): string[] {
+    return this.processes.map(({ name }) => name);
+  }
+
+  get cuts(): FaultTargets["cuts"] {
+    return this.network.cuts;
+  }
+
+  /** Adds a process, and its host if that is new. */
+  add<Running extends Program>(definition: ProcessDefinition<Running>, address: string): LabProcess<Running> {
+    const added = new LabProcess(definition, this);
+    const { host, name } = added;
+    if (this.hostAt(address) === undefined) this.hosts.push({ name: host, address, kind: host === name ? "control-plane" : "node" });
+    this.processes.push(added);
+    return added;
+  }
+
+  hostAt(address: string): string | undefined {
+    return this.hosts.find((host) => host.address === address)?.name;
+  }
+
+  record(subject: string, text: string): void {
+    this.events.add(subject, text);
+  }
+
+  process(name: string): LabProcess {
+    return find("process", name, this.processes);
+  }
+
+  node(name: string): Host {
+    return find(
+      "node",
+      name,
+      this.hosts.filter(({ kind }) => kind === "node"),
+    );
+  }
+
+  async restart(name: string): Promise<void> {
+    await this.process(name).stop("SIGTERM");
+    this.process(name).start();
+  }
+
+  isPoweredOn(host: string): boolean {
+    return !this.#poweredOff.has(host);
+  }
+
+  async powerOff(node: string): Promise<void> {
+    if (!this.isPoweredOn(this.node(node).name)) throw new LabError("FAILED_PRECONDITION", `${node} is already powered off`);
+    this.#poweredOff.add(node);
+    for (const one of this.processes) if (one.host === node) void one.stop("SIGKILL");
+    this.switches.get(node)?.powerOff();
+  }
+
+  async powerOn(node: string): Promise<void> {
+    if (!this.#poweredOff.delete(this.node(node).name)) throw new LabError("FAILED_PRECONDITION", `${node} is already powered on`);
+    this.switches.get(node)?.powerOn();
+    for (const one of this.processes) if (one.host === node) one.start();
+  }
+
+  async partition(host: string, other: string | undefined, isOneWay = false): Promise<void> {
+    for (const { name } of this.hosts) if (name !== host && name === (other ?? name)) this.network.cut(host, name, isOneWay);
+  }
+
+  async heal(host: string | undefined, other: string | undefined): Promise<void> {
+    for (const name of [host, other]) if (name !== undefined) find("host", name, this.hosts);
+    this.network.heal(host, other);
+  }
+
+  linkOf(host: string): LinkQuality | undefined {
+    return this.network.links.get(host);
+  }
+
+  async setLink(host: string, quality: LinkQuality | undefined): Promise<void> {
+    if (quality === undefined) this.network.links.delete(host);
+    else this.network.links.set(host, quality);
+  }
+
+  checkHasClock(name: string): void {
+    if (this.process(name).definition.kind === "store")
+      throw new LabError("FAILED_PRECONDITION", `Cannot skew the clock of ${name}: the store does not use the time of day`);
+  }
+
+  skew(name: string, skewMs: number): Promise<void> {
+    this.skewsMs.set(name, skewMs);
+    return this.restart(name);
+  }
+
+  killAll(): void {
+    for (const one of this.processes) void one.stop("SIGKILL");
+  }
+}
+
+function find<T extends { readonly name: string }>(kind: string, name: string, all: readonly T[]): T {
+  const found = all.find((one) => one.name === name);
+  if (found !== undefined) return found;
+  throw unknownName(
+    kind,
+    name,
+    all.map((one) => one.name),
+  );
+}

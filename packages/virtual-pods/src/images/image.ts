@@ -1,0 +1,29 @@
+import type { Random } from "@lenj/base";
+import type { Command } from "@lenj/shell/process";
+import type { Client } from "../network/dns.js";
+import type { Handler } from "../network/messages.js";
+
+/** What the commands of an image can use beside their Process. */
+export interface System extends Client {
+  readonly random: Random;
+  readonly user: { readonly uid: number; readonly gid: number };
+  /** Serves until `signal` aborts. The result stops accepting connections, and resolves when the open requests are done. */
+  listen(port: number, handler: Handler, signal: AbortSignal): () => Promise<unknown>;
+  /** Resolves when the container has had that much CPU time. */
+  useCPU(cpuMs: number): Promise<void>;
+  /** Uses CPU time and memory until the result is called. */
+  hold(load: { readonly millicores?: number; readonly memoryBytes?: number }): () => void;
+  /** Sends SIGTERM to the container's first process. */
+  terminate(): void;
+}
+
+export interface Image {
+  readonly entrypoint?: readonly string[];
+  readonly cmd?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  readonly workingDir?: string;
+  readonly files?: Readonly<Record<string, string>>;
+  commands(system: System): Readonly<Record<string, Command>>;
+}
+
+export const mebibyte = 2 ** 20;
