@@ -1,29 +1,35 @@
-// The dashboard's web server: its page, what the page is told, and what its buttons do. Listens on 127.0.0.1 only.
-
+// The dashboard's web server: the page's files, and the data interface on a WebSocket. It listens on 127.0.0.1 only.
+// `GET /messages` and the POST routes are the interface of earlier releases.
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { AddressInfo } from "node:net";
-import { fileURLToPath } from "node:url";
-import type { ApiClient } from "@lenj/client";
 import { requestURL } from "@lenj/component-base";
-import type { LabClient } from "@lenj/lab/api/lab-client";
-import type { Lab } from "@lenj/lab/state/drivers/lab-state";
-import { type AccessFacts, cookieName, decideAccess } from "../model/access.js";
-import { demonstrate } from "./demonstrate.js";
-import type { DashboardFeed } from "./feed.js";
-import { changeLab } from "./lab-routes.js";
-import { traceWrite } from "./trace-write.js";
+import { WebSocketServer } from "ws";
+import { type AccessFacts, cookieName, cookieValue, decideAccess } from "../model/access.js";
+import { messageOf } from "../protocol/calls.js";
+import { Dispatcher, type Handler } from "../protocol/dispatcher.js";
+import { watchLab } from "../protocol/reads.js";
+import type { ClusterAccess } from "../service/access.js";
+import { runAction } from "../service/commands.js";
+import { traceWrite } from "../service/trace-write.js";
+import { backlogBytesMax, serveSocket } from "./socket.js";
 
-/** What a page that does not keep up may have waiting; then it is cut off, and asks anew. */
-const backlogBytesMax = 16 * 1024 * 1024;
+/** A larger message closes the WebSocket. An edit carries its object twice. */
+const requestBytesMax = 16 * 1024 * 1024;
 
-const folder = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
-const types: Readonly<Record<string, string>> = { html: "text/html", css: "text/css", js: "text/javascript", svg: "image/svg+xml" };
+const files = new Map([
+  ["/", { name: "index.html", type: "text/html" }],
+  ["/index.html", { name: "index.html", type: "text/html" }],
+  ["/page/main.js", { name: "main.js", type: "text/javascript" }],
+  ["/style.css", { name: "style.css", type: "text/css" }],
+  ["/icon.svg", { name: "icon.svg", type: "image/svg+xml" }],
+]);
 
 const headers = {
-  // Nothing from anywhere else, and no script but the files that are served here.
-  "content-security-policy": "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'",
+  // Nothing from other origins, and no inline scripts. xterm.js writes <style> elements.
+  "content-security-policy":
+    "default-src 'self'; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'",
   "cross-origin-opener-policy": "same-origin",
   "cross-origin-resource-policy": "same-origin",
   "referrer-policy": "no-referrer",
@@ -32,10 +38,8 @@ const headers = {
 };
 
 export interface DashboardParts {
-  readonly feed: DashboardFeed;
-  readonly lab: LabClient;
-  readonly stored: Lab;
-  readonly client: ApiClient;
+  readonly access: ClusterAccess;
+  readonly handlers: readonly Handler[];
 }
 
 /** Resolves with the address to open, which has the token. */
@@ -47,14 +51,22 @@ export async function serveDashboard(parts: DashboardParts, port: number): Promi
     const url = requestURL(request);
     const access = decideAccess(factsOf(request, url, ownPort), secret);
     if (access === "enters") {
-      const cookie = `${cookieName(ownPort)}=${secret}; HttpOnly; SameSite=Strict; Path=/`;
-      response.writeHead(303, { "set-cookie": cookie, location: "/" }).end();
+      const cookie = `${cookieName(ownPort)}=${cookieValue(secret)}; HttpOnly; SameSite=Strict; Path=/`;
+      response.writeHead(303, { "set-cookie": cookie, location: `/?socketToken=${secret}` }).end();
     } else if (access !== "allowed") response.writeHead(access.code, { "content-type": "text/plain" }).end(`${access.reason}\n`);
     else
       answer(parts, request, response, url).catch((error: unknown) => {
         if (response.headersSent) response.destroy();
-        else sendJSON(response, 409, { error: error instanceof Error ? error.message : String(error) });
+        else sendJSON(response, 409, { error: messageOf(error) });
       });
+  });
+  const sockets = new WebSocketServer({ noServer: true, path: "/socket", maxPayload: requestBytesMax });
+  server.on("upgrade", (request, connection, head) => {
+    connection.on("error", () => connection.destroy());
+    const access = decideAccess({ ...factsOf(request, requestURL(request), ownPort), isUpgrade: true }, secret);
+    if (access === "allowed") return sockets.handleUpgrade(request, connection, head, (socket) => serveSocket(socket, parts.handlers));
+    const code = access === "enters" ? 401 : access.code;
+    connection.end(`HTTP/1.1 ${code} ${STATUS_CODES[code]}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`, () => connection.destroy());
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
@@ -66,6 +78,7 @@ export async function serveDashboard(parts: DashboardParts, port: number): Promi
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
+        for (const socket of sockets.clients) socket.terminate();
         server.closeAllConnections();
       }),
   };
@@ -83,40 +96,33 @@ const factsOf = ({ method = "GET", headers: { host, origin, cookie } }: Incoming
 async function answer(parts: DashboardParts, request: IncomingMessage, response: ServerResponse, url: URL): Promise<void> {
   request.resume();
   if (request.method === "POST") {
-    if (url.pathname === "/write") sendJSON(response, 200, await traceWrite(parts.stored, parts.lab, parts.client));
+    if (url.pathname === "/write") sendJSON(response, 200, await traceWrite(parts.access));
     else {
-      const done = (await changeLab(parts.lab, url)) ?? (await demonstrate(parts.client, url.pathname, url.searchParams));
+      const done = await runAction(parts.access, url);
       sendJSON(response, done === undefined ? 404 : 200, done ?? { error: `Unknown request ${url.pathname}` });
     }
     return;
   }
-  if (url.pathname === "/messages") sendMessages(parts.feed, response);
+  if (url.pathname === "/messages") sendMessages(parts.handlers, response);
   else sendFile(response, url.pathname);
 }
 
-function sendMessages(feed: DashboardFeed, response: ServerResponse): void {
+function sendMessages(handlers: readonly Handler[], response: ServerResponse): void {
   response.writeHead(200, { "content-type": "text/event-stream" });
-  const end = feed.subscribe((message) => {
-    response.write(`data: ${JSON.stringify(message)}\n\n`);
-    if (response.writableLength > backlogBytesMax) response.destroy();
+  const dispatcher = new Dispatcher(handlers, (reply) => {
+    if (reply.type !== "item" || response.writableLength > backlogBytesMax) response.destroy();
+    else response.write(`data: ${JSON.stringify(reply.value)}\n\n`);
   });
-  response.once("close", end);
+  dispatcher.receive({ ...watchLab, id: 1, type: "call", params: {} });
+  response.once("close", () => dispatcher.close());
 }
 
-/** The page's own files: compiled ones, and those that need no compiling. */
 function sendFile(response: ServerResponse, path: string): void {
-  const [, area, name, ending] = /^\/(?:(page|model)\/)?([a-z-]+)\.(html|css|js|svg)$/.exec(path === "/" ? "/index.html" : path) ?? [];
-  const file = ending === "js" ? `dist/${area}/${name}.js` : `src/page/${name}.${ending}`;
-  const content = ending === undefined ? undefined : readOwn(file);
-  if (content === undefined) response.writeHead(404, { "content-type": "text/plain" }).end("There is no such page\n");
-  else response.writeHead(200, { "content-type": `${types[ending ?? ""]}; charset=utf-8` }).end(content);
-}
-
-function readOwn(file: string): Buffer | undefined {
-  try {
-    return readFileSync(folder(file));
-  } catch {
-    return undefined;
+  const file = files.get(path);
+  if (file === undefined) response.writeHead(404, { "content-type": "text/plain" }).end("There is no such page\n");
+  else {
+    const content = readFileSync(new URL(`../site/${file.name}`, import.meta.url));
+    response.writeHead(200, { "content-type": `${file.type}; charset=utf-8` }).end(content);
   }
 }
 

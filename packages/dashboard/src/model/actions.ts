@@ -1,12 +1,12 @@
 // What one can do to a part of the lab: the command that does it, and what the dashboard's button asks for. Pure.
 import type { FaultType } from "@lenj/faults";
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { ActiveFault, LabStatus } from "@lenj/lab/api/control";
 
 export interface Action {
   readonly label: string;
   /** As typed in a terminal. */
   readonly command: string;
-  readonly path: ActionPath;
+  readonly path: ActionPath | "/write" | "/pod" | "/pod/delete" | "/deployment" | "/deployment/delete";
   readonly parameters: Readonly<Record<string, string>>;
 }
 
@@ -24,6 +24,13 @@ export const faultAction = (label: string, type: FaultType, target: string, para
   parameters: { type, target, ...parameters },
 });
 
+export const clearAction = ({ id, fault }: ActiveFault): Action => ({
+  label: `Clear ${fault.type}`,
+  command: `lenj clear ${id}`,
+  path: "/clear",
+  parameters: { id },
+});
+
 /** `name`: a process or a host. */
 export function actionsOn(name: string, status: LabStatus): Action[] {
   const node = status.nodes.find((candidate) => candidate.name === name);
@@ -38,7 +45,7 @@ export function actionsOn(name: string, status: LabStatus): Action[] {
     ...onNetwork(name, status),
     ...(status.faults ?? [])
       .filter(({ fault: { type, target } }) => target.split("/")[0] === name && !endedByOperation.includes(type))
-      .map(({ id, fault }): Action => ({ label: `Clear ${fault.type}`, command: `lenj clear ${id}`, path: "/clear", parameters: { id } })),
+      .map(clearAction),
   ];
 }
 

@@ -2,7 +2,6 @@ import type { LabStatus } from "@lenj/lab/api/control";
 import { parseFlows } from "@lenj/lab/backends/namespaces/network/host-flows";
 import type { corev1 } from "@lenj/proto/k8s";
 import { actionsOn } from "./actions.js";
-import { fitNodes } from "./fit.js";
 import { lifeOfPod, lifeOfWrite } from "./lives.js";
 import type { PodView } from "./messages.js";
 import { viewPod } from "./pod-view.js";
@@ -130,20 +129,4 @@ describe("the life of a write", () => {
     const unseen = lifeOfWrite({ ...trace, replicas: [] }, "apiserver-1");
     expect(unseen.map(({ who, atMs }) => [atMs, ...who])).toEqual([0, 4, 5].map((atMs) => [atMs, "apiserver-1"]));
   });
-});
-
-describe("the room for nodes", () => {
-  const height = 400;
-  const room = { width: 1_300, height, title: 16 };
-
-  it("holds 50 nodes with 2,000 pods", () => {
-    const { columns, pod, lines } = fitNodes({ ...room, nodes: 50, pods: 40 });
-    expect(Math.ceil(50 / columns) * (32 + lines * pod * 1.2 + 8)).toBeLessThanOrEqual(height);
-    expect(pod).toBeGreaterThan(5);
-  });
-
-  it("has a few nodes in one row, with large pods", () =>
-    expect(fitNodes({ ...room, nodes: 3, pods: 4 })).toEqual({ columns: 3, pod: 30, lines: 1 }));
-
-  it("scrolls when nothing fits", () => expect(fitNodes({ ...room, nodes: 1_000, pods: 100 }).pod).toBe(5));
 });

@@ -1,6 +1,8 @@
 // What the dashboard offers to somebody who has chosen nothing yet. Pure.
+
+import type { LabStatus } from "@lenj/lab/api/control";
 import { type Action, faultAction } from "./actions.js";
-import type { World } from "./world.js";
+import type { TreeNode } from "./workloads.js";
 
 /** The Deployment that the dashboard makes on request. */
 export const demonstration = { name: "hello", image: "lenj.local/web:1" } as const;
@@ -8,12 +10,12 @@ export const demonstration = { name: "hello", image: "lenj.local/web:1" } as con
 const podsPerNode = 4;
 const podsMax = 40;
 
-export function demonstrations({ look, nodes, pods }: World): (Omit<Action, "path"> & { readonly path: string })[] {
+export function demonstrations(status: LabStatus, nodes: number, workloads: readonly TreeNode[]): Action[] {
   const { name, image } = demonstration;
-  const leader = look?.status?.processes.find(({ role }) => role === "leader")?.name;
-  const on = look?.status?.nodes.findLast(({ power, ready }) => power === "on" && ready)?.name;
-  const isThere = [...pods.values()].some(({ owner }) => owner.startsWith(`ReplicaSet ${name}-`));
-  const replicas = String(Math.min(podsMax, Math.max(1, nodes.length) * podsPerNode));
+  const leader = status.processes.find(({ role }) => role === "leader")?.name;
+  const on = status.nodes.findLast(({ power, ready }) => power === "on" && ready)?.name;
+  const isThere = workloads.some(({ ref }) => ref.kind === "Deployment" && ref.namespace === "default" && ref.name === name);
+  const replicas = String(Math.min(podsMax, Math.max(1, nodes) * podsPerNode));
   return [
     { label: "Follow a write through the cluster", command: "kubectl create configmap life-of-a-write", path: "/write", parameters: {} },
     { label: "Follow a pod from creation to Ready", command: `kubectl run ${name}-pod --image=${image}`, path: "/pod", parameters: {} },

@@ -1,5 +1,6 @@
-// What the dashboard's page is told, one JSON message after the other.
+// The items of the `watchLab` stream.
 import type { LabStatus } from "@lenj/lab/api/control";
+import type { metav1 } from "@lenj/proto/k8s";
 import type { Happening } from "./story.js";
 
 export type DashboardMessage =
@@ -13,6 +14,8 @@ export interface Look {
   readonly atMs: number;
   /** Absent while the lab is down. */
   readonly status?: LabStatus;
+  /** Whether all nodes and pods have been sent. */
+  readonly isSynced?: boolean;
   /** In words, with the command that helps. */
   readonly problems: readonly string[];
   readonly rates: readonly HostRate[];
@@ -27,6 +30,9 @@ export interface HostRate {
 export interface NodeView {
   readonly name: string;
   readonly isReady: boolean;
+  /** Conditions such as "DiskPressure". */
+  readonly pressures: readonly string[];
+  readonly allocatable: Readonly<Record<"cpu" | "memory" | "pods", number>>;
   readonly isCordoned: boolean;
   readonly isPretend: boolean;
 }
@@ -46,6 +52,19 @@ export interface PodView {
   readonly state: PodState;
   /** "ReplicaSet web-5d9c"; empty for a pod of nobody. */
   readonly owner: string;
+  readonly controller: metav1.OwnerReference | undefined;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly images: string;
+  /** The columns of `kubectl get pods`. */
+  readonly ready: string;
+  readonly status: string;
+  readonly restarts: number;
+  /** In CPUs and bytes. */
+  readonly requests: Readonly<Record<"cpu" | "memory", number>>;
+  /** The names of its PVCs. */
+  readonly claims: readonly string[];
+  /** When the grace period of a deleted pod ends. */
+  readonly deletionMs: number | undefined;
   /** Why it does not go on, in the cluster's words. */
   readonly trouble: string;
   /** When it took each step, in milliseconds since 1970. */

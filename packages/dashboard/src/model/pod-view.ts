@@ -1,11 +1,16 @@
 // What the dashboard shows of a pod. Pure.
+import { findKind } from "@lenj/api";
 import type { corev1 } from "@lenj/proto/k8s";
+import { podRequests } from "@lenj/scheduler-framework";
 import type { PodState, PodStep, PodView } from "./messages.js";
+import { controllerOf, imagesOf } from "./workloads.js";
 
 /** Reads a pod; `earlier` is what was shown of it before: steps seen happen at `nowMs` are known to the millisecond, others to the second. */
 export function viewPod(pod: corev1.Pod, earlier: PodView | undefined, nowMs: number): PodView {
   const { metadata, spec, status } = pod;
-  const owner = metadata?.ownerReferences?.find(({ controller }) => controller === true);
+  const owner = controllerOf(pod);
+  const [, ready, reason, restarts] = findKind("", "v1", "Pod")?.table.row(pod as never, nowMs) ?? [];
+  const { milliCPU, memoryBytes } = podRequests(pod).actual;
   const found = timesOf(pod);
   const times = Object.fromEntries(
     Object.entries(found).map(([step, atMs]) => [step, earlier === undefined ? atMs : (earlier.times[step as PodStep] ?? nowMs)]),
@@ -17,6 +22,17 @@ export function viewPod(pod: corev1.Pod, earlier: PodView | undefined, nowMs: nu
     node: spec?.nodeName ?? "",
     state: stateOf(pod),
     owner: owner === undefined ? "" : `${owner.kind} ${owner.name}`,
+    controller: owner,
+    labels: metadata?.labels ?? {},
+    images: imagesOf(spec),
+    ready: String(ready),
+    status: String(reason),
+    restarts: Number.parseInt(String(restarts), 10),
+    requests: { cpu: milliCPU / 1_000, memory: memoryBytes },
+    claims: (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) =>
+      ephemeral ? `${metadata?.name}-${name}` : (persistentVolumeClaim?.claimName ?? []),
+    ),
+    deletionMs: metadata?.deletionTimestamp === undefined ? undefined : Date.parse(metadata.deletionTimestamp),
     trouble: troubleOf(status),
     times,
   };
@@ -44,11 +60,12 @@ function timesOf({ metadata, status }: corev1.Pod): Partial<Record<PodStep, numb
 }
 
 function troubleOf(status: corev1.PodStatus | undefined): string {
-  const waiting = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
-    ({ state }) => state?.waiting ?? [],
-  );
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const waiting = containers.flatMap(({ state }) => state?.waiting ?? []);
   const stuck = waiting.find(({ reason }) => !["ContainerCreating", "PodInitializing"].includes(reason ?? ""));
   if (stuck !== undefined) return [stuck.reason, stuck.message].filter(Boolean).join(": ");
+  const failed = status?.phase === "Succeeded" ? undefined : containers.find(({ state }) => state?.terminated?.exitCode);
+  if (failed !== undefined) return `Container ${failed.name} exited with code ${failed.state?.terminated?.exitCode}`;
   const unscheduled = status?.conditions?.find(({ type, status: is }) => type === "PodScheduled" && is === "False");
   return unscheduled?.message ?? "";
 }

@@ -37,6 +37,22 @@ describe("the story of a lab", () => {
       ["store-2 paused", "fault", []],
     ]));
 
+  it.each([
+    ["store-1", "deployment/web", "scaled up replica set web-1 from 0 to 1", 1_000],
+    ["store-1", "node-2", "is not Ready any more", 1_000],
+    ["store-1", "store-2", "is the store leader in term 9", 300_000],
+    ["node-2/proxy", "node-2", "is not Ready any more", 1_000],
+    ["node-1", "node-10/kubelet", "started", 1_000],
+    ["scheduler-1", "store-2", "is the store leader in term 9", 1_000],
+    ["pod/default/a", "pod/b", "is being evicted from its node", 1_000],
+  ])("does not blame a fault on %s when %s %s", (target, subject, text, atMs) => {
+    const events = [
+      { atMs: 0, subject: target, text: "killed with SIGKILL" },
+      { atMs, subject, text },
+    ];
+    expect(tellStory(events)).toMatchObject(events.map((begin) => ({ begin, answers: [] })));
+  });
+
   it.each(faultTypes)("recognizes the %s fault and its end", (type) => {
     const fault = exampleFault(type, "node-1");
     const kinds = [describeFault(fault), describeCleared(fault)].map((text) => kindOf({ atMs: 0, subject: "node-1", text }));

@@ -1,4 +1,5 @@
-// What happened to a lab, told as faults and what the cluster answered to each, with the distances. Pure.
+// The timeline: each fault with the reactions of the component that it hit. Every other event is a line of its own. Pure.
+import { isClusterObject } from "@lenj/lab/events/cluster-events";
 
 export interface Happening {
   readonly atMs: number;
@@ -18,10 +19,21 @@ const faults =
   /^(killed|paused|restarted|powered off|shut down|partitioned|has (a |\d)|is under stress|is throttled|cut off|is not heard|stopped in order|runs with)/;
 const repairs =
   /^(resumed|started by|powered on|connected to|has no |is no longer|all \w+ healed|is a new member|goes on|has its whole link)/;
-/** An answer this long after anything else is a story of its own. */
-const silenceMsMax = 10 * 60_000;
+/** The events that can be a reaction: to a fault on which target, and for how long after it. */
+const reactions: readonly {
+  readonly text: RegExp;
+  readonly withinMs: number;
+  readonly isTo: (target: string, subject: string) => boolean;
+}[] = [
+  { text: /^(started|ended|exited)/, withinMs: 30_000, isTo: (target, subject) => subject === target || subject.startsWith(`${target}/`) },
+  { text: /^is (not )?Ready/, withinMs: 120_000, isTo: (target, node) => [node, `${node}/kubelet`, `${node}/runtime`].includes(target) },
+  { text: /^(is the store leader|lost contact)/, withinMs: 30_000, isTo: (target) => target.startsWith("store-") },
+  { text: /^(is responding again|stopped responding)/, withinMs: 30_000, isTo: (target) => /^(store|apiserver|balancer)/.test(target) },
+];
 /** What a fault does may be on record a moment before the fault. */
 const earlyMsMax = 1_000;
+/** Equal events that are further apart stay separate. */
+const gatherMsMax = 10_000;
 
 export const kindOf = ({ text }: Happening): Chapter["kind"] => (faults.test(text) ? "fault" : repairs.test(text) ? "repair" : "other");
 
@@ -32,17 +44,14 @@ export function tellStory(happenings: readonly Happening[]): Chapter[] {
   const told = happenings.filter(({ text }) => !/^ended .*as asked/.test(text)).sort((a, b) => a.atMs - b.atMs);
   for (const happening of told.filter((one) => kindOf(one) !== "other" || isLabItself(one)))
     chapters.push({ begin: happening, kind: kindOf(happening), answers: [] });
+  const unrelated: Happening[] = [];
   for (const happening of told.filter((one) => kindOf(one) === "other" && !isLabItself(one))) {
-    const before = chapters.filter(
-      ({ begin }) =>
-        begin.atMs <= happening.atMs + (hostOf(begin) === hostOf(happening) ? earlyMsMax : 0) && happening.atMs - begin.atMs < silenceMsMax,
-    );
-    const cause = before.findLast(({ begin }) => hostOf(begin) === hostOf(happening) || begin.subject === "lab") ?? before.at(-1);
-    // The newest fault explains best what happens elsewhere.
-    const chapter = isAboutItself(happening) ? cause : before.at(-1);
-    if (chapter === undefined) chapters.push({ begin: happening, kind: "other", answers: [] });
-    else chapter.answers.push(happening);
+    const cause =
+      chapters.findLast(({ begin }) => isReaction(happening, begin)) ??
+      chapters.findLast(({ begin, answers }) => isPartOfStart(happening, begin) && answers.at(-1)?.text !== "is ready");
+    (cause?.answers ?? unrelated).push(happening);
   }
+  for (const begin of gather(unrelated)) chapters.push({ begin, kind: "other", answers: [] });
   return chapters
     .sort((a, b) => a.begin.atMs - b.begin.atMs)
     .map(({ begin, kind, answers }) => ({
@@ -57,7 +66,8 @@ function gather(answers: readonly Happening[]): Happening[] {
   const gathered: (Happening & { readonly subjects: readonly string[] })[] = [];
   for (const answer of answers) {
     const last = gathered.at(-1);
-    if (last?.text === answer.text) gathered.splice(-1, 1, { ...answer, subjects: [...last.subjects, answer.subject] });
+    if (last?.text === answer.text && answer.atMs - last.atMs < gatherMsMax)
+      gathered.splice(-1, 1, { ...answer, subjects: [...last.subjects, answer.subject] });
     else gathered.push({ ...answer, subjects: [answer.subject] });
   }
   return gathered.map(({ atMs, text, subjects }) => ({ atMs, text, subject: formatSubjects(subjects) }));
@@ -68,10 +78,14 @@ const formatSubjects = ([first = "", ...others]: readonly string[]): string =>
 
 const isLabItself = ({ subject, text }: Happening): boolean => subject === "lab" && text !== "is ready";
 
-/** Whether it follows from what was done to the same host, and not from a fault elsewhere. */
-const isAboutItself = ({ text }: Happening): boolean => /^(started|ended|is Ready|is not Ready)/.test(text);
+function isReaction({ atMs, subject, text }: Happening, fault: Happening): boolean {
+  const afterMs = atMs - fault.atMs;
+  if (afterMs < (subject.startsWith(fault.subject) ? -earlyMsMax : 0)) return false;
+  return reactions.some((reaction) => afterMs < reaction.withinMs && reaction.text.test(text) && reaction.isTo(fault.subject, subject));
+}
 
-const hostOf = ({ subject }: Happening): string => subject.split("/")[0] ?? "";
+const isPartOfStart = ({ atMs, subject }: Happening, begin: Happening): boolean =>
+  begin.subject === "lab" && /start/.test(begin.text) && begin.atMs <= atMs && !isClusterObject(subject);
 
 /** "0.4 s", "12 s", "3 min". */
 export function formatDistance(ms: number): string {

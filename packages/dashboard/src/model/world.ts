@@ -1,4 +1,5 @@
 // What the dashboard's page knows of the lab, kept current by the messages that it gets. No DOM here.
+import type { LabStatus } from "@lenj/lab/api/control";
 import type { DashboardMessage, Look, NodeView, PodView } from "./messages.js";
 import type { Happening } from "./story.js";
 
@@ -35,10 +36,34 @@ export class World {
   }
 }
 
+export function nodeStatusOf(node: Partial<NodeView>, status: LabStatus | undefined): { tone: "good" | "warn" | "bad"; text: string } {
+  if (status?.nodes.some(({ name, power }) => name === node.name && power === "off")) return { tone: "bad", text: "Powered off" };
+  if (!node.isReady) return { tone: "bad", text: "Not Ready" };
+  const warning = node.pressures?.[0] ?? (node.isCordoned && "Cordoned");
+  return warning ? { tone: "warn", text: warning } : { tone: "good", text: node.isPretend ? "Ready (fake)" : "Ready" };
+}
+
+export function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (!groups.has(key)) groups.set(key, []);
+    groups.get(key)?.push(item);
+  }
+  return groups;
+}
+
 /** "node-2" before "node-10". */
 export function compareNames(a: string, b: string): number {
-  const [, left = "", leftNumber = ""] = /^(.*?)(\d*)$/.exec(a) ?? [];
-  const [, right = "", rightNumber = ""] = /^(.*?)(\d*)$/.exec(b) ?? [];
+  if (a === b) return 0;
+  const [left, right] = [stemOf(a), stemOf(b)];
   if (left !== right) return left < right ? -1 : 1;
-  return Number(leftNumber) - Number(rightNumber);
+  return Number(a.slice(left.length)) - Number(b.slice(right.length));
+}
+
+/** Without the digits at its end. */
+function stemOf(name: string): string {
+  let end = name.length;
+  while (name.charAt(end - 1) >= "0" && name.charAt(end - 1) <= "9") end--;
+  return name.slice(0, end);
 }

@@ -1,0 +1,109 @@
+// How components read the cluster. Parameters are compared as JSON, so they need no memoization.
+import type { KubeObject } from "@lenj/client";
+import { createContext, type RefObject } from "preact";
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { messageOf, type Query, type Stream } from "../../protocol/calls.js";
+import { type ObjectSelection, watchObjects } from "../../protocol/reads.js";
+import type { DataSource } from "../../protocol/source.js";
+import type { ClusterState } from "./cluster-state.js";
+import { applyChanges, follow, type Loaded } from "./follow.js";
+
+export const ClusterContext = createContext<ClusterState | undefined>(undefined);
+
+export function useCluster(): ClusterState {
+  const cluster = useContext(ClusterContext);
+  if (cluster === undefined) throw new Error("The component is outside of mountDashboard");
+  return cluster;
+}
+
+export const useSource = (): DataSource => useCluster().source;
+
+/** Runs again on `reload`, or when `version` changes, but never twice at once. The previous value stays meanwhile. */
+export function useQuery<Params, Result>(
+  query: Query<Params, Result>,
+  params: NoInfer<Params>,
+  version?: unknown,
+): Loaded<Result | undefined> & { readonly reload: () => void } {
+  const source = useSource();
+  const key = JSON.stringify([query.name, params]);
+  const [state, setState] = useState<Loaded<Result | undefined> & { key?: string; run?: string }>({ value: undefined });
+  const [reloads, setReloads] = useState(0);
+  const running = useRef<string>();
+  const run = JSON.stringify([key, version, reloads]);
+  useEffect(() => {
+    if (running.current === key || (state.run === run && running.current === undefined)) return;
+    running.current = key;
+    const finish = (loaded: Loaded<Result | undefined>): void => {
+      if (running.current !== key) return;
+      running.current = undefined;
+      setState({ ...loaded, key, run });
+    };
+    source.query(query, params).then(
+      (value) => finish({ value }),
+      (error: unknown) => finish({ value: undefined, error: messageOf(error) }),
+    );
+  });
+  return { ...(state.key === key ? state : { value: undefined }), reload: () => setReloads((count) => count + 1) };
+}
+
+export function useStream<Params, Item, T>(
+  stream: Stream<Params, Item>,
+  params: NoInfer<Params>,
+  reduce: (value: T, item: Item) => T,
+  initial: T,
+): Loaded<T> {
+  const source = useSource();
+  const key = JSON.stringify([stream.name, params]);
+  const [state, setState] = useState<Loaded<T> & { key: string }>();
+  useEffect(() => follow(source, stream, params, { initial, reduce }, (loaded) => setState({ ...loaded, key })), [key]);
+  return state?.key === key ? state : { value: initial };
+}
+
+export const useLatest = <Params, Item>(stream: Stream<Params, Item>, params: NoInfer<Params>): Loaded<Item | undefined> =>
+  useStream<Params, Item, Item | undefined>(stream, params, (_, item) => item, undefined);
+
+export const useObjects = <T extends KubeObject>(selection: ObjectSelection): Loaded<readonly T[] | undefined> =>
+  useStream(watchObjects, selection, applyChanges<T>, undefined);
+
+/** The state of a form's request. `submit` does nothing while one is running. */
+export function useSubmit(): {
+  readonly isBusy: boolean;
+  readonly error?: string;
+  readonly submit: (work: () => Promise<unknown>) => void;
+} {
+  const [state, setState] = useState<{ isBusy: boolean; error?: string }>({ isBusy: false });
+  const submit = (work: () => Promise<unknown>): void => {
+    if (state.isBusy) return;
+    setState({ isBusy: true });
+    work().then(
+      () => setState({ isBusy: false }),
+      (error: unknown) => setState({ isBusy: false, error: messageOf(error) }),
+    );
+  };
+  return { ...state, submit };
+}
+
+/** Handles keys that are meant for the page: not for a form control, a dialog or the browser. */
+export function useShortcuts(onKey: (event: KeyboardEvent) => void): void {
+  useLayoutEffect(() => {
+    const listener = (event: KeyboardEvent): void => {
+      const isTaken = event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey;
+      if (!isTaken && !(event.target as Element).closest("input, textarea, select, dialog")) onKey(event);
+    };
+    document.addEventListener("keydown", listener);
+    return () => document.removeEventListener("keydown", listener);
+  }, [onKey]);
+}
+
+/** The element's inner width in pixels. It keeps its last value while the element is hidden. */
+export function useWidth(element: RefObject<HTMLElement>): number {
+  const [width, setWidth] = useState(0);
+  useLayoutEffect(() => {
+    const measure = (): void => setWidth((last) => element.current?.clientWidth || last);
+    const observer = new ResizeObserver(() => requestAnimationFrame(measure));
+    if (element.current !== null) observer.observe(element.current);
+    measure();
+    return () => observer.disconnect();
+  }, [element]);
+  return width;
+}

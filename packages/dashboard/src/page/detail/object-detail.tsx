@@ -1,0 +1,101 @@
+// The selected object: its actions and tabs.
+import type { KubeObject } from "@lenj/client";
+import { podTarget } from "@lenj/faults";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { formatKind, type ObjectRef, refOf } from "../../model/object-ref.js";
+import type { DetailTab } from "../app/extensions.js";
+import { useCluster, useObjects, useShortcuts } from "../app/hooks.js";
+import { hrefToView, navigate, route } from "../app/router.js";
+import { Badge, Empty, ErrorBoundary, IconButton, Notice, RevisionBadge } from "../ui/basics.js";
+import { Tabs } from "../ui/tabs.js";
+import { DeleteDialog, ScaleDialog } from "./dialogs.js";
+import { hasDraft } from "./drafts.js";
+import { YamlTab } from "./yaml.js";
+
+const close = (): void => navigate({ params: { object: undefined, tab: undefined } });
+
+export function ObjectDetail({ target, tabs }: { target: ObjectRef; tabs: readonly DetailTab[] }) {
+  const { value: found, error } = useObjects({ ...target, fields: { "metadata.name": target.name } });
+  const last = useRef<KubeObject>();
+  const object = (last.current = found?.[0] ?? last.current);
+  const isGone = found?.length === 0;
+  const available = tabs.filter(({ appliesTo }) => object && (appliesTo?.(object) ?? true));
+  const tab = available.find(({ id }) => id === route.value.params["tab"]) ?? available[0];
+  const pane = useRef<HTMLElement>(null);
+  useLayoutEffect(() => {
+    const opener = document.activeElement as HTMLElement | null;
+    pane.current?.focus();
+    // By then the view is visible again.
+    return () => queueMicrotask(() => document.activeElement === document.body && opener?.focus());
+  }, []);
+  useShortcuts(({ key }) => key === "Escape" && close());
+  return (
+    <section ref={pane} class="object-detail" aria-label="Selected object" tabIndex={-1}>
+      <div class="dialog-head">
+        <div>
+          <p class="muted">
+            {object?.kind ?? target.kind}
+            {target.namespace && ` in ${target.namespace}`}
+          </p>
+          <h2>{target.name}</h2>
+        </div>
+        <IconButton icon="close" label="Close (Esc)" onClick={close} />
+      </div>
+      <Notice tone="bad">{error}</Notice>
+      {isGone && (
+        <Notice tone="warn">{object ? "This object was deleted. This is its last known state." : "This object does not exist."}</Notice>
+      )}
+      {object && !isGone && <Actions key={object.metadata?.uid} object={object} />}
+      {object && tab && (
+        <Tabs label="Details" tabs={available} selected={tab.id} onSelect={(id) => navigate({ params: { tab: id } }, { replace: true })}>
+          <ErrorBoundary key={object.metadata?.uid}>
+            <tab.component object={object} target={refOf(object)} />
+          </ErrorBoundary>
+        </Tabs>
+      )}
+      {!object && (isGone || error) && hasDraft(target) && (
+        <div class="tab-panel">
+          <YamlTab object={{}} target={target} />
+        </div>
+      )}
+      {!found && !error && <Empty title="Loading…" />}
+    </section>
+  );
+}
+
+function Actions({ object }: { object: KubeObject }) {
+  const { tree, kinds } = useCluster();
+  const [dialog, setDialog] = useState<"scale" | "delete">();
+  const target = refOf(object);
+  const node = tree.value.byId.get(object.metadata?.uid ?? "");
+  const isScalable = kinds.value?.some((kind) => formatKind(kind) === formatKind(target) && kind.subresources.includes("scale"));
+  const props = { object, target, onClose: () => setDialog(undefined) };
+  return (
+    <div class="row">
+      <span class="row grow">
+        {node?.status && <Badge tone={node.tone}>{node.status}</Badge>}
+        {node?.ready && (
+          <span class="muted">
+            {node.ready} {target.kind === "Job" ? "complete" : "ready"}
+          </span>
+        )}
+        <RevisionBadge revision={node?.revision} />
+      </span>
+      {node?.pod && (
+        <a class="button" href={hrefToView("faults", { target: podTarget(node.pod.namespace, node.pod.name) })}>
+          Inject a fault
+        </a>
+      )}
+      {isScalable && (
+        <button type="button" class="button" onClick={() => setDialog("scale")}>
+          Scale
+        </button>
+      )}
+      <button type="button" class="button danger" onClick={() => setDialog("delete")}>
+        Delete
+      </button>
+      {dialog === "scale" && <ScaleDialog {...props} />}
+      {dialog === "delete" && <DeleteDialog {...props} />}
+    </div>
+  );
+}

@@ -1,0 +1,55 @@
+// Everything behind the health summary.
+import { useCluster } from "../app/hooks.js";
+import { Badge, Empty, Marked, ObjectLink, Page } from "../ui/basics.js";
+
+/** The worst findings are listed, and the others counted. */
+const listedMax = 100;
+const severities = { bad: "Problem", warn: "Warning", busy: "In progress", good: "Healthy", muted: "Unknown" };
+
+export function Health() {
+  const { findings, status, nodes, pods, tree } = useCluster();
+  const workloads = tree.value.roots.filter(({ pod, tone }) => pod === undefined && tone !== "muted");
+  return (
+    <Page title="Health" description="The lab's processes and faults, and the nodes, workloads and pods of all namespaces.">
+      <div class="tiles">
+        <Tile title="Processes running" states={status.value?.processes.map(({ state }) => state === "running") ?? []} />
+        <Tile title="Nodes Ready" states={nodes.value.map(({ isReady }) => isReady)} />
+        <Tile title="Workloads healthy" states={workloads.map(({ tone }) => tone === "good")} />
+        <Tile title="Pods Ready" states={pods.value.filter(({ state }) => state !== "done").map(({ state }) => state === "ready")} />
+      </div>
+      <div class="card">
+        {findings.value.length === 0 && <Empty title="Healthy">Everything is in its desired state, and no fault is active.</Empty>}
+        <ul class="entries findings">
+          {findings.value.slice(0, listedMax).map(({ tone, text, target }) => (
+            <li key={`${target?.namespace} ${text}`}>
+              <Badge tone={tone}>{severities[tone]}</Badge>
+              <span>
+                <Marked text={text} />
+                {target?.namespace && <span class="muted"> · {target.namespace}</span>}
+              </span>
+              {target && (
+                <ObjectLink target={target} tab="why">
+                  Why?
+                </ObjectLink>
+              )}
+            </li>
+          ))}
+        </ul>
+        {findings.value.length > listedMax && <Empty title={`${findings.value.length - listedMax} more`} />}
+      </div>
+    </Page>
+  );
+}
+
+function Tile({ title, states }: { title: string; states: readonly boolean[] }) {
+  const good = states.filter(Boolean).length;
+  return (
+    <div class="card usage" data-tone={good === states.length ? "good" : "warn"}>
+      <span class="muted">{title}</span>
+      <span>
+        <strong>{good}</strong> of {states.length}
+      </span>
+      <i style={{ "--share": good / states.length || 0 }} />
+    </div>
+  );
+}

@@ -1,0 +1,52 @@
+// The queries and streams. service/reads.ts implements them.
+import type { KubeObject, ServedResource } from "@lenj/client";
+import type { Capabilities } from "@lenj/lab/api/lab-client";
+import type { DashboardMessage } from "../model/messages.js";
+import type { KindRef, ObjectRef } from "../model/object-ref.js";
+import { defineQuery, defineStream, type NoParams } from "./calls.js";
+
+export interface ObjectSelection extends KindRef {
+  readonly namespace?: string | undefined;
+  /** A field selector. */
+  readonly fields?: Readonly<Record<string, string>>;
+}
+
+export interface ObjectChanges {
+  readonly changed: readonly KubeObject[];
+  /** UIDs. */
+  readonly gone: readonly string[];
+}
+
+/** The columns of `kubectl get`, without name and age. */
+export interface ResourceTable {
+  readonly columns: readonly string[];
+  readonly rows: readonly { readonly object: KubeObject; readonly cells: readonly string[] }[];
+}
+
+export interface Explanation {
+  readonly text: string;
+  readonly since?: string;
+  readonly notChecked?: string;
+  readonly remedies?: readonly string[];
+  readonly logLines: readonly string[];
+  readonly causes: readonly Explanation[];
+}
+
+export interface ContainerRef {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
+}
+
+export const logLinesMax = 2_000;
+
+/** The lab's status, traffic and events, and summaries of all nodes and pods. */
+export const watchLab = defineStream<NoParams, DashboardMessage>("watchLab");
+export const watchCapabilities = defineStream<NoParams, Capabilities>("watchCapabilities");
+export const watchKinds = defineStream<NoParams, readonly ServedResource[]>("watchKinds");
+/** The first item has all objects. */
+export const watchObjects = defineStream<ObjectSelection, ObjectChanges>("watchObjects");
+export const watchTable = defineStream<Omit<ObjectSelection, "fields">, ResourceTable>("watchTable");
+export const followLog = defineStream<ContainerRef & { readonly previous: boolean }, string>("followLog");
+export const readYAML = defineQuery<ObjectRef, string>("readYAML");
+export const explainObject = defineQuery<ObjectRef, Explanation>("explainObject");
