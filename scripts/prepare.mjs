@@ -1,6 +1,6 @@
 // Makes the package `lenj` inside a clone that npm packs: `npm install git+https://...` runs this. Elsewhere it does nothing.
 // Nobody reads type errors there, so that nothing is compiled but translated, in seconds.
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isInstalled, step, translateAll } from "./setup.mjs";
 
@@ -22,9 +22,12 @@ function replaceSources() {
   const readManifest = (directory) => JSON.parse(readFileSync(`${directory}/package.json`, "utf8"));
   const files = readdirSync(unpacked);
   const manifest = { ...readManifest(unpacked), bin: readManifest(root).bin, files };
+  // The tarball has a dist directory too.
+  const aside = `${root}.unpacked`;
+  renameSync(unpacked, aside);
   for (const name of files) {
     rmSync(`${root}${name}`, { recursive: true, force: true });
-    cpSync(`${unpacked}/${name}`, `${root}${name}`, { recursive: true });
+    renameSync(`${aside}/${name}`, `${root}${name}`);
   }
   writeFileSync(`${root}package.json`, `${JSON.stringify(manifest, null, 2)}\n`);
 }

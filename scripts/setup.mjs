@@ -79,8 +79,10 @@ const isCompiled = () => existsSync(`${root}packages/base/dist/.tsbuildinfo`);
 
 /** Changes with any file that programs are made of. */
 function stateOfSources() {
-  const protos = readdirSync(`${root}proto`, { recursive: true }).map((name) => `${root}proto/${name}`);
-  const files = [installStamp, `${root}buf.gen.yaml`, ...protos, ...["scripts", ...packageFolders()].flatMap(sourcesOf)];
+  const assets = ["proto", "packages/dashboard/src/page"].flatMap((folder) =>
+    readdirSync(`${root}${folder}`, { recursive: true }).map((name) => `${root}${folder}/${name}`),
+  );
+  const files = [installStamp, `${root}buf.gen.yaml`, ...assets, ...["scripts", ...packageFolders()].flatMap(sourcesOf)];
   return createHash("sha256")
     .update(files.map((file) => `${file} ${statSync(file).mtimeMs}`).join())
     .digest("hex");
@@ -88,6 +90,7 @@ function stateOfSources() {
 
 function makePrograms() {
   step(process.execPath, [`${root}scripts/dist/bundle-programs.js`]);
+  step(process.execPath, [`${root}scripts/dist/bundle-pages.js`]);
   linkPrograms();
 }
 

@@ -7,7 +7,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 /** Of a folder such as "packages/lab"; without tests. */
 export const sourcesOf = (folder) =>
   readdirSync(`${root}${folder}/src`, { recursive: true })
-    .filter((name) => /(?<!\.test|\.d)\.ts$/.test(name))
+    .filter((name) => /(?<!\.test|\.d)\.tsx?$/.test(name))
     .map((name) => `${root}${folder}/src/${name}`);
 
 /** Writes where the compiler would. */

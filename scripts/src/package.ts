@@ -9,6 +9,8 @@ import { fileURLToPath } from "node:url";
 import { bundle, bundleDoors, vendored } from "./package/bundler.js";
 import { copyDeclarations } from "./package/declarations.js";
 import { languages } from "./package/languages.js";
+import { bundleDashboard, dashboardSite } from "./package/pages.js";
+import { buildPlayground, playgroundPage } from "./package/playground.js";
 import { labPrograms, mainOf, processes, starters } from "./package/programs.js";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
@@ -37,9 +39,7 @@ const recipes: readonly Recipe[] = [
     bin: { lenj: mainOf("cli"), ...Object.fromEntries(processes.map((name) => [`lenj-${name}`, mainOf(name)])) },
     programs: [...labPrograms, ...starters],
     assets: [
-      ...["dist/page", "dist/model", "src/page/index.html", "src/page/style.css", "src/page/icon.svg"].map(
-        (file) => `packages/dashboard/${file}`,
-      ),
+      dashboardSite,
       "packages/cli/package.json",
       "packages/envtest/assets",
       "packages/experiments/dist/report/plots.js",
@@ -103,6 +103,8 @@ async function layOut(recipe: Recipe, stage: string): Promise<void> {
   const outside = hasRequire
     ? await bundleDoors(Object.values(doors), stage)
     : await bundle([...new Set([...Object.values(bin), ...Object.values(doors), ...programs])], stage);
+  if (assets.includes(dashboardSite)) await bundleDashboard();
+  if (recipe.name === "lenj") await buildPlayground(`${stage}/${playgroundPage}`);
   copyDeclarations(Object.values(doors).map(declarationsOf), stage);
   for (const asset of [...assets, "LICENSE"])
     cpSync(`${root}${asset}`, `${stage}/${placeOf(asset)}`, { recursive: true, filter: isNeeded });

@@ -36,7 +36,7 @@ const seedBans: Bans = [
   [/\bnew Date\(\s*\)|\bDate\.now\b/, "take the time from a Clock"],
   [/\bnew SystemClock\b|\bperformance\.now\b|\bAbortSignal\.timeout\b/, "take a Clock"],
   [/\bMath\.random\b|\bnew SystemRandom\b|\brandom(UUID|Bytes|Int)\b/, "take a Random"],
-  [/\bset(Timeout|Interval|Immediate)\b/, "timers belong in drivers/, or take a Clock"],
+  [/\bset(Timeout|Interval|Immediate)\b(?!:)/, "timers belong in drivers/, or take a Clock"],
   [
     /\bprocess\.(argv|cwd|env|exit|hrtime|kill|memoryUsage|nextTick|on|once|pid|platform|stderr|stdin|stdout)\b/,
     "process belongs in main.ts, options.ts or drivers/",
@@ -152,7 +152,8 @@ function checkFile(pkg: Package, path: string): void {
   )) {
     const specifier = named ?? called ?? bare ?? "";
     if (specifier.startsWith("@lenj/")) checkImport(pkg, shown, specifier, isTest);
-    else if (specifier.startsWith(".")) imported.push(join(dirname(shown), specifier.replace(/\.js$/, ".ts")));
+    else if (specifier.startsWith("."))
+      imported.push(...[".ts", ".tsx"].map((extension) => join(dirname(shown), specifier.replace(/\.js$/, extension))));
   }
   if (path.includes("/core/") && pkg.layer >= 5 && !isTest) checkBans(shown, text, { bans: coreBans, place: "a core" });
   else if (!isTest && !edges.test(path)) checkBans(shown, text, { bans: packageBans, place: "a package's inside" });

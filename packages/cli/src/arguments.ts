@@ -3,11 +3,10 @@ import { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "@lenj/la
 import type { NodeMount } from "@lenj/lab/topology/config";
 import { nodesMax } from "@lenj/lab/topology/nodes";
 import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/published-port";
+import * as shared from "@lenj/lab-commands/parsers";
 import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import { InvalidArgumentError } from "commander";
 
-/** Longer timers overflow. */
-const durationMsMax = 24 * 86_400_000;
 const nodeMemoryBytesMin = 64 * 2 ** 20;
 
 export function parseNodeCount(text: string): number {
@@ -94,19 +93,19 @@ export function parseSeconds(text: string): number {
   return seconds;
 }
 
-/** In milliseconds. */
-export function parseLifetime(text: string): number {
-  const durationMs = readDurationMs(text) ?? -1;
-  if (durationMs < 0) throw new InvalidArgumentError("Must be a duration, such as 500ms, 10s or 1m30s.");
-  return durationMs;
-}
+/** Commander names the option in its message only for its own type of error. */
+export const forCommander =
+  <T>(parse: (text: string) => T) =>
+  (text: string): T => {
+    try {
+      return parse(text);
+    } catch (error) {
+      throw new InvalidArgumentError((error as Error).message);
+    }
+  };
 
-/** A duration that a timer waits for. */
-export function parseMilliseconds(text: string): number {
-  const durationMs = parseLifetime(text);
-  if (durationMs > durationMsMax) throw new InvalidArgumentError("Must be at most 576h.");
-  return durationMs;
-}
+export const parseLifetime = forCommander(shared.parseLifetime);
+export const parseMilliseconds = forCommander(shared.parseMilliseconds);
 
 /** In milliseconds; `-5m` is behind. */
 export function parseSkew(text: string): number {

@@ -10,7 +10,7 @@ interface Entry {
 }
 interface Kubeconfig {
   readonly clusters: readonly (Entry & { readonly cluster: object })[];
-  readonly contexts: readonly (Entry & { readonly context: object })[];
+  readonly contexts: readonly (Entry & { readonly context: { readonly namespace?: string } })[];
   readonly users: readonly (Entry & { readonly user: object })[];
 }
 
@@ -50,6 +50,21 @@ export function hasForeignEntry(text: string, name: string): boolean {
   const config = readDocument(text).toJS() as Partial<Kubeconfig>;
   const find = (list: (typeof lists)[number]): Entry | undefined => (config[list] as Entry[] | undefined)?.find((one) => one.name === name);
   return lists.some((list) => find(list) !== undefined) && !JSON.stringify(find("clusters") ?? {}).includes('"lenj.dev/grpc"');
+}
+
+export function namespaceOf(text: string, name: string): string {
+  const { contexts } = readDocument(text).toJS() as Partial<Kubeconfig>;
+  return contexts?.find((entry) => entry.name === name)?.context?.namespace || "default";
+}
+
+/** Sets the default namespace of the context called `name`, if there is one. */
+export function withNamespace(text: string, name: string, namespace: string): string {
+  const document = readDocument(text);
+  const index = (document.toJS() as Partial<Kubeconfig>).contexts?.findIndex((entry) => entry.name === name) ?? -1;
+  if (index < 0) return text;
+  document.setIn(["contexts", index, "context", "namespace"], namespace);
+  // Clients read a file that begins with a brace as strict JSON.
+  return text.startsWith("{") ? `${JSON.stringify(document.toJS(), null, 2)}\n` : document.toString({ lineWidth: 0 });
 }
 
 export const currentContext = (text: string): string => String(readDocument(text).get("current-context") ?? "");

@@ -2,9 +2,9 @@
 import { listSnapshots } from "@lenj/lab/snapshots/drivers/snapshots";
 import { readLab } from "@lenj/lab/state/drivers/lab-state";
 import { planTopology } from "@lenj/lab/topology/topology";
+import { type CommandShape, complete } from "@lenj/lab-commands/completion";
 import type { Command } from "commander";
 import type { ProgramContext } from "../commands/context.js";
-import { type CommandShape, complete } from "../completion.js";
 
 export function completeWords(program: Command, words: readonly string[], context: ProgramContext): string {
   return complete(shapeOf(program), words, (argument) => candidates(argument, context))

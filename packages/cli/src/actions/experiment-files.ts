@@ -10,7 +10,7 @@ import { abridge } from "@lenj/experiments/verdict/findings";
 import type { Verdict } from "@lenj/experiments/verdict/judge";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { plural } from "@lenj/lab/text/plural";
-import { formatTable } from "../table.js";
+import { formatTable } from "@lenj/lab-commands/table";
 
 export const exitCodes: Readonly<Record<Verdict["result"], number>> = { PASSED: 0, FAILED: 1, INCONCLUSIVE: 2 };
 const anomaliesShownMax = 20;

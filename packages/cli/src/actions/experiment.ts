@@ -1,13 +1,12 @@
 // `lenj experiment run`: an experiment from its file to its verdict.
 import { SystemRandom } from "@lenj/base";
-import { checkTargets, readLabFacts, rehearseFaults } from "@lenj/experiments/check-targets";
 import { type Environment, openLabEnvironment, startInProcessEnvironment } from "@lenj/experiments/drivers/environment";
 import { type LoadedExperiment, loadExperiment } from "@lenj/experiments/drivers/experiment-file";
+import { createHostPorts } from "@lenj/experiments/drivers/host-ports";
 import { checkReportFile } from "@lenj/experiments/drivers/report-files";
-import { awaitHealthyLab, runExperiment } from "@lenj/experiments/drivers/run-experiment";
 import { checkRunFile, judgeRun, keepRun, type SavedRun, writeRun } from "@lenj/experiments/drivers/saved-run";
-import { refuseProblems } from "@lenj/experiments/file/file-problems";
 import { formatEntry } from "@lenj/experiments/report/report";
+import { checkLab, runExperiment } from "@lenj/experiments/run/run-experiment";
 import type { BackendName } from "@lenj/lab/api/control";
 import { connectLab } from "@lenj/lab/api/drivers/connect";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
@@ -72,17 +71,13 @@ export async function recordRun(
   const seed = options.seed ?? experiment.seed ?? new SystemRandom().below(2 ** 31);
   const environment = await openEnvironment(options, seed);
   try {
-    const { lab } = environment;
-    const facts = await readLabFacts(lab);
-    refuseProblems(file, checkTargets(experiment, facts));
-    await awaitHealthyLab(lab, signal);
-    refuseProblems(file, await rehearseFaults(experiment, facts, lab));
+    const ports = createHostPorts(environment, directory);
+    await checkLab(file, experiment, ports, signal);
     onLine(`${experiment.name}: ${experiment.durationMs / 1_000} s, seed ${seed}`);
     const onWait = (text: string): void => onLine(`Waiting: ${text}`);
     const record = await runExperiment({
       experiment,
-      directory,
-      environment,
+      ports,
       seed,
       onEntry: (entry) => onLine(formatEntry(entry)),
       onWait,

@@ -19,7 +19,7 @@ import { dirname, resolve } from "node:path";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { nameOfState } from "@lenj/lab/state/drivers/known-labs";
 import { type Lab, readLab, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { currentContext, hasForeignEntry, mergeKubeconfig, unmergeKubeconfig } from "../kubeconfig-merge.js";
+import { currentContext, hasForeignEntry, mergeKubeconfig, namespaceOf, unmergeKubeconfig, withNamespace } from "../kubeconfig-merge.js";
 
 /** The record of a merge, kept in the lab's state directory so that the merge can be undone. */
 interface Merged {
@@ -66,6 +66,19 @@ export function refreshKubeconfig(lab: Lab): void {
   const merged = readRecord(lab);
   if (merged === undefined || !existsSync(merged.file)) return;
   change(merged.file, (text) => mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), merged.context, false));
+}
+
+/** Sets the default namespace in the lab's kubeconfig, and in the context that was merged from it. Returns the one that the user had chosen. */
+export function useNamespace(lab: Lab, namespace: string): string | undefined {
+  const earlier: string[] = [];
+  const select = (text: string, context: string): string => {
+    earlier.push(namespaceOf(text, context));
+    return withNamespace(text, context, namespace);
+  };
+  change(`${lab.paths.state}/kubeconfig`, (text) => select(text, currentContext(text)));
+  const merged = readRecord(lab);
+  if (merged !== undefined && existsSync(merged.file)) change(merged.file, (text) => select(text, merged.context));
+  return earlier.findLast((name) => name !== "default");
 }
 
 function readRecord(lab: Lab): Merged | undefined {

@@ -3,7 +3,7 @@
 import { knownLabs, nameOfState } from "@lenj/lab/state/drivers/known-labs";
 import { readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
 import { plural } from "@lenj/lab/text/plural";
-import { formatTable } from "../table.js";
+import { formatTable } from "@lenj/lab-commands/table";
 
 export function list(): void {
   const rows = knownLabs().map((state) => {

@@ -8,6 +8,7 @@ import { logFileOf } from "@lenj/lab/backends/supervision/drivers/lab-supervisor
 import { eventFileOf } from "@lenj/lab/events/drivers/event-log";
 import { readLab, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
 import { planTopology } from "@lenj/lab/topology/topology";
+import { parseTail } from "@lenj/lab-commands/parsers";
 import { tailFile } from "../drivers/tail-file.js";
 
 interface ShowOptions {
@@ -36,6 +37,5 @@ export async function events(options: ShowOptions): Promise<void> {
 }
 
 async function show(file: string, { follow, tail }: ShowOptions): Promise<void> {
-  if (!/^(-1|\d+)$/.test(tail)) throw new Error(`--tail must be a number of lines, or -1 for all, not ${JSON.stringify(tail)}`);
-  for await (const bytes of tailFile(file, Number(tail), follow)) if (!process.stdout.write(bytes)) await once(process.stdout, "drain");
+  for await (const bytes of tailFile(file, parseTail(tail), follow)) if (!process.stdout.write(bytes)) await once(process.stdout, "drain");
 }

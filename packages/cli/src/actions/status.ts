@@ -1,74 +1,11 @@
 // `lenj status`: what runs, who leads, which nodes are Ready.
-import type { LabStatus, ProcessStatus } from "@lenj/lab/api/control";
 import { connectLab, withHostPids } from "@lenj/lab/api/drivers/connect";
-import { describeLink } from "@lenj/lab/backends/netem/link-plan";
 import { readLab } from "@lenj/lab/state/drivers/lab-state";
-import { problemsOf } from "@lenj/lab/status/problems";
-import { formatTable } from "../table.js";
+import { type StatusOptions, showStatus } from "@lenj/lab-commands/status";
+import type { ProgramContext } from "../commands/context.js";
 
-const watchMs = 1_000;
-
-export async function status(options: { state: string; output: string; watch: boolean }): Promise<void> {
-  const lab = readLab(options.state);
+export async function status(context: ProgramContext, options: StatusOptions): Promise<void> {
+  const lab = readLab(context.state());
   const client = await connectLab(lab);
-  const format = async (): Promise<string> => {
-    const found = withHostPids(lab, await client.status());
-    return options.output === "json" ? `${JSON.stringify(found, null, 2)}\n` : formatStatus(found);
-  };
-  process.stdout.write(await format());
-  for (let last = ""; options.watch; ) {
-    await new Promise((resolve) => setTimeout(resolve, watchMs));
-    const now = await format();
-    // On a terminal in place of the last one; elsewhere each that is different, one below the other.
-    if (now !== last) process.stdout.write(process.stdout.isTTY ? `\x1b[H\x1b[J${now}` : `\n${now}`);
-    last = now;
-  }
+  await showStatus(context, async () => withHostPids(lab, await client.status()), options);
 }
-
-const storeHeader = ["STORE", "ROLE", "TERM", "COMMIT", "APPLIED", "LAG", "INFLIGHT", "DB SIZE", "FSYNC P99", "ALARMS"];
-
-function storeCells(store: NonNullable<ProcessStatus["store"]>): string[] {
-  const { role, hasLeader, term, commit, applied, lag, inflight, dbSizeBytes, fsyncP99Ms, alarms } = store;
-  return [
-    hasLeader ? role : `${role} (no leader)`,
-    ...[term, commit, applied, lag, inflight].map(String),
-    `${(dbSizeBytes / 1_000_000).toFixed(1)} MB`,
-    fsyncP99Ms === null ? "-" : `${fsyncP99Ms} ms`,
-    alarms.length === 0 ? "-" : alarms.join(","),
-  ];
-}
-
-/** The status as aligned columns. */
-export function formatStatus(found: LabStatus): string {
-  const processes = found.processes.map(({ name, state, pid, restarts, role, lastExit }) => [
-    name,
-    state,
-    pid === null ? "-" : String(pid),
-    String(restarts),
-    role ?? "",
-    shorten(lastExit ?? ""),
-  ]);
-  const stores = found.processes.flatMap(({ name, store }) => (store === undefined ? [] : [[name, ...storeCells(store)]]));
-  const nodes = found.nodes.map(({ name, power, ready, address }) => [
-    name,
-    power,
-    !found.apiAnswers ? "Unknown" : ready ? "Ready" : "NotReady",
-    address,
-  ]);
-  const cuts = found.cuts.map(([a, b, isOneWay]) => [a, isOneWay === undefined ? b : `${b} (one way)`]);
-  const links = found.links.map(({ host, ...quality }) => [host, describeLink(quality)]);
-  const hardships = (found.hardships ?? []).map((hardship) => [...hardship]);
-  const problems = problemsOf(found);
-  return [
-    formatTable(["PROCESS", "STATE", "PID", "RESTARTS", "ROLE", "LAST EXIT"], processes),
-    ...(stores.length === 0 ? [] : [formatTable(storeHeader, stores)]),
-    formatTable(["NODE", "POWER", "STATUS", "ADDRESS"], nodes),
-    ...(cuts.length === 0 ? [] : [formatTable(["PARTITIONED", "FROM"], cuts)]),
-    ...(links.length === 0 ? [] : [formatTable(["HOST", "LINK"], links)]),
-    ...(hardships.length === 0 ? [] : [formatTable(["TARGET", "FAULT"], hardships)]),
-    ...(problems.length === 0 ? [] : [`Unhealthy:\n${problems.map((text) => `  ${text}\n`).join("")}`]),
-  ].join("\n");
-}
-
-/** A table is for one look; `lenj status -o json` and `lenj events` have the whole text. */
-const shorten = (text: string): string => (text.length <= 60 ? text : `${text.slice(0, 57)}...`);

@@ -7,7 +7,7 @@ export function addCompletion(program: Command, context: ProgramContext): void {
     .summary("print a shell completion script")
     .description('Print a script that completes commands, flags and the names in your lab. Usage: eval "$(lenj completion bash)"')
     .argument("<shell>", "bash, zsh or fish")
-    .action(async (shell: string) => void process.stdout.write((await import("../completion.js")).formatCompletion(shell)));
+    .action(async (shell: string) => void process.stdout.write((await import("@lenj/lab-commands/completion")).formatCompletion(shell)));
   // The scripts call this command.
   program
     .command("complete [words...]", { hidden: true })

@@ -3,9 +3,15 @@
 import type { Change, LabClient } from "@lenj/lab/api/lab-client";
 import { stateOfName } from "@lenj/lab/state/drivers/known-labs";
 import { readLab } from "@lenj/lab/state/drivers/lab-state";
+import { changeLab, type LabContext } from "@lenj/lab-commands/context";
 import type { Command } from "commander";
 
-export class ProgramContext {
+/** Kubernetes' default toleration for a node that is unreachable. */
+const evictionAfterSecondsDefault = 300;
+
+export class ProgramContext implements LabContext {
+  readonly isTerminal = process.stdout.isTTY;
+
   constructor(readonly program: Command) {}
 
   /** State folder of the lab that the command is for. */
@@ -16,10 +22,35 @@ export class ProgramContext {
   }
 
   /** Changes the lab and prints what was done. */
-  async change(operate: (lab: LabClient) => Promise<Change | readonly Change[]>): Promise<void> {
+  change(operate: (lab: LabClient) => Promise<Change | readonly Change[]>): Promise<void> {
+    return changeLab(this, operate);
+  }
+
+  async withLab<T>(use: (lab: LabClient) => Promise<T>): Promise<T> {
     const { withLab } = await import("@lenj/lab/api/drivers/connect");
-    const changes = await withPatience(withLab(readLab(this.state()), operate));
-    for (const { subject, text } of [changes].flat()) process.stdout.write(`${subject} ${text}\n`);
+    return withPatience(withLab(readLab(this.state()), use));
+  }
+
+  async describeEviction(): Promise<string> {
+    const { formatDistance } = await import("@lenj/dashboard/model/story");
+    const { evictionAfterSeconds = evictionAfterSecondsDefault } = readLab(this.state()).config;
+    return `Its pods are evicted after ${formatDistance(evictionAfterSeconds * 1_000)}. To change that, use \`lenj up --eviction-after\`.`;
+  }
+
+  stdout(text: string): void {
+    process.stdout.write(text);
+  }
+
+  stderr(text: string): void {
+    process.stderr.write(text);
+  }
+
+  sleep(durationMs: number): Promise<void> {
+    return new Promise((resolve) => setTimeout(resolve, durationMs));
+  }
+
+  fail(): void {
+    process.exitCode = 1;
   }
 }
 

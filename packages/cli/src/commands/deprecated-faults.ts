@@ -2,6 +2,7 @@
 import { type FaultType, faultsOf, parametersOf } from "@lenj/faults";
 import { unknownName } from "@lenj/lab/api/errors";
 import { describeLink } from "@lenj/lab/backends/netem/link-plan";
+import { injectAll } from "@lenj/lab-commands/inject";
 import type { Command } from "commander";
 import { parseBits, parseBytes, parseCount, parseMilliseconds, parsePercent, parseSkew } from "../arguments.js";
 import type { ProgramContext } from "./context.js";
@@ -41,7 +42,7 @@ export function addDeprecatedFaults(program: Command, context: ProgramContext): 
         if (!targets.includes(target)) throw unknownName("target", target, targets);
       }
       await lab.clear({ target, types: types.filter((type) => !faults.some((fault) => fault.type === type)) });
-      const [first, ...rest] = await (await import("../actions/faults.js")).injectAll(lab, faults, forMs);
+      const [first, ...rest] = await injectAll(context, lab, faults, forMs);
       if (first === undefined) return { subject: target, text: clearedText };
       const duration = forMs ? ` (for ${forMs / 1_000} s)` : "";
       return [text === undefined ? first : { subject: target, text: text + duration }, ...rest.slice(faults.length - 1)];
@@ -87,9 +88,4 @@ export function addDeprecatedFaults(program: Command, context: ProgramContext): 
       const texts = { text: "is refused by the api-server", clearedText: "is answered by the api-server again" };
       return set({ types: ["throttle"], target, values: {}, isOn: !end, ...texts }, forMs);
     });
-
-  program
-    .command("heal [a] [b]", { hidden: true })
-    .description("deprecated: use clear. Ends all partitions, those of one host, or the one between two hosts")
-    .action((a: string | undefined, b: string | undefined) => context.change((lab) => lab.heal(a, b)));
 }

@@ -42,6 +42,8 @@ function understand(command: string): void {
 describe("the manual", () => {
   it.each(pages)("%s", (page) => {
     const wrong = commandsOf(readFileSync(`${root}${page}`, "utf8")).flatMap((command) => {
+      // Only the playground's `lenj` has it. packages/playground/src/session/session.int.test.ts runs that page.
+      if (page === "docs/how-to/playground.md" && command.startsWith("image define ")) return [];
       try {
         understand(command);
         return [];

@@ -19,9 +19,11 @@ import { addImage } from "./image.js";
 import { addJoin } from "./join.js";
 import { addKubeconfig } from "./kubeconfig.js";
 import { addKubectl } from "./kubectl.js";
+import { addLearn } from "./learn.js";
 import { addList } from "./list.js";
 import { addLogs } from "./logs.js";
 import { addPlace } from "./place.js";
+import { addPlayground } from "./playground.js";
 import { addRestore } from "./restore.js";
 import { addRewind } from "./rewind.js";
 import { addScale } from "./scale.js";
@@ -39,7 +41,7 @@ const groups: Readonly<Record<string, readonly ((program: Command, context: Prog
   "Fault injection:": [addFaults, addExperiment, addCheckOperator],
   "Snapshots:": [addSnapshot, addRewind, addFork, addRestore],
   "Cluster access:": [addKubectl, addKubeconfig, addEnv, addShell, addImage, addStore],
-  "Other:": [addExamples, addEnvtest, addFixture, addCompletion],
+  "Other:": [addLearn, addPlayground, addExamples, addEnvtest, addFixture, addCompletion],
 };
 
 export function createProgram(): Command {

@@ -1,11 +1,12 @@
 // Reports a lab's start step by step, and ends with what was observed: ready, working in part, or an error.
 import { setTimeout } from "node:timers/promises";
+import { SystemClock } from "@lenj/base";
 import { openChannel } from "@lenj/lab/api/drivers/connect";
 import { createLabClient } from "@lenj/lab/api/drivers/grpc-lab-client";
 import { type LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-channel";
 import type { LabClient } from "@lenj/lab/api/lab-client";
 import type { Lab } from "@lenj/lab/state/drivers/lab-state";
-import { lastingProblems } from "@lenj/lab/status/drivers/lasting-problems";
+import { lastingProblems } from "@lenj/lab/status/lasting-problems";
 import { problemsOf } from "@lenj/lab/status/problems";
 import { isServing, startBlocker } from "@lenj/lab/status/start-problems";
 
@@ -33,7 +34,7 @@ export async function followStart(lab: Lab, say: Progress, isRunning = false): P
     const error = await followSteps(channel, control, say);
     if (error !== undefined) throw fail(`The lab did not start: ${error}`);
   }
-  const problems = await lastingProblems(control, settlingMsMax);
+  const problems = await lastingProblems(control, new SystemClock(), settlingMsMax);
   const listed = problems.map((text) => `\n          ${text}`).join("");
   if (problems.length === 0) say("lab is ready");
   else if (isServing(await control.status())) say(`lab works, but not all of it:${listed}`);

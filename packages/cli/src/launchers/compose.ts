@@ -6,6 +6,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { SystemClock } from "@lenj/base";
 import { withLab } from "@lenj/lab/api/drivers/connect";
 import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { ContainerEngine } from "@lenj/lab/backends/compose/drivers/engine";
@@ -13,7 +14,7 @@ import { FaultFile } from "@lenj/lab/backends/compose/drivers/fault-file";
 import { isStartedByCompose, lasting, projectOf } from "@lenj/lab/backends/compose/status";
 import { run, tryRun } from "@lenj/lab/host/drivers/run";
 import { type Lab, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
-import { lastingProblems } from "@lenj/lab/status/drivers/lasting-problems";
+import { lastingProblems } from "@lenj/lab/status/lasting-problems";
 import { followStart, type Progress } from "../drivers/follow-start.js";
 import type { UpFlags } from "../up-options.js";
 import { planComposeFile } from "./compose-file.js";
@@ -68,7 +69,7 @@ export const launcher: Launcher = {
     const engine = new ContainerEngine(lab);
     const deadlineMs = performance.now() + startMsMax;
     while ((await engine.ids("status=running", "health=starting")).length > 0 && performance.now() < deadlineMs) await setTimeout(pollMs);
-    await withLab(lab, (client) => lastingProblems(client, 60_000));
+    await withLab(lab, (client) => lastingProblems(client, new SystemClock(), 60_000));
     await followStart(lab, say, true);
   },
   stop,

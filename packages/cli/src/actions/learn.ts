@@ -1,0 +1,27 @@
+// `lenj learn`: keeps the student's progress in the lab's state directory, and the namespace in its kubeconfig.
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { createLabHost } from "@lenj/course/drivers/lab-host";
+import { learn } from "@lenj/course/learn";
+import type { Invocation } from "@lenj/course/usage";
+import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { findLab, labPaths, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { useNamespace } from "./kubeconfig.js";
+
+/** Resolves with the exit code. */
+export function runLearn(invocation: Invocation, state: string): Promise<number> {
+  if (["start", "test"].includes(invocation.verb) && findLab(state)?.config.backend === "process")
+    throw new Error("The course needs pods that run, and those of the process backend run nothing. Take it in `lenj playground`.");
+  const file = `${labPaths(state).state}/lenj-learn.json`;
+  const host = createLabHost(() => readOwnLab(state), {
+    useNamespace: (namespace) => useNamespace(readOwnLab(state), namespace),
+    state: {
+      read: () => (existsSync(file) ? readFileSync(file, "utf8") : ""),
+      write(text) {
+        writeFileSync(`${file}.tmp`, text, { flush: true });
+        renameSync(`${file}.tmp`, file);
+      },
+    },
+  });
+  const stdout = (text: string): void => void process.stdout.write(text);
+  return learn({ ...invocation, host, readFile: readUserText, stdout, signal: new AbortController().signal });
+}

@@ -1,0 +1,38 @@
+// `lenj playground`: serves one static page. It holds no secret and controls nothing, so it needs no token.
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { fileURLToPath } from "node:url";
+
+const page = fileURLToPath(new URL("../../../../dist/playground/index.html", import.meta.url));
+/** Only a checkout has it. The installed package has the finished page. */
+const builder = fileURLToPath(new URL("../../../../scripts/dist/playground.js", import.meta.url));
+
+export async function playground(port: number): Promise<void> {
+  if (existsSync(builder)) execFileSync(process.execPath, [builder], { stdio: ["ignore", "ignore", "inherit"] });
+  const html = readFileSync(page);
+  const server = createServer(({ method, url = "" }, response) => {
+    if (!/^\/(index\.html)?(\?|$)/.test(url)) response.writeHead(404).end();
+    else if (method !== "GET" && method !== "HEAD") response.writeHead(405, { allow: "GET, HEAD" }).end();
+    else
+      response
+        .writeHead(200, {
+          "content-type": "text/html; charset=utf-8",
+          "cache-control": "no-cache",
+          "content-security-policy": "frame-ancestors 'none'",
+        })
+        .end(html);
+  });
+  await once(server.listen(port, "127.0.0.1"), "listening").catch(({ code, message }: NodeJS.ErrnoException) => {
+    throw new Error(
+      `Cannot serve the playground: ${code === "EADDRINUSE" ? `port ${port} is in use` : message}. Choose another with --port.`,
+    );
+  });
+  const stopped = Promise.race([once(process, "SIGINT"), once(process, "SIGTERM")]);
+  process.stdout.write(
+    `Open the playground:\n  http://127.0.0.1:${port}/\nIt also opens from the file ${page}\nCtrl-C stops the server.\n`,
+  );
+  await stopped;
+  server.close().closeAllConnections();
+}

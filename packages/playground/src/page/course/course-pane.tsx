@@ -1,0 +1,88 @@
+// The pane beside the dashboard.
+import type { Unit } from "@lenj/course/unit";
+import { ErrorBoundary, IconButton } from "@lenj/dashboard/page/ui/basics";
+import { Icon } from "@lenj/dashboard/page/ui/icon";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { isCourseOpen, isNarrow, quote, runScript } from "../state/layout.js";
+import { isPaused, reported } from "../state/simulation.js";
+import { Blocks } from "./blocks.js";
+import { course, shownPath } from "./course-state.js";
+import { Markdown } from "./markdown.js";
+import { Progress, Welcome } from "./welcome.js";
+
+export function CoursePane() {
+  const current = reported("unit");
+  const unit = [current, ...course.units].find((one) => one?.path === shownPath.value);
+  const body = useRef<HTMLElement>(null);
+  const isOpened = useRef(false);
+  useEffect(() => {
+    // On a narrow screen, the pane covers the view that the user goes to.
+    const uncover = ({ target }: MouseEvent): void => {
+      if (isNarrow() && (target as Element).closest('a[href^="#"]')) isCourseOpen.value = false;
+    };
+    addEventListener("click", uncover);
+    return () => removeEventListener("click", uncover);
+  }, []);
+  useLayoutEffect(() => {
+    // The button that had the focus is gone.
+    if (document.activeElement === document.body && isOpened.current) body.current?.focus();
+    isOpened.current = true;
+  }, [unit?.path]);
+  return (
+    <aside class="course" aria-label="Course" hidden={!isCourseOpen.value}>
+      <div class="course-bar">
+        {unit ? (
+          <button type="button" class="button quiet back" onClick={() => (shownPath.value = "")}>
+            <Icon name="chevron" />
+            Contents
+          </button>
+        ) : (
+          <strong>Playground</strong>
+        )}
+        <span class="grow">{unit && <Progress unit={unit} />}</span>
+        {unit && !unit.isLabOnly && (
+          <button type="button" class={unit === current ? "button" : "button primary"} onClick={() => start(unit)}>
+            {unit === current ? "Restart" : `Start ${unit.kind}`}
+          </button>
+        )}
+        <IconButton icon="close" label="Close the course" onClick={() => (isCourseOpen.value = false)} />
+      </div>
+      <section key={unit?.path} ref={body} class="course-text" tabIndex={-1}>
+        <ErrorBoundary>{unit ? <UnitText unit={unit} isStarted={unit === current} /> : <Welcome />}</ErrorBoundary>
+      </section>
+    </aside>
+  );
+}
+
+function start({ name, path }: Unit): void {
+  isPaused.value = false;
+  runScript(`lenj learn start ${quote(course.units.some((unit) => unit.path === path) ? name : path)}`);
+}
+
+function UnitText({ unit, isStarted }: { unit: Unit; isStarted: boolean }) {
+  const { units } = course;
+  const next = units.find((_, index) => units[index - 1]?.path === unit.path);
+  const [first] = unit.blocks;
+  return (
+    <>
+      <h2>{unit.title}</h2>
+      {isStarted || unit.kind === "lesson" || unit.isLabOnly ? (
+        <Blocks blocks={unit.blocks} isStarted={isStarted} />
+      ) : (
+        <>
+          {first?.type === "prose" && <Markdown text={first.markdown.replace(/^## .*/ms, "")} />}
+          <p class="muted">
+            Start the incident to break the cluster and read the symptom. Then find the cause, repair it, and check your repair.
+          </p>
+        </>
+      )}
+      {next && (
+        <p>
+          <button type="button" class="link" onClick={() => (shownPath.value = next.path)}>
+            Next: {next.title}
+          </button>
+        </p>
+      )}
+    </>
+  );
+}

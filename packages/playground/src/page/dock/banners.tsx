@@ -1,0 +1,133 @@
+// What the user must know about the session: failures, replays, and why nothing happens.
+import type { Tone } from "@lenj/dashboard/page/ui/basics";
+import { Dialog } from "@lenj/dashboard/page/ui/dialog";
+import { YamlEditor } from "@lenj/dashboard/page/ui/yaml-editor";
+import { computed } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { dialog } from "../state/layout.js";
+import { allowCode, isShared, leaveSharedSession, problem } from "../state/sessions.js";
+import { act, failure, isLoading, isPaused, reported, seek, seekBeforeAction, started, stepLog, stopSeeking } from "../state/simulation.js";
+
+const isInPast = computed(
+  () => (reported("position")?.timeMs ?? 0) < (reported("end")?.timeMs ?? 0) || reported("applied") !== reported("actions")?.length,
+);
+const currentStep = computed(() => (stepLog.value[0]?.steps === reported("position")?.steps ? stepLog.value[0] : undefined));
+
+function Banner({ tone, actions = {}, children }: { tone: Tone; actions?: Record<string, () => unknown>; children: ComponentChildren }) {
+  return (
+    <div class="banner" data-tone={tone}>
+      <span role={tone === "bad" ? "alert" : "status"}>{children}</span>
+      {Object.entries(actions).map(([label, run]) => (
+        <button key={label} type="button" class="button" onClick={run}>
+          {label}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+export const Banners = () => (
+  <>
+    {problem.value && (
+      <Banner tone="bad" actions={{ Dismiss: () => (problem.value = "") }}>
+        {problem.value}
+      </Banner>
+    )}
+    {!isLoading.value && <ReplayBanner />}
+    <TimeBanner />
+  </>
+);
+
+function TimeBanner() {
+  const resume = { Resume: () => (isPaused.value = false) };
+  const progress = reported("progress");
+  if (failure.value !== undefined)
+    return (
+      <Banner tone="bad" actions={{ "Undo the last action": undo, "New cluster": () => (dialog.value = "new") }}>
+        {failure.value}
+      </Banner>
+    );
+  if (isLoading.value && started.value.target === undefined) return <Banner tone="busy">Starting the cluster…</Banner>;
+  if (progress !== undefined)
+    return (
+      <Banner tone="busy" actions={{ "Stop here": stopSeeking }}>
+        {isLoading.value ? "Replaying from the start…" : "Fast-forwarding…"} <progress aria-label="Progress" value={progress} />
+      </Banner>
+    );
+  if (currentStep.value !== undefined)
+    return (
+      <Banner tone="busy" actions={resume}>
+        Step {currentStep.value.steps}: <code>{currentStep.value.event}</code>
+      </Banner>
+    );
+  if (isInPast.value)
+    return (
+      <Banner tone="warn" actions={{ "Go to the end": () => seek(reported("end") ?? { timeMs: 0 }) }}>
+        You are in the past. A new action replaces the rest of the timeline.
+      </Banner>
+    );
+  return isPaused.value ? (
+    <Banner tone="warn" actions={resume}>
+      Paused. Commands wait until time runs again.
+    </Banner>
+  ) : null;
+}
+
+/** The worker reports an action before it runs it, so this is also right if the action itself is stuck. */
+function undo(): void {
+  seekBeforeAction((reported("applied") ?? 0) - 1);
+  // As a new action, this discards the stuck one.
+  act({ type: "interrupt" });
+}
+
+function ReplayBanner() {
+  const [isDismissed, setDismissed] = useState(false);
+  const [isEqual, code] = [reported("isTraceEqual"), reported("refusedCode")];
+  const leave = { "Back to my cluster": leaveSharedSession };
+  const differs = "The trace hash differs from the recorded one, so events may differ too. Another version of Lenj may have recorded it.";
+  if (code !== undefined)
+    return (
+      <>
+        <Banner tone="warn" actions={{ Review: () => setDismissed(false), ...leave }}>
+          This shared session ran without its JavaScript, so it differs from the original.
+        </Banner>
+        {!isDismissed && <CodeDialog code={code} onClose={() => setDismissed(true)} />}
+      </>
+    );
+  if (!isShared.value)
+    return isEqual === false && !isDismissed ? (
+      <Banner tone="warn" actions={{ Dismiss: () => setDismissed(true) }}>
+        {differs}
+      </Banner>
+    ) : null;
+  const watch = (): void => {
+    seek({ timeMs: 0 });
+    isPaused.value = false;
+  };
+  return (
+    <Banner tone={isEqual === undefined ? "muted" : isEqual ? "good" : "warn"} actions={{ "Watch from the start": watch, ...leave }}>
+      Shared session. {isEqual !== undefined && (isEqual ? "The trace hash matches: this is an exact replay." : differs)}
+    </Banner>
+  );
+}
+
+const CodeDialog = ({ code, onClose }: { code: string; onClose: () => void }) => (
+  <Dialog title="Run JavaScript from this link?" onClose={onClose}>
+    <div class="stack">
+      <p>
+        A container of this session runs the code below, and there may be more. The code has no network access, but it can change what this
+        page shows. Run it only if you trust the sender.
+      </p>
+      <YamlEditor label="Code of the container" value={code} />
+      <div class="row">
+        <button type="button" class="button primary" onClick={onClose}>
+          Continue without it
+        </button>
+        <button type="button" class="button" onClick={allowCode}>
+          Run the code
+        </button>
+      </div>
+    </div>
+  </Dialog>
+);

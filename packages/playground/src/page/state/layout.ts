@@ -1,0 +1,42 @@
+// Which panes are open, and the requests that open them.
+import { resolvePath } from "@lenj/shell/files";
+import { signal } from "@preact/signals";
+import { home, type Texts } from "../../session/home.js";
+import { act, reported } from "./simulation.js";
+import { storedSignal } from "./storage.js";
+
+export const isNarrow = (): boolean => matchMedia("(width < 900px)").matches;
+export const isCourseOpen = storedSignal("course-open", true);
+export const isDockOpen = signal(!isNarrow());
+export const dockTab = signal("terminal");
+export const dialog = signal<"share" | "new" | "licences" | undefined>(undefined);
+export const editedPath = storedSignal("edited-path", `${home}/examples/deployment.yaml`);
+/** Unsaved texts. */
+export const drafts = storedSignal<Texts>("drafts", {});
+
+/** Relative to the terminal's directory. */
+export const pathOf = (name: string): string => resolvePath(reported("cwd") ?? home, name.replace(/^~\//, `${home}/`));
+
+export function showDock(tab: string): void {
+  dockTab.value = tab;
+  isDockOpen.value = true;
+}
+
+export function runScript(text: string): void {
+  showDock("terminal");
+  act({ type: "script", text });
+}
+
+export function editFile(path: string): void {
+  editedPath.value = path;
+  showDock("editor");
+  requestAnimationFrame(() => document.querySelector<HTMLElement>(".file-editor textarea")?.focus({ preventScroll: true }));
+}
+
+export function focusTerminal(): void {
+  showDock("terminal");
+  requestAnimationFrame(() => document.querySelector<HTMLElement>(".dock .xterm textarea")?.focus());
+}
+
+/** As one word for the shell. */
+export const quote = (word: string): string => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);

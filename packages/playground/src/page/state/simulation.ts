@@ -1,0 +1,139 @@
+// The page's end of the worker.
+//
+// Owns: the worker, and a copy of its last report. The copy outlives the worker, so a stuck one can be replaced without losing an action.
+import { DataSource } from "@lenj/dashboard/protocol/source";
+import { batch, computed, effect, type ReadonlySignal, signal } from "@preact/signals";
+import type { Input, Recording, Target } from "../../replay/recording.js";
+import type { PageMessage, Report, Start, WorkerMessage } from "../../worker/messages.js";
+
+/** From boot.ts. */
+declare function takeWorker(): Worker;
+
+/** A worker that is silent for longer counts as stuck. */
+const silentSecondsMax = 8;
+/** Added for the first report. */
+const startSecondsMax = 30;
+/** The clock stops for an absent user, because a reload or a rewind must simulate all of that time again. */
+const idleSecondsMax = 600;
+const shownStepsMax = 100;
+
+export const source = new DataSource();
+export const started = signal<Start>({ recording: { seed: 1, actions: [] }, allowsCode: false });
+export const isPaused = signal(false);
+export const speed = signal(1);
+/** The worker has not reached its first target yet. */
+export const isLoading = signal(true);
+export const failure = signal<string | undefined>(undefined);
+/** The latest single steps. */
+export const stepLog = signal<readonly { readonly steps: number; readonly timeMs: number; readonly event: string }[]>([]);
+/** The terminal sets these. */
+export const screen = { write: (_text: string): void => {}, reset: (): void => {} };
+
+const report = signal<Partial<Report>>({});
+const idleSeconds = signal(0);
+const isHidden = signal(document.hidden);
+const effectiveSpeed = computed(() => (isPaused.value || isHidden.value || idleSeconds.value > idleSecondsMax ? 0 : speed.value));
+const fields = new Map<keyof Report, ReadonlySignal>();
+let worker: Worker | undefined;
+let silentSeconds = 0;
+
+/** A field of the last report. A component that reads it renders again only if that field changes. */
+export function reported<Key extends keyof Report>(key: Key): Report[Key] | undefined {
+  if (!fields.has(key))
+    fields.set(
+      key,
+      computed(() => report.value[key]),
+    );
+  return fields.get(key)?.value as Report[Key] | undefined;
+}
+
+export function currentRecording(): Recording {
+  const { actions = [], end } = report.peek();
+  return { seed: started.peek().recording.seed, actions, end };
+}
+
+export function start(next: Start): void {
+  worker?.terminate();
+  const own = takeWorker();
+  worker = own;
+  silentSeconds = -startSecondsMax;
+  own.addEventListener("message", ({ data }: MessageEvent<WorkerMessage>) => own === worker && onMessage(data));
+  own.addEventListener(
+    "error",
+    ({ message }) => (failure.value = `The simulation failed: ${message ?? "the browser did not start its worker"}`),
+  );
+  send({ type: "start", ...next });
+  send({ type: "speed", speed: effectiveSpeed.peek() });
+  screen.reset();
+  batch(() => {
+    const { actions, end } = next.recording;
+    const { end: _, ...kept } = report.value;
+    report.value = { ...kept, actions, ...(end && { end }), isTraceEqual: undefined, refusedCode: undefined, progress: 0 };
+    started.value = next;
+    isLoading.value = true;
+    failure.value = undefined;
+    stepLog.value = [];
+  });
+  source.connect((request) => send({ type: "request", request }));
+}
+
+export const act = (input: Input): void => send({ type: "input", input });
+
+export function step(): void {
+  isPaused.value = true;
+  send({ type: "step" });
+}
+
+/** Going back replays the session from its start, and pauses. */
+export function seek(target: Target): void {
+  const { timeMs = 0, steps = 0 } = report.value.position ?? {};
+  const { applied = 0 } = report.value;
+  const isAhead = target.timeMs >= timeMs && (target.steps ?? steps) >= steps && (target.applied ?? applied) >= applied;
+  if (isAhead && !isLoading.value && failure.value === undefined) send({ type: "seek", target });
+  else {
+    isPaused.value = true;
+    start({ ...started.value, recording: currentRecording(), target });
+  }
+}
+
+export function seekBeforeAction(index: number): void {
+  const { timeMs = 0, steps = 0 } = report.value.actions?.[index] ?? {};
+  isPaused.value = true;
+  seek({ timeMs, steps, applied: Math.max(0, index) });
+}
+
+export function stopSeeking(): void {
+  isPaused.value = true;
+  send({ type: "seek" });
+}
+
+function send(message: PageMessage): void {
+  worker?.postMessage(message);
+}
+
+function onMessage(message: WorkerMessage): void {
+  if (message.type === "reply") source.receive(message.reply);
+  else if (message.type === "failure") failure.value = `The simulation failed: ${message.message}`;
+  else if (message.type === "step") stepLog.value = [message, ...stepLog.value].slice(0, shownStepsMax);
+  else {
+    silentSeconds = 0;
+    if (message.changes.originMs !== undefined) performance.mark("nodes-ready");
+    batch(() => {
+      report.value = { ...report.value, ...message.changes };
+      failure.value = undefined;
+      if (report.value.progress === undefined) isLoading.value = false;
+    });
+    if (message.output !== "") screen.write(message.output);
+  }
+}
+
+effect(() => send({ type: "speed", speed: effectiveSpeed.value }));
+document.addEventListener("visibilitychange", () => (isHidden.value = document.hidden));
+for (const type of ["keydown", "pointermove", "pointerdown", "wheel", "focusin"])
+  addEventListener(type, () => (idleSeconds.value = 0), { capture: true, passive: true });
+// Ticks are counted instead of time, which also passes while the computer sleeps.
+setInterval(() => {
+  idleSeconds.value++;
+  if (!document.hidden && ++silentSeconds > silentSecondsMax)
+    failure.value ??= "The simulation does not respond. A script or an image may be in an endless loop.";
+}, 1_000);

@@ -1,0 +1,81 @@
+// A session as data: its seed, and each input with the step at which it arrived.
+import { isRequest, type Request } from "@lenj/dashboard/protocol/calls";
+
+export type TerminalInput =
+  /** "line": typed and ended with Enter. "keys": typed in raw mode. "script": run by a button, once the terminal is free. */
+  { readonly type: "line" | "keys" | "script"; readonly text: string } | { readonly type: "interrupt" } | { readonly type: "eof" };
+
+export type Input =
+  | TerminalInput
+  | { readonly type: "save"; readonly path: string; readonly text: string }
+  | { readonly type: "dashboard"; readonly request: Request };
+
+export interface Position {
+  readonly steps: number;
+  /** Of the lab's monotonic clock. */
+  readonly timeMs: number;
+}
+
+export interface Target {
+  readonly timeMs: number;
+  /** Default: after all events at that time. */
+  readonly steps?: number;
+  /** How many actions have run. Default: all up to that step. */
+  readonly applied?: number;
+}
+
+export interface Action extends Position {
+  readonly input: Input;
+}
+
+export interface Checkpoint extends Position {
+  readonly hash: string;
+}
+
+export interface Recording {
+  readonly seed: number;
+  readonly actions: readonly Action[];
+  /** The latest position that the session reached. Absent before it has started. */
+  readonly end?: Checkpoint | undefined;
+}
+
+export const seedMax = 2 ** 32 - 1;
+
+const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === "object" ? { ...value } : {});
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+
+/** Validates data from a link or from the browser's storage. */
+export function readRecording(value: unknown): Recording {
+  const { seed, actions, end } = fieldsOf(value);
+  if (!isCount(seed) || seed > seedMax) throw new Error("its seed is invalid");
+  if (!Array.isArray(actions)) throw new Error("it has no list of actions");
+  let lastMs = 0;
+  for (const [index, action] of actions.entries()) {
+    if (!isInput(fieldsOf(action)["input"]) || !isPositionFrom(lastMs, action)) throw new Error(`action ${index + 1} is invalid`);
+    lastMs = action.timeMs;
+  }
+  if (typeof fieldsOf(end)["hash"] !== "string" || !isPositionFrom(lastMs, end)) throw new Error("its end is invalid");
+  return { seed, actions, end: end as Checkpoint };
+}
+
+function isPositionFrom(earliestMs: number, value: unknown): value is Position {
+  const { steps, timeMs } = fieldsOf(value);
+  return isCount(steps) && Number.isFinite(timeMs) && (timeMs as number) >= earliestMs;
+}
+
+function isInput(value: unknown): boolean {
+  const { type, text, path, request } = fieldsOf(value);
+  if (type === "dashboard") return isRequest(request) && request.channel === "command";
+  if (type === "save") return typeof path === "string" && typeof text === "string";
+  if (type === "line" || type === "keys" || type === "script") return typeof text === "string";
+  return type === "interrupt" || type === "eof";
+}
+
+/** One line for the timeline. Undefined for single keys and the like. */
+export function describeInput(input: Input): string | undefined {
+  if (input.type === "line" || input.type === "script") return input.text.trim().split("\n")[0] || undefined;
+  if (input.type === "save") return `Save ${input.path}`;
+  if (input.type === "dashboard" && input.request.type === "call")
+    return `Dashboard: ${input.request.name} ${JSON.stringify(input.request.params ?? {}).slice(0, 100)}`;
+  return input.type === "interrupt" ? "Ctrl-C" : undefined;
+}

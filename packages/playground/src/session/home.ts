@@ -1,0 +1,49 @@
+// The student's home directory.
+import type { CourseFiles, Unit } from "@lenj/course/unit";
+import { MemoryFiles, resolvePath } from "@lenj/shell/files";
+
+/** Texts by their path. */
+export type Texts = Readonly<Record<string, string>>;
+
+/** What the worker embeds. */
+export interface Content {
+  /** Relative to the home directory: "examples/pod.yaml". */
+  readonly examples: Texts;
+  readonly course: CourseFiles;
+}
+
+/** What the page embeds. It is parsed by the build, so that the course is there before the cluster. */
+export interface PageContent {
+  readonly units: readonly Unit[];
+  readonly diagrams: Texts;
+}
+
+export const home = "/home/student";
+
+export const shortenPath = (path: string): string => (`${path}/`.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path);
+
+export class HomeFiles extends MemoryFiles {
+  constructor(private readonly examples: Texts) {
+    super();
+    for (const directory of [home, "/tmp"]) this.createDirectory(directory);
+    for (const [path, text] of Object.entries(examples)) this.save(resolvePath(home, path), text);
+  }
+
+  isExample(path: string, text: string): boolean {
+    return this.examples[path.replace(`${home}/`, "")] === text;
+  }
+
+  /** Also creates the file's directory. */
+  save(path: string, text: string): void {
+    this.createDirectory(resolvePath(path, ".."));
+    this.write(path, text);
+  }
+
+  /** All files below a directory. */
+  entries(directory = "/"): [path: string, text: string][] {
+    return this.list(directory).flatMap((name): [string, string][] => {
+      const path = resolvePath(directory, name);
+      return this.typeOf(path) === "directory" ? this.entries(path) : [[path, this.read(path)]];
+    });
+  }
+}

@@ -1,0 +1,196 @@
+// A virtual lab with a student's terminal, files and dashboard commands.
+//
+// S1. `receive` is the only way in which a page changes the session. The same inputs at the same steps give the same trace.
+// S2. No code of the user's is compiled unless `allowsCode` is set. The check is at the compiler, because a script can hide code.
+import { SeededRandom } from "@lenj/base";
+import type { LearnHost } from "@lenj/course/host";
+import { createLearn } from "@lenj/course/learn";
+import { messageOf, type Reply } from "@lenj/dashboard/protocol/calls";
+import { Dispatcher } from "@lenj/dashboard/protocol/dispatcher";
+import { createCommandHandlers } from "@lenj/dashboard/service/commands";
+import { createVirtualRuns } from "@lenj/experiments/submitted/virtual";
+import { createKubectl, type Kubectl } from "@lenj/kubectl/kubectl";
+import { standardCommands } from "@lenj/shell/commands";
+import { resolvePath } from "@lenj/shell/files";
+import type { Command, Process } from "@lenj/shell/process";
+import { Shell } from "@lenj/shell/shell";
+import type { VirtualLab } from "@lenj/virtual-lab/types";
+import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
+import type { Input } from "../replay/recording.js";
+import { Editor } from "../terminal/editor.js";
+import { createEtcdctl, storeMembers, withFlagsLast } from "../terminal/etcdctl.js";
+import { greeting, help } from "../terminal/help.js";
+import { createLenj, runOnNode } from "../terminal/lenj.js";
+import { type Program, runProgram } from "../terminal/program.js";
+import { clearScreen, Terminal } from "../terminal/terminal.js";
+import { type Content, HomeFiles, home } from "./home.js";
+
+export interface SessionOptions {
+  readonly seed: number;
+  readonly content: Content;
+  /** Whether containers may run the user's JavaScript. Default: true. */
+  readonly allowsCode?: boolean;
+}
+
+export interface ScriptResult {
+  readonly exitCode: number;
+  readonly stdout: string;
+  readonly stderr: string;
+  /** Both streams, in the order of writing. */
+  readonly output: string;
+}
+
+/** Resolves when the nodes are Ready. */
+export async function startSession(options: SessionOptions): Promise<Session> {
+  return new Session(await startVirtualLab({ seed: options.seed }), options);
+}
+
+const print =
+  (text: string): Command =>
+  ({ stdout }) => {
+    stdout(text);
+    return 0;
+  };
+
+export class Session {
+  readonly seed: number;
+  readonly files: HomeFiles;
+  readonly editor = new Editor();
+  readonly terminal: Terminal;
+  readonly programs: readonly Program[];
+  readonly commands: Readonly<Record<string, Command>>;
+  readonly learnHost: LearnHost;
+  readonly experiments: ReturnType<typeof createVirtualRuns>;
+  kubectl: Kubectl;
+  /** A lesson is being set up or reset, which nobody needs to watch in real time. */
+  isPreparing = false;
+  refusedCode: string | undefined;
+  /** Receives the replies to the dashboard's commands. */
+  onReply: ((reply: Reply) => void) | undefined;
+  readonly #shell: Shell;
+  readonly #dashboard: Dispatcher;
+
+  constructor(
+    readonly lab: VirtualLab,
+    private readonly options: SessionOptions,
+  ) {
+    const { user, clock } = lab;
+    const { examples } = options.content;
+    if (options.allowsCode === false) lab.images.beforeCompile = (source) => this.#refuseCode(source);
+    this.seed = options.seed;
+    this.files = new HomeFiles(examples);
+    this.kubectl = this.#kubectlIn("default");
+    const kubectl: Command = (process) => this.kubectl(process);
+    const lenj = createLenj({
+      lab,
+      kubectl,
+      learn: (process) => this.#learn(process),
+    });
+    const etcdctl = createEtcdctl((endpoints) => user.etcd(endpoints));
+    const onFirstNode =
+      (name: string): Command =>
+      (process) =>
+        runOnNode(lab, { ...process, args: ["node-1", name, ...process.args] });
+    this.programs = [lenj, etcdctl];
+    this.learnHost = this.#createLearnHost((process) => runProgram(lenj, process));
+    this.commands = {
+      ...standardCommands,
+      ...Object.fromEntries(["edit", "vi", "vim", "nano"].map((name) => [name, this.editor.command])),
+      kubectl,
+      lenj: this.learnHost.lenj,
+      etcdctl: (process) => runProgram(etcdctl, { ...process, args: withFlagsLast(process.args) }),
+      curl: onFirstNode("curl"),
+      wget: onFirstNode("wget"),
+      help: print(help),
+      clear: print(clearScreen),
+    };
+    this.#shell = new Shell({ files: this.files, commands: this.commands, clock, cwd: home, env: { HOME: home, HOSTNAME: "playground" } });
+    this.terminal = new Terminal(this.#shell, greeting);
+    this.experiments = createVirtualRuns(
+      lab,
+      Object.fromEntries(Object.entries(examples).map(([path, text]) => [path.replace("examples/", ""), text])),
+    );
+    const openStores = () => storeMembers.map(({ name, endpoint }) => ({ name, client: user.etcd([endpoint]) }));
+    this.#dashboard = new Dispatcher(createCommandHandlers({ ...user, clock, openStores, experiments: this.experiments }), (reply) =>
+      this.onReply?.(reply),
+    );
+  }
+
+  get cwd(): string {
+    return this.#shell.cwd;
+  }
+
+  /** Call it only between two runs of the lab. An input that cannot be applied is reported in the terminal. */
+  receive(input: Input): void {
+    try {
+      if (input.type === "dashboard") this.#dashboard.receive(input.request);
+      else if (input.type === "save") this.#save(resolvePath(this.cwd, input.path), input.text);
+      else this.terminal.receive(input);
+    } catch (error) {
+      this.terminal.write(`\n${input.type}: ${messageOf(error)}\n`);
+    }
+  }
+
+  /** Runs a script to its end, and virtual time with it. It is not recorded. Rejects after `timeoutMs` of virtual time (default: 10 minutes). */
+  async run(script: string, { timeoutMs }: { readonly timeoutMs?: number } = {}): Promise<ScriptResult> {
+    const texts = { stdout: "", stderr: "", output: "" };
+    const writerOf = (stream: "stdout" | "stderr") => (text: string) => {
+      texts[stream] += text;
+      texts.output += text;
+    };
+    const stop = new AbortController();
+    try {
+      const running = this.#shell.run(script, { stdout: writerOf("stdout"), stderr: writerOf("stderr"), signal: stop.signal });
+      return { exitCode: await this.lab.finish(running, timeoutMs), ...texts };
+    } catch (error) {
+      stop.abort();
+      throw new Error(`${messageOf(error)}\n$ ${script}\n${texts.output}`, { cause: error });
+    }
+  }
+
+  async close(): Promise<void> {
+    this.terminal.receive({ type: "interrupt" });
+    this.#dashboard.close();
+    await this.lab.close();
+  }
+
+  #save(path: string, text: string): void {
+    this.files.save(path, text);
+    this.editor.onSaved(path, text);
+  }
+
+  #kubectlIn(namespace: string): Kubectl {
+    return createKubectl({ transport: this.lab.user.transport, namespace, edit: this.editor.editText });
+  }
+
+  #refuseCode(source: string): never {
+    this.refusedCode ??= source;
+    throw new Error("this session came from a link, and you have not allowed it to run JavaScript");
+  }
+
+  async #learn(process: Process): Promise<number> {
+    this.isPreparing = ["start", "reset", "test"].includes(process.args[0] ?? "");
+    try {
+      return await createLearn(this.learnHost)(process);
+    } finally {
+      this.isPreparing = false;
+    }
+  }
+
+  #createLearnHost(lenj: Command): LearnHost {
+    let state = "";
+    return {
+      course: this.options.content.course,
+      clock: this.lab.clock,
+      random: new SeededRandom(this.seed),
+      lab: this.lab.user.lab,
+      hasContainers: false,
+      state: { read: () => state, write: (text) => (state = text) },
+      kubectl: (namespace) => this.#kubectlIn(namespace),
+      lenj,
+      useNamespace: (namespace): undefined => {
+        this.kubectl = this.#kubectlIn(namespace);
+      },
+    };
+  }
+}

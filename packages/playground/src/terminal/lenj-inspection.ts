@@ -1,0 +1,87 @@
+// The commands of `lenj` that inspect a virtual lab.
+import { delay } from "@lenj/base";
+import { formatEvent } from "@lenj/lab/events/event-feed";
+import type { LabContext } from "@lenj/lab-commands/context";
+import { eventsSyntax, logsSyntax, placeSyntax, statusSyntax, whySyntax } from "@lenj/lab-commands/inspection";
+import { parseTail } from "@lenj/lab-commands/parsers";
+import { showPlacement } from "@lenj/lab-commands/place";
+import { type StatusOptions, showStatus } from "@lenj/lab-commands/status";
+import { formatWhy } from "@lenj/lab-commands/why";
+import { resolvePath } from "@lenj/shell/files";
+import { type Process, readAll } from "@lenj/shell/process";
+import type { VirtualLab } from "@lenj/virtual-lab/types";
+import type { ProgramContext, Subcommand } from "./program.js";
+
+interface TailOptions {
+  readonly follow: boolean;
+  readonly tail: string;
+}
+
+const followMs = 250;
+
+export const readFile = ({ files, cwd }: Process, name: string): string => files.read(resolvePath(cwd, name)).replace(/^\uFEFF/, "");
+
+export function labContextOf({ user }: VirtualLab, { stdout, stderr, fail, terminal, clock, signal }: ProgramContext): LabContext {
+  return {
+    stdout,
+    stderr,
+    fail,
+    isTerminal: terminal !== undefined,
+    withLab: (use) => use(user.lab),
+    sleep: (durationMs) => delay(clock, durationMs, signal),
+    describeEviction: async () => "Its pods are evicted after 5 min. Fast-forward to see that.",
+  };
+}
+
+export function inspectionCommands(lab: VirtualLab): Subcommand[] {
+  const { user, clock } = lab;
+  return [
+    {
+      ...statusSyntax,
+      run: (context, _, options: StatusOptions) => showStatus(labContextOf(lab, context), () => user.lab.status(), options),
+    },
+    {
+      ...eventsSyntax,
+      async run({ stdout, signal }, _, { follow, tail }: TailOptions) {
+        const lines: string[] = [];
+        for await (const event of user.lab.events({ sinceMs: 0 })) lines.push(formatEvent(event));
+        stdout(tailOf(lines, tail).join(""));
+        if (follow) for await (const event of user.lab.events({ follow, signal })) stdout(formatEvent(event));
+      },
+    },
+    {
+      ...logsSyntax,
+      async run({ stdout, signal }, [name]: [string], { follow, tail }: TailOptions) {
+        let lines = lab.logs(name);
+        for (const line of tailOf(lines, tail)) stdout(`${line}\n`);
+        while (follow) {
+          await delay(clock, followMs, signal);
+          const last = lines.at(-1) ?? "";
+          lines = lab.logs(name);
+          for (const line of lines.slice(lines.lastIndexOf(last) + 1)) stdout(`${line}\n`);
+        }
+      },
+    },
+    {
+      ...whySyntax,
+      async run({ stdout, signal }, [about]: [string], { namespace }: { namespace: string }) {
+        const status = await user.lab.status();
+        const readLog = (process: string): string =>
+          status.processes.some(({ name }) => name === process) ? lab.logs(process).join("\n") : "";
+        stdout(await formatWhy({ ...user, status, clock, readLog }, about, namespace, signal));
+      },
+    },
+    {
+      ...placeSyntax,
+      async run(context, [names]: [string[]]) {
+        const input = names.includes("-") ? await readAll(context.stdin) : "";
+        showPlacement(context, names, (name) => (name === "-" ? input : readFile(context, name)));
+      },
+    },
+  ];
+}
+
+function tailOf(lines: readonly string[], tail: string): readonly string[] {
+  const count = parseTail(tail);
+  return count < 0 ? lines : lines.slice(Math.max(0, lines.length - count));
+}

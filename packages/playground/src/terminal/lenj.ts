@@ -1,0 +1,124 @@
+// `lenj` for a virtual lab.
+import { decodeBase64, encodeBase64 } from "@lenj/base/bytes";
+import { unknownName } from "@lenj/lab/api/errors";
+import { faultCommands } from "@lenj/lab-commands/faults";
+import { standardCommands } from "@lenj/shell/commands";
+import { resolvePath } from "@lenj/shell/files";
+import type { Command, Process } from "@lenj/shell/process";
+import type { VirtualLab } from "@lenj/virtual-lab/types";
+import { inspectionCommands, labContextOf, readFile } from "./lenj-inspection.js";
+import type { Program, Subcommand } from "./program.js";
+
+export interface LenjParts {
+  readonly lab: VirtualLab;
+  readonly kubectl: Command;
+  readonly learn: Command;
+}
+
+const alternatives = new Map(
+  Object.entries({
+    "up down": "Its cluster is always up. To start again, use New cluster.",
+    "snapshot rewind fork": "Use the timeline to rewind, and Share to keep a state.",
+    "dashboard playground": "This page is the dashboard.",
+    experiment: "Use the Experiments view.",
+    examples: "They are in ~/examples.",
+    "kubeconfig env": "kubectl is already configured.",
+    "doctor list scale token join check-operator envtest fixture completion": "It needs Lenj on your own host.",
+  }).flatMap(([names, advice]) => names.split(" ").map((name) => [name, advice])),
+);
+
+const imageHelp = `Define an image whose container runs a JavaScript file, such as:
+
+  let visits = 0;
+  listen(8080, (request) => \`visit \${++visits} of \${request.path}\\n\`);
+
+The file may use await, and these names: log, listen, fetch, sleep, env, args, files,
+onTerminate, useCPU and useMemory.`;
+
+export function createLenj({ lab, kubectl, learn }: LenjParts): Program {
+  return {
+    name: "lenj",
+    description: "Inspect the playground's cluster, and inject faults.",
+    errorPrefix: "lenj",
+    alternatives,
+    groups: {
+      "Inspection:": inspectionCommands(lab),
+      "Fault injection:": faultCommands.map(
+        (command): Subcommand => ({ ...command, run: (context, args, options) => command.run(labContextOf(lab, context), args, options) }),
+      ),
+      "Backups:": backupCommands(lab),
+      "Other:": [
+        { name: "learn", description: "start lessons and incidents, and check your work", delegate: learn },
+        ...imageCommands(lab),
+        {
+          name: "shell",
+          description: "run curl, wget or nft on a node",
+          arguments: [{ usage: "<node>" }],
+          delegate: (caller) => runOnNode(lab, caller),
+        },
+        { name: "kubectl", description: "run kubectl", delegate: kubectl },
+      ],
+    },
+  };
+}
+
+/** The arguments are the node and the command. */
+export function runOnNode({ nodes }: VirtualLab, caller: Process): Promise<number> | number {
+  const [nodeName = "-", ...rest] = caller.args;
+  if (nodeName.startsWith("-")) throw new Error("Usage: lenj shell <node> [command...]");
+  const node = nodes.get(nodeName);
+  if (node === undefined) throw unknownName("node", nodeName, [...nodes.keys()]);
+  const [name = "sh", ...args] = rest[0] === "--" ? rest.slice(1) : rest;
+  const commands: Record<string, Command> = { ...standardCommands, ...node.commands };
+  const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
+  if (command === undefined) throw new Error(`${name} needs a lab. The playground's nodes have ${Object.keys(node.commands).join(", ")}.`);
+  return command({ ...caller, args, commands, env: { ...caller.env, HOSTNAME: nodeName } });
+}
+
+/** The playground's files hold only text, so a backup is in base64. */
+function backupCommands({ user }: VirtualLab): Subcommand[] {
+  return [
+    {
+      name: "store snapshot save",
+      description: "save a backup of the store",
+      arguments: [{ usage: "<file>" }],
+      async run({ files, cwd, stdout }, [file]: [string]) {
+        files.write(resolvePath(cwd, file), encodeBase64(await user.saveBackup()));
+        stdout(`Snapshot saved at ${file}\n`);
+      },
+    },
+    {
+      name: "restore",
+      description: "replace all API objects with those of a backup, and restart the lab",
+      arguments: [{ usage: "<file>" }],
+      async run(context, [file]: [string]) {
+        try {
+          await user.restoreBackup(decodeBase64(readFile(context, file)));
+        } catch (error) {
+          throw new Error(`Cannot restore ${file}: ${(error as Error).message.replace("Cannot restore: ", "")}`, { cause: error });
+        }
+        context.stdout(`Restored ${file}\n`);
+      },
+    },
+  ];
+}
+
+function imageCommands(lab: VirtualLab): Subcommand[] {
+  return [
+    {
+      name: "image define",
+      summary: "define your own image from a JavaScript file",
+      description: imageHelp,
+      arguments: [{ usage: "<name>", help: "such as counter:1" }, { usage: "<file>" }],
+      run(context, [name, file]: [string, string]) {
+        lab.images.define(name, readFile(context, file));
+        context.stdout(`Defined ${name}\n`);
+      },
+    },
+    {
+      name: "image list",
+      description: "list the images that pods can use",
+      run: ({ stdout }) => stdout(`${lab.images.names().join("\n")}\n`),
+    },
+  ];
+}

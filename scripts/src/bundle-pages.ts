@@ -1,0 +1,4 @@
+// Ends a build: bundles the dashboard's page.
+import { bundleDashboard } from "./package/pages.js";
+
+await bundleDashboard();

@@ -1,0 +1,65 @@
+// Builds the playground as one HTML file that needs no server and no network.
+import { createHash } from "node:crypto";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { noticesOf } from "./notices.js";
+import { bundleForBrowser } from "./pages.js";
+
+const root = new URL("../../../", import.meta.url);
+
+/** In a checkout and in the installed package. */
+export const playgroundPage = "dist/playground/index.html";
+
+/** Resolves with the page. */
+export async function buildPlayground(file: string): Promise<string> {
+  const bundle = (path: string) => bundleForBrowser(`packages/playground/${path}`);
+  const [worker, boot, page, style] = await Promise.all([
+    bundle("dist/drivers/worker.js"),
+    bundle("dist/page/boot.js"),
+    bundle("dist/page/main.js"),
+    bundle("src/page/style.css"),
+  ]);
+  const { readContent, readPageContent } = (await import(new URL("packages/playground/dist/drivers/content.js", root).href)) as {
+    readContent(this: void): object;
+    readPageContent(this: void): object;
+  };
+  const notices = noticesOf({ inputs: {}, outputs: { ...worker.metafile.outputs, ...page.metafile.outputs } });
+  const [bootScript, pageScript] = [inScript(boot.text), inScript(page.text)];
+  const html = `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${policyFor([bootScript, pageScript])}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<title>Lenj playground</title>
+<link rel="icon" href="data:image/svg+xml,${encodeURIComponent(read("packages/dashboard/src/page/icon.svg"))}">
+<style>${style.text}</style>
+</head>
+<body>
+<div id="root"><p class="empty">Loading the Lenj playground…<noscript>It needs JavaScript.</noscript></p></div>
+<script id="worker" type="text/plain">${inScript(`"use strict";const lenjContent=${JSON.stringify(readContent())};${worker.text}`)}</script>
+<script>${bootScript}</script>
+<script id="course" type="application/json">${JSON.stringify(readPageContent()).replaceAll("<", "\\u003c")}</script>
+<template id="licences">${`${notices}\nLICENSE\n\n${read("LICENSE")}`.replaceAll("&", "&amp;").replaceAll("<", "&lt;")}</template>
+<script>${pageScript}</script>
+</body>
+</html>
+`;
+  mkdirSync(dirname(file), { recursive: true });
+  // Another process may be reading the page.
+  writeFileSync(`${file}.${process.pid}`, html);
+  renameSync(`${file}.${process.pid}`, file);
+  return html;
+}
+
+/** A worker from a blob inherits the page's policy. It needs 'unsafe-eval' for users' images, and xterm.js needs inline styles. */
+function policyFor(scripts: readonly string[]): string {
+  const hashes = scripts.map((script) => `'sha256-${createHash("sha256").update(script).digest("base64")}'`).join(" ");
+  return `default-src 'none'; script-src ${hashes} 'unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'`;
+}
+
+/** HTML, "Restrictions for contents of script elements". These sequences occur only in strings and regular expressions. */
+const inScript = (code: string): string => code.replace(/(?<!\(\?)<(?=!--|\/script)/gi, "\\x3C");
+
+const read = (path: string): string => readFileSync(new URL(path, root), "utf8");
