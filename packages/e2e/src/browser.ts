@@ -1,109 +1,133 @@
-// A real browser without a window, driven by its own protocol over a pipe: for pages that are more than their markup.
-import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+// A headless Chromium or Firefox with one page.
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
-import type { Readable, Writable } from "node:stream";
+import { type KeyInput, type LaunchOptions, launch, type Page } from "puppeteer-core";
+import { eventually } from "./lab.js";
 
-export const browserProgram = ["/usr/bin/chromium", "/usr/bin/google-chrome", "/usr/bin/chromium-browser"].find((path) => existsSync(path));
+const installed = (...names: string[]): string | undefined => names.map((name) => `/usr/bin/${name}`).find((path) => existsSync(path));
+export const browserProgram = installed("chromium", "google-chrome", "chromium-browser");
+export const firefoxProgram = installed("firefox-esr", "firefox");
 
-interface Answer {
-  readonly id?: number;
-  readonly method?: string;
-  readonly params?: { readonly exceptionDetails?: unknown; readonly entry?: { readonly level: string; readonly text: string } };
-  readonly result?: Record<string, unknown>;
-  readonly error?: { readonly message: string };
+const waitMsMax = 120_000;
+
+/** Puppeteer's defaults turn background networking off. In addition, neither browser can resolve the name of another host. */
+const engines = {
+  chromium: {
+    browser: "chrome",
+    pipe: true,
+    args: [
+      ...["--no-sandbox", "--disable-gpu", "--disable-component-update", "--no-proxy-server"],
+      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
+    ],
+  },
+  firefox: { browser: "firefox", extraPrefsFirefox: { "network.proxy.type": 0, "network.dns.forceResolve": "127.0.0.1" } },
+} satisfies Record<string, LaunchOptions>;
+
+export interface BrowserOptions {
+  readonly size?: readonly [width: number, height: number];
+  readonly engine?: keyof typeof engines;
+  /** The system's preference. Chromium only. */
+  readonly colorScheme?: "light" | "dark";
 }
 
 export class Browser {
-  readonly #waiting = new Map<number, { resolve: (result: Record<string, unknown>) => void; reject: (error: Error) => void }>();
-  readonly #profile: string;
-  readonly #process: ChildProcess;
-  #calls = 0;
-  #session: string | undefined;
-  /** What went wrong in the page itself. */
+  /** The page's uncaught exceptions and console errors. */
   readonly errors: string[] = [];
 
-  private constructor(program: string, size: readonly [number, number]) {
-    this.#profile = mkdtempSync(`${tmpdir()}/lenj-browser-`);
-    this.#process = spawn(
-      program,
-      [
-        ...["--headless=new", "--remote-debugging-pipe", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run"],
-        ...["--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-proxy-server"],
-        ...[`--user-data-dir=${this.#profile}`, `--window-size=${size.join(",")}`, "about:blank"],
-      ],
-      // What it puts beside its profile goes with the profile.
-      { stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"], detached: true, env: { ...process.env, TMPDIR: this.#profile } },
-    );
-    let rest = "";
-    (this.#process.stdio[4] as Readable).setEncoding("utf8").on("data", (text: string) => {
-      const messages = (rest + text).split("\0");
-      rest = messages.pop() ?? "";
-      for (const message of messages) this.#onAnswer(JSON.parse(message) as Answer);
+  private constructor(
+    readonly page: Page,
+    readonly close: () => Promise<void>,
+  ) {
+    page.setDefaultTimeout(waitMsMax);
+    page.on("pageerror", (error) => this.errors.push(String(error)));
+    page.on("console", (message) => message.type() === "error" && this.errors.push(message.text()));
+  }
+
+  static async open(url: string, { size = [1920, 1080], engine = "chromium", colorScheme }: BrowserOptions = {}): Promise<Browser> {
+    const executablePath = engine === "firefox" ? firefoxProgram : browserProgram;
+    if (executablePath === undefined) throw new Error(`Cannot open ${url}: ${engine} is not installed`);
+    const home = mkdtempSync(`${tmpdir()}/lenj-browser-`);
+    const launched = launch({
+      ...engines[engine],
+      executablePath,
+      timeout: waitMsMax,
+      defaultViewport: { width: size[0], height: size[1] },
+      env: { ...process.env, HOME: home, TMPDIR: home },
     });
+    const close = (): Promise<void> =>
+      launched.then((running) => running.close()).finally(() => rmSync(home, { recursive: true, force: true, maxRetries: 10 }));
+    try {
+      const browser = new Browser(await (await launched).newPage(), close);
+      if (colorScheme !== undefined) await browser.prefer(colorScheme);
+      await browser.page.goto(url);
+      return browser;
+    } catch (error) {
+      await close();
+      throw error;
+    }
   }
 
-  static async open(url: string, size: readonly [number, number] = [1920, 1080]): Promise<Browser> {
-    if (browserProgram === undefined) throw new Error("No browser is installed");
-    const browser = new Browser(browserProgram, size);
-    const { targetId } = await browser.call("Target.createTarget", { url: "about:blank" });
-    const { sessionId } = await browser.call("Target.attachToTarget", { targetId, flatten: true });
-    browser.#session = sessionId as string;
-    await browser.call("Emulation.setDeviceMetricsOverride", { width: size[0], height: size[1], deviceScaleFactor: 1, mobile: false });
-    await browser.call("Runtime.enable");
-    await browser.call("Log.enable");
-    await browser.call("Page.navigate", { url });
-    return browser;
+  prefer(colorScheme: "light" | "dark"): Promise<void> {
+    return this.page.emulateMediaFeatures([{ name: "prefers-color-scheme", value: colorScheme }]);
   }
 
-  call(method: string, params: object = {}): Promise<Record<string, unknown>> {
-    const id = ++this.#calls;
-    return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { resolve, reject });
-      const session = this.#session === undefined ? {} : { sessionId: this.#session };
-      (this.#process.stdio[3] as Writable).write(`${JSON.stringify({ id, method, params, ...session })}\0`);
-    });
+  /** The value of an expression in the page. A promise is awaited. */
+  evaluate<T>(expression: string): Promise<T> {
+    return this.page.evaluate(expression) as Promise<T>;
   }
 
-  /** The value of an expression in the page; a promise's when it has one. */
-  async evaluate<T>(expression: string): Promise<T> {
-    const { result, exceptionDetails } = await this.call("Runtime.evaluate", { expression, awaitPromise: true, returnByValue: true });
-    if (exceptionDetails !== undefined) throw new Error(`${expression}: ${JSON.stringify(exceptionDetails)}`);
-    return (result as { value: T }).value;
-  }
-
-  /** What is written in all elements that the selector finds. */
+  /** The text of all matching elements. */
   text(selector: string): Promise<string> {
     return this.evaluate(`${all(selector)}.map((one) => one.textContent).join(" ")`);
   }
 
-  /** Clicks the first element that says `label`; false when there is none. */
+  /** Waits until the text of the matching elements contains `expected`, and returns the match. */
+  async see(selector: string, expected: string | RegExp): Promise<string> {
+    let text = "";
+    const find = async (): Promise<string[] | undefined> => {
+      text = await this.text(selector);
+      if (typeof expected === "string") return text.includes(expected) ? [expected] : undefined;
+      return expected.exec(text) ?? undefined;
+    };
+    const [match = ""] = await eventually(selector, find, waitMsMax).catch((cause: unknown) => {
+      throw new Error(`Expected ${expected} in ${selector}, but found ${JSON.stringify(text)}. ${this.errors.join("; ")}`, { cause });
+    });
+    return match;
+  }
+
+  /** Clicks the first enabled element whose text or ARIA label contains `label`. False if there is none. */
   click(selector: string, label: string): Promise<boolean> {
-    const find = `${all(selector)}.find((one) => one.textContent.includes(${JSON.stringify(label)}))`;
-    return this.evaluate(`((found) => { found?.click(); return found !== undefined; })(${find})`);
+    const find = `${all(selector)}.find((one) => !one.disabled && [one.textContent, one.ariaLabel].join().includes(${JSON.stringify(label)}))`;
+    return this.evaluate(`((found) => { found?.focus(); found?.click(); return found !== undefined; })(${find})`);
   }
 
-  async press(key: string): Promise<void> {
-    const text = key.length === 1 || key === "Enter" ? { text: key === "Enter" ? "\r" : key } : {};
-    await this.call("Input.dispatchKeyEvent", { type: "keyDown", key, ...text });
-    await this.call("Input.dispatchKeyEvent", { type: "keyUp", key });
+  /** Like `click`, but waits for the element. */
+  async choose(selector: string, label: string): Promise<void> {
+    await eventually(`"${label}" in ${selector}`, () => this.click(selector, label), waitMsMax);
   }
 
-  async close(): Promise<void> {
-    const ended = new Promise((resolve) => this.#process.once("exit", resolve));
-    // It is a family of processes, and all of them write to the profile.
-    if (this.#process.pid !== undefined) process.kill(-this.#process.pid, "SIGKILL");
-    await ended;
-    rmSync(this.#profile, { recursive: true, force: true, maxRetries: 10 });
+  /** Replaces the value of a form control. */
+  async fill(selector: string, value: string): Promise<void> {
+    await this.page.waitForSelector(selector);
+    // In one step: Puppeteer's own `fill` clears the control without an event, which a render in between undoes.
+    await this.evaluate(`((control) => {
+      control.focus();
+      control.value = ${JSON.stringify(value)};
+      for (const type of ["input", "change"]) control.dispatchEvent(new Event(type, { bubbles: true }));
+    })(${all(selector)}[0])`);
   }
 
-  #onAnswer({ id, method, params, result, error }: Answer): void {
-    if (method === "Runtime.exceptionThrown") this.errors.push(JSON.stringify(params?.exceptionDetails));
-    if (method === "Log.entryAdded" && params?.entry?.level === "error") this.errors.push(params.entry.text);
-    const waiting = this.#waiting.get(id ?? 0);
-    this.#waiting.delete(id ?? 0);
-    if (error === undefined) waiting?.resolve(result ?? {});
-    else waiting?.reject(new Error(error.message));
+  press(key: KeyInput): Promise<void> {
+    return this.page.keyboard.press(key);
+  }
+
+  /** What axe-core's default rules (WCAG A and AA, and best practices) find on the page. */
+  async accessibilityViolations(): Promise<string[]> {
+    if (await this.evaluate("typeof axe === 'undefined'"))
+      await this.evaluate(`${readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8")};0`);
+    return this.evaluate(`axe.run({ resultTypes: ["violations"], preload: false }).then(({ violations }) =>
+      violations.flatMap(({ id, nodes }) => nodes.map(({ target, failureSummary }) => id + " at " + target + ": " + failureSummary)))`);
   }
 }
 

@@ -14,6 +14,7 @@ describeLab("the chaos examples", () => {
     const { stdout, stderr } = await lab.lenj("experiment", "run", `${repository}examples/chaos/${name}.yaml`, ...flags);
     expect(stderr).toBe("");
     return {
+      stdout,
       lines: stdout.match(/(BROKEN|UNPROVEN).*|^(PASSED|FAILED|INCONCLUSIVE)/gm),
       ...JSON.parse(readFileSync(`${report}.json`, "utf8")),
     };
@@ -48,6 +49,7 @@ describeLab("the chaos examples", () => {
     );
     expect(linearizable).toMatchObject({ lines: ["PASSED"], faultsInjected: 5, clients: [{ consistency: "linearizable" }] });
     expect(serializable.lines).toEqual(failsWith(/client etcd: \d+ stale read/));
+    expect(hook.stdout).not.toContain("BROKEN"); // If this fails, it shows the timeline.
     expect(hook.lines).toEqual(["PASSED"]);
     expect(noHook.lines).toEqual(failsWith(/\d+ of \d+ requests to \S+ failed/));
   }, 400_000);

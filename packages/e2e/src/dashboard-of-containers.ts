@@ -2,26 +2,22 @@
 // nodes. Says at the end what it saw; fails otherwise.
 import { Browser } from "./browser.js";
 import { startDashboard } from "./dashboard.js";
-import { eventually } from "./lab.js";
 
-const waitMsMax = 120_000;
 const dashboard = await startDashboard(process.argv[2] ?? "");
 try {
   const browser = await Browser.open(dashboard.address);
-  const see = (selector: string, expected: RegExp): Promise<string> =>
-    eventually(`${expected} in ${selector}`, async () => expected.exec(await browser.text(selector))?.[0], waitMsMax);
-  const click = (selector: string, label: string): Promise<boolean> =>
-    eventually(`"${label}" to click`, () => browser.click(selector, label), waitMsMax);
   try {
-    const leader = await see(".store[data-leads] .name", /^store-\d/);
-    await see("#counts", /^2\/2 nodes · 3\/3 pods Ready$/);
-    await click("#panel button", "Kill the store's leader");
-    await see("#story", new RegExp(`${leader} killed with SIGKILL`));
-    const next = await see(".store[data-leads] .name", /^store-\d/);
-    await click(".node", "node-1");
-    await see("#panel code", /lenj power-off node-1/);
-    await click("#panel button", "web-");
-    await see("#panel .life", /the scheduler chose node-1/);
+    const leader = await browser.see(".store[data-leads] .name", /^store-\d/);
+    await browser.see("#counts", /^2\/2 nodes · 3\/3 pods Ready$/);
+    await browser.choose("#panel button", "Kill the store's leader");
+    await browser.see("#story", new RegExp(`${leader} killed with SIGKILL`));
+    const next = await browser.see(".store[data-leads] .name", /^store-\d/);
+    await browser.choose(".node .host-head", "node-1");
+    await browser.see("#panel code", /lenj power-off node-1/);
+    await browser.choose("#panel button", "web-");
+    await browser.see("#panel .life", /the scheduler chose node-1/);
+    await browser.choose("#panel a", "Logs");
+    await browser.see("[role=log]", "Listening on");
     if (browser.errors.length > 0) throw new Error(`The page has errors: ${browser.errors.join("; ")}`);
     process.stdout.write(`a button killed ${leader}; ${next} leads\n`);
   } finally {

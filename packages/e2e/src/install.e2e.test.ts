@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { describeNeeding, itNeeding } from "@lenj/base/testing";
+import { describeNeeding, freePort, itNeeding } from "@lenj/base/testing";
 import { e2eNeeds, repository } from "./lab.js";
 
 const test = (imports: string): string => `${imports}
@@ -111,6 +111,18 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
   }, 600_000);
 
   itNeeding(
+    ["curl"],
+    "serves the playground",
+    async () => {
+      const page = `node_modules/.bin/lenj playground --port ${await freePort()} > served & trap 'kill %1' EXIT
+      until url=$(grep -o 'http:[^ ]*' served); do kill -0 %1; sleep 0.2; done
+      curl --silent --fail "$url" | grep -o '<title>Lenj playground'`;
+      expect(run("bash", "-ec", page)).toContain("Lenj playground");
+    },
+    120_000,
+  );
+
+  itNeeding(
     [...e2eNeeds, "curl"],
     "brings a lab up, in which a pod runs",
     () => {
@@ -118,13 +130,14 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
       try {
         lenj("up", "--nodes", "1", "--store-replicas", "1");
         lenj("examples");
+        expect(lenj("learn", "list")).toMatch(/^raft .*^crash-loop /ms);
         lenj("kubectl", "apply", "-f", "examples/pod.yaml");
         expect(lenj("kubectl", "wait", "--for=condition=Ready", "pod", "--all", "--timeout=120s")).toContain("condition met");
         const page = `node_modules/.bin/lenj dashboard > said & trap 'kill %1' EXIT
           until url=$(grep -o 'http:[^ ]*' said); do sleep 0.2; done
           curl --silent --fail --location --cookie-jar cookies "$url"
           curl --silent --fail --cookie cookies "\${url%%/?token*}/page/main.js"`;
-        expect(run("bash", "-ec", page)).toMatch(/<title>Lenj[\s\S]*new EventSource\("messages"\)/);
+        expect(run("bash", "-ec", page)).toMatch(/<title>Lenj[\s\S]*new WebSocket\(/);
       } finally {
         lenj("down", "--purge");
       }

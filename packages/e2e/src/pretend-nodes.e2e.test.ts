@@ -119,6 +119,14 @@ describeLab("pretend nodes", () => {
       for (const name of names) await lab.must(["rollout", "status", `deployment/${name}`, "--timeout=600s"], { timeoutMs: 610_000 });
       // The DaemonSet's are there, too.
       await eventually("all pods on the page", async () => (await browser.text("#counts")).includes("2050/2050 pods Ready"));
+      expect(await browser.page.$$eval(".node .pod-mark[data-tone=good]", (marks) => marks.length)).toBe(2_050);
+      // The list has a row for each pod, but only those near the viewport are in the document.
+      await browser.choose(".sidebar a", "Workloads");
+      await browser.see("tbody", "Pod agent-");
+      expect(await browser.evaluate("Number(document.querySelector('table').ariaRowCount)")).toBeGreaterThan(2_050);
+      await browser.evaluate("document.querySelector('.table').scrollTo(0, 1e6)");
+      await browser.see("tbody", "Pod west-");
+      expect(await browser.page.$$eval("tr", (rows) => rows.length)).toBeLessThan(60);
       expect(browser.errors).toEqual([]);
     } finally {
       await browser.close();

@@ -31,6 +31,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   "lenj up --ip-families ipv4,ipv6": "packages/e2e/src/two-machines.e2e.test.ts",
   "lenj power-off node-2 --graceful": "packages/kubelet/src/pods/termination.int.test.ts",
   "npm test": ".ci/run",
+  "npm run playground": "packages/e2e/src/playground.int.test.ts",
   "npm run package": "packages/e2e/src/install.e2e.test.ts",
   "npm install lenj-0.1.0.tgz": "packages/e2e/src/install.e2e.test.ts",
   "export KUBECONFIG=$PWD/state/kubeconfig": "deploy/test.sh",

@@ -1,0 +1,59 @@
+// Every lesson and incident in the playground's session. LENJ_COURSE_SEED selects other values and another trace.
+import { listUnitFiles } from "@lenj/course/catalog";
+import { parseUnit } from "@lenj/course/file/parse-unit";
+import type { Terminal } from "@lenj/course/runner";
+import { testUnit } from "@lenj/course/test-unit";
+import { readContent } from "@lenj/playground/drivers/content";
+import { type Session, startSession } from "@lenj/playground/session/session";
+import { Shell } from "@lenj/shell/shell";
+
+const seed = Number(process.env["LENJ_COURSE_SEED"] ?? 1);
+const content = readContent();
+const virtualMsMax = 1_200_000;
+
+function terminalOf({ files, commands, cwd, lab }: Session, signal: AbortSignal): Terminal {
+  return {
+    write: (name, text) => files.write(`${cwd}/${name}`, text),
+    async run(script) {
+      let output = "";
+      const write = (text: string) => (output += text);
+      const shell = new Shell({ files, commands, cwd, clock: lab.clock });
+      return { exitCode: await shell.run(`set -e; ${script}`, { stdout: write, stderr: write, signal }), output };
+    },
+  };
+}
+
+async function describeCluster(session: Session): Promise<string> {
+  const { output } = await session.run(`
+    kubectl get namespaces,crds,clusterroles,clusterrolebindings,storageclasses,priorityclasses -o name
+    kubectl get nodes -o custom-columns=LABELS:.metadata.labels,CORDONED:.spec.unschedulable
+    lenj faults`);
+  return output;
+}
+
+it.each(listUnitFiles(content.course).filter((file) => !parseUnit(file, seed).isLabOnly))(
+  "$path",
+  async (file) => {
+    const session = await startSession({ seed, content });
+    const stop = new AbortController();
+    let lastStep = "none";
+    try {
+      const before = await describeCluster(session);
+      const walk = testUnit(session.learnHost, file, {
+        seed,
+        signal: stop.signal,
+        settleMs: file.path.startsWith("incidents/") ? 20_000 : 5_000,
+        terminal: terminalOf(session, stop.signal),
+        report: (line) => (lastStep = line),
+      });
+      await session.lab.finish(walk, virtualMsMax).catch((error: Error) => {
+        throw new Error(`${error.message}\nLast step: ${lastStep}`);
+      });
+      expect(await describeCluster(session)).toBe(before);
+    } finally {
+      stop.abort();
+      await session.close();
+    }
+  },
+  300_000,
+);

@@ -1,0 +1,251 @@
+// The playground in real browsers. The tests in Chromium continue each other's session.
+import { type ChildProcess, spawn } from "node:child_process";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { pathToFileURL } from "node:url";
+import { gzipSync } from "node:zlib";
+import { describeNeeding, freePort, itNeeding, temporaryDirectory } from "@lenj/base/testing";
+import { readContent } from "@lenj/playground/drivers/content";
+import { encodeLink } from "@lenj/playground/replay/link";
+import { Player } from "@lenj/playground/replay/player";
+import type { Recording } from "@lenj/playground/replay/recording";
+import { startSession } from "@lenj/playground/session/session";
+import { Browser } from "./browser.js";
+import { eventually, lenjProgram, repository, run, stop } from "./lab.js";
+
+const timeoutMs = 300_000;
+const file = `${repository}dist/playground/index.html`;
+const screen = ".dock .xterm-rows";
+const storyScript = `(set -e
+kubectl apply -f examples/deployment.yaml -f examples/service.yaml
+kubectl rollout status deployment/web
+lenj kill store-1 --for 3s
+lenj partition node-3 --for 2s
+lenj delay node-2 20ms --for 5s
+kubectl set image deployment/web web=lenj.local/web:2
+kubectl rollout status deployment/web
+kubectl exec deployment/web -- wget -qO- http://web/)`;
+
+let server: ChildProcess;
+let port: string;
+let story: Recording;
+let greeting: string;
+
+const served = (): string => `http://127.0.0.1:${port}/`;
+const linkTo = async (recording: Recording): Promise<string> => `${pathToFileURL(file).href}#/nodes?replay=${await encodeLink(recording)}`;
+
+beforeAll(async () => {
+  port = String(await freePort());
+  server = spawn(process.execPath, [lenjProgram, "playground", "--port", port], { stdio: ["ignore", "pipe", "inherit"] });
+  let said = "";
+  server.stdout?.on("data", (text) => (said += text));
+  const session = await startSession({ seed: 42, content: readContent() });
+  const player = new Player(session);
+  await player.act({ type: "script", text: storyScript });
+  await player.advance({ timeMs: 300_000 }, () => session.terminal.state.running === undefined);
+  story = player.recording;
+  const output = session.terminal.takeOutput();
+  await session.close();
+  expect(output).toContain("Hello from web-");
+  greeting = /Hello from \S+/.exec(output)?.[0] ?? "";
+  await eventually("lenj playground", () => said.includes(served()), timeoutMs);
+}, timeoutMs);
+afterAll(() => stop(server, "SIGTERM"));
+
+it(
+  "serves one page of at most 1.5 MB gzipped, with the licences of its libraries",
+  async () => {
+    const html = await (await fetch(served())).text();
+    expect(gzipSync(html).length).toBeLessThanOrEqual(1_500_000);
+    for (const name of ["preact", "@xterm/xterm", "marked", "yaml"]) expect(html.includes(`=\n${name} `)).toBe(true);
+    expect((await fetch(`${served()}package.json`)).status).toBe(404);
+    expect((await run(process.execPath, [lenjProgram, "playground", "--port", port])).stderr).toContain(`port ${port} is in use`);
+  },
+  timeoutMs,
+);
+
+it(
+  "npm run playground writes the page that is served",
+  async () => {
+    rmSync(file);
+    expect(await run("npm", ["run", "playground"], { timeoutMs })).toMatchObject({ code: 0 });
+    expect(readFileSync(file, "utf8") === (await (await fetch(served())).text())).toBe(true);
+  },
+  timeoutMs,
+);
+
+itNeeding(
+  ["firefox"],
+  "Firefox replays a story from Node.js with the same trace hash",
+  async () => {
+    const browser = await Browser.open(await linkTo(story), { engine: "firefox", size: [1000, 700] });
+    try {
+      expect(await browser.see(".banner", /hash \w+/)).toBe("hash matches");
+      await browser.see(screen, greeting);
+    } finally {
+      await browser.close();
+    }
+  },
+  timeoutMs,
+);
+
+describeNeeding(["chromium"], "Chromium", () => {
+  let browser: Browser;
+  const scenario = (name: string, body: () => Promise<void>): void => it(name, body, timeoutMs);
+  const press = (label: string): Promise<void> => browser.choose("button", label);
+  const keys = (text: string): Promise<void> => browser.page.type(".dock .xterm textarea", text);
+  const paste = (text: string): Promise<void> =>
+    browser.evaluate(`{ const clipboardData = new DataTransfer(); clipboardData.setData("text/plain", ${JSON.stringify(text)});
+      document.querySelector(".dock .xterm textarea").dispatchEvent(new ClipboardEvent("paste", { clipboardData })); }`);
+  const share = async (): Promise<string> => {
+    await press("Share");
+    const link = await eventually(
+      "the link",
+      () => browser.evaluate<string | undefined>(`document.querySelector("dialog input")?.value || undefined`),
+      timeoutMs,
+    );
+    await browser.press("Escape");
+    return link;
+  };
+  const open = async (url: string): Promise<void> => {
+    await browser.page.goto("about:blank");
+    await browser.page.goto(url);
+  };
+
+  beforeAll(async () => {
+    browser = await Browser.open(await linkTo(story), { size: [1280, 800], colorScheme: "light" });
+  }, timeoutMs);
+  afterAll(() => browser.close());
+  afterEach(() => expect(browser.errors.splice(0).filter((error) => !error.includes("/probe"))).toEqual([]));
+
+  scenario("replays that story from a file with the same trace hash", async () => {
+    expect(await browser.see(".banner", /hash \w+/)).toBe("hash matches");
+    await browser.see(screen, greeting);
+    expect(await browser.accessibilityViolations()).toEqual([]);
+  });
+
+  scenario("reports a damaged link, and denies the page and the worker the network", async () => {
+    await open(`${served()}#/nodes?replay=${(await encodeLink(story)).slice(0, -9)}`);
+    await browser.see(".banner", "This link is damaged");
+    await press("Dismiss");
+    await browser.see("#counts", "3/3 nodes");
+    const probe = `fetch("${served()}probe", { mode: "no-cors" }).then(() => "sent", () => "denied")`;
+    expect([await browser.evaluate(probe), await browser.page.workers().at(-1)?.evaluate(probe)]).toEqual(["denied", "denied"]);
+  });
+
+  scenario("has a terminal with completion, history, paste and Ctrl-C, and an editor", async () => {
+    await keys("kubectl get namesp\t");
+    await browser.see(screen, "namespaces");
+    await keys("-w\n");
+    await browser.see(screen, "kube-system");
+    await browser.page.keyboard.down("Control");
+    await browser.press("c");
+    await browser.page.keyboard.up("Control");
+    await browser.see(screen, "^C");
+    await paste("cat > a <<E\none\nE\nn=$((n+1)); echo $(cat a)-$n\n");
+    await browser.see(screen, "one-1");
+    await browser.press("ArrowUp");
+    await browser.press("Enter");
+    await browser.see(screen, "one-2");
+    await paste("edit p.yaml\n");
+    await browser.fill(
+      ".file-editor textarea",
+      "{ apiVersion: v1, kind: Pod, metadata: { name: edited }, spec: { containers: [{ name: web, image: 'lenj.local/web:1' }] } }",
+    );
+    await press("Apply");
+    await browser.see("#counts", "1/1 pods");
+    await paste("kubectl exec -it edited -- sh\n");
+    await browser.see(screen, /#\s*$/);
+    await paste("echo in-$HOSTNAME; exit\n");
+    await browser.see(screen, /in-edited\s*~\s\$/);
+  });
+
+  scenario("steps, survives a reload, rewinds and branches", async () => {
+    await browser.choose(".top-bar button", "Create");
+    await browser.fill(
+      "dialog textarea",
+      "{ apiVersion: v1, kind: Pod, metadata: { name: clicked }, spec: { containers: [{ name: web, image: 'lenj.local/web:1' }] } }",
+    );
+    await browser.choose("dialog button[type=submit]", "Create");
+    await browser.see("#counts", "2/2 pods");
+    await press("Step one event");
+    const step = Number(await browser.see(".banner", /(?<=Step )\d+(?=: \S)/));
+    await browser.page.reload();
+    await browser.see("#counts", "2/2 pods");
+    expect(await browser.text(".banner")).not.toContain("differs");
+    await press("Step one event");
+    await browser.see(".banner", `Step ${step + 1}:`);
+    await press("History");
+    await browser.choose('[data-kind="action"] button', "Go to just before");
+    await browser.see(".banner", "You are in the past");
+    await browser.see("#counts", "1/1 pods");
+    await browser.choose(".dock [role=tab]", "Terminal");
+    await paste("sleep 5; echo pods: $(kubectl get pods -o name).\n");
+    await press("Fast-forward");
+    await browser.see(screen, "pods: pod/edited.");
+    await browser.click("button", "Stop here");
+  });
+
+  scenario("keeps files in a new cluster, and leads through a lesson", async () => {
+    await press("New cluster");
+    await press("Start new cluster");
+    await paste("echo kept-$(cat a)\n");
+    await browser.see(screen, "kept-one");
+    await browser.choose(".units button", "Desired state");
+    await press("Start lesson");
+    await browser.see(screen, "Started");
+    expect(await browser.evaluate(`document.querySelector(".diagram img").naturalWidth`)).toBeGreaterThan(0);
+    await solve();
+    await browser.see(".course-bar", /1 of \d/);
+    await press("Pause");
+    await browser.prefer("dark");
+    await browser.page.setViewport({ width: 420, height: 800 });
+    expect(await browser.accessibilityViolations()).toEqual([]);
+    expect(await browser.evaluate("document.documentElement.scrollWidth")).toBe(420);
+    await browser.page.setViewport({ width: 1280, height: 800 });
+  });
+
+  scenario("carries a teacher's incident in a link, and asks before it runs the link's code", async () => {
+    const directory = temporaryDirectory("playground");
+    const incident = readFileSync(`${repository}docs/course/incidents/01-connection-refused.md`, "utf8");
+    writeFileSync(`${directory}/quiz.md`, incident.replace(/.*/, "# Quiz\n\nText <b>stays</b> [text](javascript:void(0))."));
+    await press("New cluster");
+    await press("Start new cluster");
+    await press("Contents");
+    await paste("echo 'log(6 * 7)' > own.js; lenj image define own:1 own.js\n");
+    await browser.see(screen, "Defined own:1");
+    await (await browser.page.$("input[type=file]"))?.uploadFile(`${directory}/quiz.md`);
+    await browser.see(screen, "both replicas.");
+    await open(await share());
+    await browser.see("dialog", "log(6 * 7)");
+    await press("Run the code");
+    expect(await browser.see(".banner", /hash \w+/)).toBe("hash matches");
+    await browser.see(".course", "Text <b>stays</b> text.");
+    expect(await browser.text(".course a")).toBe("");
+    await press("Resume");
+    await solve();
+    await browser.see("details[open]", "targetPort");
+  });
+
+  scenario("reports a different trace, and replaces a stuck worker", async () => {
+    await open(await linkTo({ seed: 1, actions: [], end: { steps: 0, timeMs: 3_000, hash: "other" } }));
+    await browser.see(".banner", "hash differs");
+    await paste("echo fine-$?\n");
+    await press("Resume");
+    await browser.see(screen, "fine-0");
+    await paste("echo last-$?\n");
+    await browser.see(screen, "last-0");
+    // As silent as an endless loop, without its CPU time.
+    await browser.page.workers().at(-1)?.evaluate("void (self.postMessage = () => {})");
+    await press("Undo the last action");
+    await browser.see(screen, /fine-0\s*~\s\$\s\^C\s*~\s\$\s*$/);
+  });
+
+  /** The first exercise's check fails, and passes after the commands of its solution. */
+  async function solve(): Promise<void> {
+    await browser.choose(".exercise button", "Check");
+    await browser.see(screen, "not solved yet");
+    await browser.evaluate(`document.querySelector(".exercise").querySelectorAll(".commands button").forEach((button) => button.click())`);
+    await paste("lenj learn check 1 --wait 2m\n");
+    await browser.see(".exercise [role=status]", "Solved");
+  }
+});
