@@ -46,6 +46,27 @@ describe("the comparison with the reference", () => {
     expect(judge([job("True")], job())).toHaveLength(1);
   });
 
+  it("disregards the addresses of the whole pod range", () => {
+    expect(judge([[secret({ peer: "10.240.0.2" })]], [secret({ peer: "10.255.3.9" })])).toEqual([]);
+    expect(judge([[secret({ peer: "10.1.0.2" })]], [secret({ peer: "10.1.0.3" })])).toHaveLength(1);
+  });
+
+  it("accepts the earlier state if the operator missed a change and its reversal, and only then", () => {
+    const state = (replicas: number, survivor: string): KubeObject[] => [
+      objectOf("Database", "a", { spec: { replicas } }, { uid: "owner" }),
+      objectOf(
+        "Secret",
+        "a",
+        { data: { survivor } },
+        { ownerReferences: [{ apiVersion: "v1", kind: "Database", name: "a", uid: "owner" }] },
+      ),
+    ];
+    const reference = learnReference([traceOf([state(1, "first"), state(2, "both"), state(1, "second")])]);
+    const count = (survivor: string, hasSkippedStep: boolean): number =>
+      compareState({ objects: state(1, survivor), deleted: [] }, { reference, step: 2, ignore: [], hasSkippedStep }).length;
+    expect([count("first", true), count("second", true), count("both", true), count("first", false)]).toEqual([0, 0, 1, 1]);
+  });
+
   it("tells missing objects, orphans and stuck finalizers apart", () => {
     expect(judge([[secret({})]], [objectOf("ConfigMap", "a"), terminating])).toEqual([
       "orphan ConfigMap/default/a",

@@ -3,7 +3,7 @@ import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
 import { noNames } from "./names.js";
 import { countDeletions, keysOf, type Reference } from "./reference.js";
-import { compileIgnore, type Entry, type Fields, fieldsOf, stateOf, subjectOf } from "./state.js";
+import { compileIgnore, type Entry, type Fields, fieldsOf, type State, stateOf, subjectOf } from "./state.js";
 import type { Snapshot } from "./trace.js";
 
 export interface Comparison {
@@ -63,9 +63,27 @@ function compareExistence(subject: string, expected: Entry | undefined, actual: 
   return symptomOf(oracle, subject, `exists ${times(actual.count)}, but ${times(expected.count)} without the fault`);
 }
 
-export function compareState({ objects }: Snapshot, { reference, step, ignore, hasSkippedStep }: Comparison): Symptom[] {
-  const wanted = reference.stages.find((stage) => stage.step === step)?.state ?? {};
+/** What the steps ask for: the objects without an owner, apart from their status. */
+const desiredStateOf = (state: State): string =>
+  JSON.stringify(
+    keysOf(state)
+      .filter((subject) => !state[subject]?.hasOwner)
+      .map((subject) => [subject, keysOf(state[subject]?.fields ?? {}).map((path) => [path, state[subject]?.fields[path]])] as const)
+      .map(([subject, fields]) => [subject, fields.filter(([path]) => !path?.startsWith("status."))]),
+  );
+
+/** If an operator misses a change and its reversal, it rightly stays in the state that it had before both. */
+export function compareState({ objects }: Snapshot, comparison: Comparison): Symptom[] {
+  const { reference, step, hasSkippedStep } = comparison;
   const state = stateOf(objects, reference.names);
+  const wanted = reference.stages.find((stage) => stage.step === step)?.state ?? {};
+  const earlier = reference.stages
+    .filter((stage) => hasSkippedStep && stage.step < step && desiredStateOf(stage.state) === desiredStateOf(wanted))
+    .map((stage) => differencesOf(state, stage.state, comparison));
+  return earlier.reduce((best, other) => (other.length < best.length ? other : best), differencesOf(state, wanted, comparison));
+}
+
+function differencesOf(state: State, wanted: State, { reference, ignore, hasSkippedStep }: Comparison): Symptom[] {
   const isIgnored = compileIgnore(ignore);
   const rank = (subject: string): number => Number((state[subject] ?? wanted[subject])?.isDerived);
   const subjects = keysOf(wanted, state).filter((subject) => !isIgnored(subject) && !reference.unstableFields.includes(subject));

@@ -21,7 +21,7 @@ const volatileKeys =
 const derivedPodFields = /^(metadata\.(labels|finalizers|deletionTimestamp)|status\.phase|spec\.containers\[[^\]]*\]\.image$)/;
 const times = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?/g;
 const uids = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
-const clusterAddresses = /\b10\.(96|200|244)\.\d+\.\d+\b/g;
+const clusterAddresses = /\b10\.(96|200|24\d|25[0-5])\.\d+\.\d+\b/g;
 const generatedSuffix = /^[bcdfghjklmnpqrstvwxz2456789]{5}$/;
 const generatedPrefixLengthMax = 58;
 

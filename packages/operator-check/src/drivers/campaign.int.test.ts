@@ -38,6 +38,21 @@ describe("a campaign", () => {
   );
 
   it(
+    "reports no difference that also occurs without a fault, although the reference runs agreed",
+    async () => {
+      // The first three processes choose alike, as a random choice sometimes does.
+      const file = writeCheck(`
+        const fs = require("fs");
+        fs.appendFileSync("starts", ".");
+        call("POST", "", { metadata: { name: "b" }, data: { choice: fs.statSync("starts").size > 3 ? "tails" : "heads" } });`);
+      const { plans, findings, learnedFields } = await runCampaign(await loadCheck(file), { jobs: 1, faults: ["crash-before"] });
+      expect([plans.map(({ outcome }) => outcome), findings]).toEqual([["passed"], []]);
+      expect(learnedFields).toEqual(["ConfigMap/default/b data.choice"]);
+    },
+    timeoutMs,
+  );
+
+  it(
     "checks parallel copies of an operator that listens on a fixed port",
     async () => {
       const server = createServer().listen(0, "127.0.0.1");

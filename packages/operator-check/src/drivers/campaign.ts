@@ -2,13 +2,14 @@
 //
 // C1. A cause is reported only after three runs have shown it, the last with several times the patience.
 // C2. A campaign that has judged no fault and found nothing is an error, never a pass.
+// C3. A difference from the reference is reported only if no control run, which has no fault, shows it.
 import { debuglog } from "node:util";
 import { type Check, CheckError } from "../check.js";
 import { commonSymptoms, type Failure, fingerprintOf, groupFailures } from "../core/findings.js";
 import { derivePlans, noFault, type Plan, selectPlans } from "../core/plans.js";
 import { learnReference, type Reference, symptomKey } from "../core/reference.js";
 import type { Trace } from "../core/trace.js";
-import type { CampaignResult, FaultKind, PlanResult, PlanSummary } from "../result.js";
+import type { CampaignResult, FaultKind, Oracle, PlanResult, PlanSummary } from "../result.js";
 import { reportPermissions } from "../testbed/permissions.js";
 import type { Access } from "../testbed.js";
 import type { RunRequest } from "./run.js";
@@ -44,6 +45,9 @@ const debug = debuglog("lenj-check");
 const referencePatiences = [2.5, 1, 1] as const;
 /** The patience of each run that must fail. */
 const patiences = [1, 1, 4];
+/** With the reference runs, ten runs agree on an even choice between two values once in 512 campaigns. */
+const controlRunCount = 7;
+const comparingOracles: readonly Oracle[] = ["extra-deletion", "duplicate", "orphan", "end-state", "status"];
 const fixedPort = "two replicas cannot listen on the same port; use $(FREE_PORT)";
 
 const summaryOf = ({ id, kind, step, lastStep, description }: Plan): PlanSummary => ({
@@ -75,6 +79,8 @@ class Campaign {
   readonly #accesses = new Map<string, Access>();
   readonly #unstableFields = new Set<string>();
   readonly #notes = new Set<string>();
+  /** What control runs showed to differ without a fault. They start when the first plan ends in a difference. */
+  #controlFields: Promise<string[]> | undefined;
   #runCount = 0;
   #hasFixedPort = false;
 
@@ -96,7 +102,8 @@ class Campaign {
       const reason = plans.length === 0 ? "none of the selected faults applies to this operator" : plans[0]?.reason;
       throw new CheckError(`Nothing was checked: ${reason ?? "no fault was triggered"}.`);
     }
-    for (const subject of reference.unstableFields.filter((field) => !field.includes(" ")))
+    const controlFields = (await this.#controlFields) ?? [];
+    for (const subject of [...reference.unstableFields, ...controlFields].filter((field) => !field.includes(" ")))
       this.#notes.add(`${subject} was not compared, because its count differs between runs without faults. The operator may have a race.`);
     const rank = ({ plan }: Failure): number => plans.findIndex(({ id }) => id === plan.id);
     return {
@@ -112,7 +119,9 @@ class Campaign {
       plans,
       prunedCount: candidates.length - plans.length,
       runCount: this.#runCount,
-      learnedFields: [...new Set([...reference.randomFields, ...reference.unstableFields, ...this.#unstableFields])].sort(),
+      learnedFields: [
+        ...new Set([...reference.randomFields, ...reference.unstableFields, ...this.#unstableFields, ...controlFields]),
+      ].sort(),
       permissions: reportPermissions(check, [...this.#accesses.values()]),
       notes: [...check.notes, ...this.#notes, ...(this.workers.note === undefined ? [] : [this.workers.note])],
       durationMs: Math.round(performance.now() - startMs),
@@ -210,11 +219,24 @@ class Campaign {
     return { outcome: "left-out", reason: fixedPort };
   }
 
-  async #judge(plan: Plan, reference: Reference): Promise<Verdict> {
+  /** Unlike a reference run, a control run leaves a step as soon as the state matches, so it is quick. */
+  async #runControls(reference: Reference): Promise<string[]> {
+    const plan = { ...noFault, lastStep: this.check.steps.length - 1 };
+    const replies = await Promise.all(Array.from({ length: controlRunCount }, () => this.#run({ plan, reference, patience: 2 })));
+    return [...new Set(replies.flatMap((reply) => ("trace" in reply ? reply.trace.unstableFields : [])))];
+  }
+
+  async #judge(plan: Plan, learned: Reference): Promise<Verdict> {
+    const known = (await this.#controlFields) ?? [];
+    const reference = { ...learned, unstableFields: [...learned.unstableFields, ...known] };
     const first = await this.#attempt({ plan, reference, patience: 1 });
     if ("outcome" in first) return first;
     let { symptoms } = first;
     if (symptoms.length === 0) return { outcome: "passed" };
+    if (this.options.replay === undefined && symptoms.some(({ oracle }) => comparingOracles.includes(oracle))) {
+      this.#controlFields ??= this.#runControls(learned);
+      if ((await this.#controlFields).length > known.length) return this.#judge(plan, learned);
+    }
     const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "", first.writes);
     const repeat = async (patience: number): Promise<Trace["symptoms"]> => {
       const again = await this.#attempt({ plan, reference, patience });

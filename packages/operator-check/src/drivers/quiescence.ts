@@ -37,6 +37,8 @@ const idleCPUMsMax = 0.5;
 const spinCPUMsMax = 2_000;
 /** Virtual time without a change after which the cluster is settled: longer than the default grace period, or than a slow probe. */
 const clusterQuietMs = { usual: 35_000, withUnreadyPod: 180_000 };
+/** A step does not wait for a longer delay of a fake pod, because simulating it after every step would take minutes. */
+const scriptedMsMax = 600_000;
 const turnMs = 1_000;
 const crashesMax = 4;
 /** A step that exceeds its timeout in fewer rounds of changes is slow rather than endless. */
@@ -133,7 +135,10 @@ export class Quiescence {
       (status?.phase === "Running" && status.containerStatuses?.some(({ ready, restartCount }) => !ready && !restartCount) === true);
     const hasUnreadyPod = this.operator.recorder.objects.some((object) => object.kind === "Pod" && isUnready(object as corev1.Pod));
     const scriptedMs = this.operator.check.pods.flatMap(({ readyAfterMs = 0, exit }) => [readyAfterMs, exit?.afterMs ?? 0]);
-    return Math.max(0, ...scriptedMs) + (hasUnreadyPod ? clusterQuietMs.withUnreadyPod : clusterQuietMs.usual);
+    return (
+      Math.max(0, ...scriptedMs.filter((ms) => ms <= scriptedMsMax)) +
+      (hasUnreadyPod ? clusterQuietMs.withUnreadyPod : clusterQuietMs.usual)
+    );
   }
 
   #observe(): { isRunnable: boolean; cpuMs: number; pending: number; activity: number } {

@@ -3,6 +3,8 @@
 // Owns:  a session that lasts until this process exits; the lab then deletes what was installed.
 // I1. An existing namespace is used and kept. Any other object of the setup that exists already is an error.
 // I2. What an earlier campaign left terminating is removed first.
+
+import { SystemClock } from "@lenj/base";
 import {
   type ClientConfig,
   createApiClient,
@@ -11,8 +13,8 @@ import {
   type ServedResource,
   type TypedApiClient,
 } from "@lenj/client";
-import { deleteWithSession } from "@lenj/experiments/drivers/manifests";
-import { retry } from "@lenj/experiments/drivers/waiting";
+import { deleteWithSession } from "@lenj/experiments/run/manifests";
+import { retry } from "@lenj/experiments/run/waiting";
 import { connectLab } from "@lenj/lab/api/drivers/connect";
 import type { LabClient } from "@lenj/lab/api/lab-client";
 import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
@@ -38,7 +40,7 @@ export const resourceOf = (served: readonly ServedResource[], object: KubeObject
 
 /** Retries for as long as a step may take. */
 export const persist = <T>(check: Check, attempt: () => Promise<T>): Promise<T> =>
-  retry(check.timeoutMs, new AbortController().signal, attempt);
+  retry(new SystemClock(), check.timeoutMs, new AbortController().signal, attempt);
 
 /** This process must be on the lab's network. */
 export async function install(check: Check, state: string): Promise<Installation> {

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock, SystemRandom } from "@lenj/base";
 import { apiVersionOf, InformerFactory, isConflict, type KubeObject, qualifiedResource, type ServedResource } from "@lenj/client";
-import { deleteWithSession } from "@lenj/experiments/drivers/manifests";
+import { deleteWithSession } from "@lenj/experiments/run/manifests";
 import type { LabSession } from "@lenj/lab/api/lab-client";
 import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
