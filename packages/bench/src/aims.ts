@@ -42,6 +42,7 @@ const aims: readonly Aim[] = [
   { row: /^pods a second, /, of: "ratio", atLeast: 2 },
   { row: /^\d+ Deployments .*: (time|writes)$/, of: "ratio", atMost: 1 },
   { row: /^\d+ objects: (time|memory after the first step)$/, of: "ratio", atMost: 1 },
+  { row: /^longest wait: /, of: "figure", atMost: 50 },
   { row: /^\d+ pods Ready, on lenj$/, of: "figure", atMost: 4 },
   { row: /^\d+ pods gone, on lenj$/, of: "figure", atMost: 3 },
   { row: /^CPU time of .* for (a pod|one more container), on lenj$/, of: "figure", atMost: 20 },

@@ -6,6 +6,7 @@
 //   store   three members of our store and of etcd
 //   slow    the same with slow disks and a slow network
 //   api     our api-server and kube-apiserver
+//   large   how long small requests wait beside a large one
 //   lab     a whole lab: how long people wait for it, what it costs
 //   node    our node and containerd's: pods up and down
 //   network our proxy and kube-proxy, our DNS server and CoreDNS
@@ -20,6 +21,7 @@ import { benchCluster } from "./cluster/table.js";
 import { benchCodec } from "./codec/table.js";
 import { benchFloor } from "./floor/table.js";
 import { benchLab } from "./lab/table.js";
+import { benchLarge } from "./large/table.js";
 import { benchNetwork } from "./network/table.js";
 import { benchNode } from "./node/table.js";
 import { etcdFlag, namesFlag, readFlags } from "./read-flags.js";
@@ -36,6 +38,7 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
   slow: benchSlow,
   lab: benchLab,
   api: benchAPI,
+  large: benchLarge,
   node: benchNode,
   network: benchNetwork,
   cluster: benchCluster,
@@ -61,12 +64,13 @@ async function benchAll(argv: readonly string[]): Promise<void> {
     scale: [`--etcd=${etcd}`],
     slow: [`--etcd=${etcd}`],
     api: [`--etcd=${etcd}`, ...(upstream === "" ? [] : [`--kube-apiserver=${upstream}/kube-apiserver`])],
+    large: [`--etcd=${etcd}`, ...(upstream === "" ? [] : [`--kube-apiserver=${upstream}/kube-apiserver`])],
     network: ["kube-proxy", "coredns"].filter((name) => existsSync(`${upstream}/${name}`)).map((name) => `--${name}=${upstream}/${name}`),
     cluster: upstream === "" ? [] : [`--upstream=${upstream}`],
   };
   for (const [name, run] of Object.entries(parts).filter(([one]) => values.parts.includes(one))) {
     console.log(`\n== ${name}\n`);
-    const hasRounds = rounds > 0 && !["floor", "scale"].includes(name);
+    const hasRounds = rounds > 0 && !["floor", "scale", "large"].includes(name);
     await run([...(options[name] ?? []), ...(hasRounds ? [`--rounds=${rounds}`] : [])]).catch((error: Error) => giveUp(name, error));
   }
   console.log(`\n== aims\n\n${describeAims().join("\n")}`);
