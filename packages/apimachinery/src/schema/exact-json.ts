@@ -71,9 +71,13 @@ class ExactReader {
   }
 }
 
-/** `value` with each bigint replaced by the nearest double. */
+/** `value` with each bigint replaced by the nearest double; `value` itself if it has none. */
 export function withoutBigints<T>(value: T): T {
-  return JSON.parse(stringifyExactJSON(value)) as T;
+  return hasBigint(value) ? (JSON.parse(stringifyExactJSON(value)) as T) : value;
+}
+
+function hasBigint(value: unknown): boolean {
+  return typeof value === "object" && value !== null ? Object.values(value).some(hasBigint) : typeof value === "bigint";
 }
 
 function exactInteger(text: string): number | bigint {

@@ -27,7 +27,7 @@ const metaProperties: Readonly<Record<string, JSONSchemaProps>> = {
 /** `isRoot` for whole objects, which have their names even where the schema does not say so. Undefined for data out of reach. */
 export function celTypeOf(props: JSONSchemaProps, name: string, isRoot: boolean): CelType | undefined {
   if (props["x-kubernetes-int-or-string"] === true)
-    return { ...dynType, minBytes: 1, maxElements: (props.maxLength ?? -1) < 0 ? requestBytesMax - 2 : (props.maxLength ?? 0) * 4 };
+    return sized(dynType, 1, (props.maxLength ?? -1) < 0 ? requestBytesMax - 2 : (props.maxLength ?? 0) * 4);
   switch (props.type) {
     case "array":
       return listTypeOf(props, name);
@@ -36,15 +36,24 @@ export function celTypeOf(props: JSONSchemaProps, name: string, isRoot: boolean)
     case "string":
       return textTypeOf(props);
     case "boolean":
-      return { ...boolType, minBytes: 4, maxElements: 0 };
+      return sized(boolType, 4, 0);
     case "number":
-      return { ...doubleType, minBytes: 1, maxElements: 0 };
+      return sized(doubleType, 1, 0);
     case "integer":
-      return { ...intType, minBytes: 1, maxElements: 0 };
+      return sized(intType, 1, 0);
     default:
       return undefined;
   }
 }
+
+/** Not a spread, which is many times slower: a schema has thousands of scalars. */
+const sized = ({ kind, name, params }: CelType, minBytes: number, maxElements: number): CelType => ({
+  kind,
+  name,
+  params,
+  minBytes,
+  maxElements,
+});
 
 const below = (props: JSONSchemaProps, name: string): CelType | undefined =>
   celTypeOf(props, name, props["x-kubernetes-embedded-resource"] === true);
@@ -93,17 +102,17 @@ function describesMeta({ properties = {} }: JSONSchemaProps): boolean {
 const timeLengths = { duration: 32, date: 12, dateTime: 32 };
 
 function textTypeOf({ format, maxLength, enum: allowed }: JSONSchemaProps): CelType {
-  if (format === "duration") return { ...durationType, minBytes: 3, maxElements: timeLengths.duration };
-  if (format === "date") return { ...timestampType, minBytes: 12, maxElements: timeLengths.date };
-  if (format === "date-time") return { ...timestampType, minBytes: 21, maxElements: timeLengths.dateTime };
-  if (format === "byte") return { ...bytesType, minBytes: 2, maxElements: sizeOr(maxLength, requestBytesMax - 2) };
+  if (format === "duration") return sized(durationType, 3, timeLengths.duration);
+  if (format === "date") return sized(timestampType, 12, timeLengths.date);
+  if (format === "date-time") return sized(timestampType, 21, timeLengths.dateTime);
+  if (format === "byte") return sized(bytesType, 2, sizeOr(maxLength, requestBytesMax - 2));
   // A character takes up to four bytes.
-  if (maxLength !== undefined) return { ...stringType, minBytes: 2, maxElements: Math.max(maxLength, 0) * 4 };
+  if (maxLength !== undefined) return sized(stringType, 2, Math.max(maxLength, 0) * 4);
   const longest = (allowed ?? []).reduce(
     (max: number, value) => Math.max(max, typeof value === "string" ? new TextEncoder().encode(value).length : 0),
     0,
   );
-  return { ...stringType, minBytes: 2, maxElements: (allowed ?? []).length > 0 ? longest : requestBytesMax - 2 };
+  return sized(stringType, 2, (allowed ?? []).length > 0 ? longest : requestBytesMax - 2);
 }
 
 /** How often data of this size fits into a request: the most often that a rule about it can run. */

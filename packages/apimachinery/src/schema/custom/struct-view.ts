@@ -21,25 +21,35 @@ export function structuralSchema(props: JSONSchemaProps | undefined, options: St
   };
 }
 
-function structOf(name: string, props: JSONSchemaProps, options: StructuralOptions): StructSchema {
+function fieldsOf(name: string, props: JSONSchemaProps, options: StructuralOptions): FieldSchema[] {
   const required = new Set(props.required);
   const isEmbedded = props["x-kubernetes-embedded-resource"] === true;
   const own = Object.entries(props.properties ?? {})
     .filter(([key]) => !(isEmbedded && ["metadata", "apiVersion", "kind"].includes(key)))
     .map(([key, child]) => fieldOf(key, child, required.has(key), { name: `${name}.${key}`, options }));
-  const fields = isEmbedded ? [metadataField(options.objectMeta), ...own] : own;
+  return isEmbedded ? [metadataField(options.objectMeta), ...own] : own;
+}
+
+/** The fields are built on first use: an object sets few of the thousands that a schema can have. */
+function structOf(name: string, props: JSONSchemaProps, options: StructuralOptions): StructSchema {
+  let fields: StructSchema["fields"] | undefined;
+  let byName: StructSchema["byName"] | undefined;
   return {
     type: "struct",
     name,
     goName: name.slice(name.lastIndexOf(".") + 1),
     goType: "map[string]interface {}",
-    typeMeta: isEmbedded,
+    typeMeta: props["x-kubernetes-embedded-resource"] === true,
     gvk: undefined,
     atomic: props["x-kubernetes-map-type"] === "atomic",
     hasProtobuf: false,
     preserveUnknown: props["x-kubernetes-preserve-unknown-fields"] === true,
-    fields,
-    byName: new Map(fields.map((field) => [field.name, field])),
+    get fields() {
+      return (fields ??= fieldsOf(name, props, options));
+    },
+    get byName() {
+      return (byName ??= new Map(this.fields.map((field) => [field.name, field])));
+    },
     wire: [],
   };
 }

@@ -44,7 +44,7 @@ class SchemaNode {
   readonly #types: readonly string[];
   readonly #format: string;
   readonly #items: SchemaNode | undefined;
-  readonly #properties: ReadonlyMap<string, SchemaNode>;
+  #builtProperties: ReadonlyMap<string, SchemaNode> | undefined;
   readonly #additional: SchemaNode | undefined;
   readonly #allOf: readonly SchemaNode[];
   readonly #anyOf: readonly SchemaNode[];
@@ -58,12 +58,17 @@ class SchemaNode {
     this.#types = props["x-kubernetes-int-or-string"] === true ? ["integer", "string"] : props.type ? [props.type] : [];
     this.#format = knownFormat(props.format ?? "", this.#types);
     this.#items = items && new SchemaNode(items);
-    this.#properties = new Map(Object.entries(props.properties ?? {}).map(([name, child]) => [name, new SchemaNode(child)]));
     this.#additional = additional && new SchemaNode(additional);
     this.#allOf = (props.allOf ?? []).map((branch) => new SchemaNode(branch));
     this.#anyOf = (props.anyOf ?? []).map((branch) => new SchemaNode(branch));
     this.#oneOf = (props.oneOf ?? []).map((branch) => new SchemaNode(branch));
     this.#not = props.not && new SchemaNode(props.not);
+  }
+
+  /** Built on first use: an object sets few of the thousands of fields that a schema can have. */
+  get #properties(): ReadonlyMap<string, SchemaNode> {
+    this.#builtProperties ??= new Map(Object.entries(this.#props.properties ?? {}).map(([name, child]) => [name, new SchemaNode(child)]));
+    return this.#builtProperties;
   }
 
   /** As validate; findings about an unchanged value are dropped. */
