@@ -35,7 +35,7 @@ export { applyStrategicMergePatch, type PatchField, type PatchSchema } from "./p
 export { canonicalQuantity, Quantity, QuantityError, type QuantityErrorCode, type QuantityFormat } from "./quantity/quantity.js";
 export { queryBoolean } from "./query/query-boolean.js";
 export { formatMicroTime, formatTime, type RequestContext, type RequestUser } from "./resource/context.js";
-export { beforeCreate, ensureNamespace, initializeNewObject, wipeSystemMetadata } from "./resource/create.js";
+export { beforeCreate, beforeCreateInSteps, ensureNamespace, initializeNewObject, wipeSystemMetadata } from "./resource/create.js";
 export type * from "./resource/declaration.js";
 export {
   actionSubresource,
@@ -57,7 +57,7 @@ export {
   type PropagationPolicy,
   validateDeleteOptions,
 } from "./resource/delete.js";
-export { beforeUpdate } from "./resource/update.js";
+export { beforeUpdate, beforeUpdateInSteps } from "./resource/update.js";
 export { defineVersion, replaceContent } from "./resource/version.js";
 export { stringifyExactJSON } from "./schema/exact-json.js";
 export { parseJSON } from "./schema/json-text.js";

@@ -42,6 +42,7 @@ import { type FlowControl, maxInFlight } from "./request/flow-control.js";
 import { Interceptors } from "./request/interception.js";
 import { Pipeline } from "./request/pipeline.js";
 import { createRequestMetrics } from "./request/request-metrics.js";
+import { TimeSlicer } from "./request/time-slicer.js";
 import { timeWebhooks } from "./request/webhook-time.js";
 import { CacheReader } from "./resources/cache-reader.js";
 import { LiveResources } from "./resources/live-resources.js";
@@ -137,6 +138,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     codec,
     storage,
     interceptors: new Interceptors(),
+    slicer: new TimeSlicer(clock),
     journal: new WriteJournal(clock),
     admission: new AdmissionChain(settings.admission.plugins ?? admission.plugins),
     managedFields: new ManagedFieldsTracker({ resources, clock }),
@@ -194,7 +196,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     resources,
     remote: () => aggregator.versions,
     openapi: createOpenAPISource({
-      clock,
+      slicer: handlerContext.slicer,
       registry: schemas,
       resources,
       loadDescriptions: settings.loadDescriptions,

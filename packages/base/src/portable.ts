@@ -4,6 +4,7 @@ export { SystemRandom } from "@lenj/base/system-random";
 export { BoundedQueue } from "./async/bounded-queue.js";
 export { KeyedLock } from "./async/keyed-lock.js";
 export { Notifier } from "./async/notifier.js";
+export { finishSteps, type Steps } from "./async/steps.js";
 export { TaskGroup } from "./async/task-group.js";
 export { compareStrings } from "./compare-strings.js";
 export { Doorbell } from "./deprecated.js";

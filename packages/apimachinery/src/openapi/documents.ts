@@ -6,6 +6,7 @@
 // O6. A document is joined from one encoded fragment per resource. Those of the v2 document are kept as long as their resource is.
 // Source: k8s.io/kube-openapi pkg/handler3; https://kubernetes.io/docs/concepts/overview/kubernetes-api/#openapi-v3.
 
+import { finishSteps, type Steps } from "@lenj/base";
 import { type Bytes, concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import { formatAPIVersion, type GroupVersionKind } from "../meta/object.js";
@@ -36,9 +37,6 @@ export interface OpenAPIIndex {
   readonly paths: Readonly<Record<string, { readonly serverRelativeURL: string }>>;
 }
 
-/** Work that yields between short steps, so that a server can handle other requests meanwhile. */
-export type Steps<T> = Generator<void, T, void>;
-
 interface GroupEntry {
   readonly resources: readonly OpenAPIResource[];
   readonly hash: string;
@@ -63,7 +61,7 @@ export class OpenAPIDocuments {
 
   /** `key` as in the index. */
   document(key: string): OpenAPIDocument | undefined {
-    return finish(this.buildDocument(key));
+    return finishSteps(this.buildDocument(key));
   }
 
   /** The same in steps. */
@@ -106,7 +104,7 @@ export class OpenAPIDocuments {
 
   /** Everything in one document of the older form. Large and not kept: the caller keeps what it makes of it. */
   swagger(): SwaggerDocument {
-    return JSON.parse(decodeUTF8(concatBytes(finish(this.buildSwagger("json"))))) as SwaggerDocument;
+    return JSON.parse(decodeUTF8(concatBytes(finishSteps(this.buildSwagger("json"))))) as SwaggerDocument;
   }
 
   /** The same in steps, as encoded pieces. It shows the resources as of this call; only those that are new are encoded. */
@@ -139,14 +137,19 @@ export class OpenAPIDocuments {
     const custom = new Map(fragments.flatMap(({ schemas }) => schemas));
     const roots = new Set(fragments.flatMap(({ references }) => references.filter((name) => !custom.has(name))));
     const versions = [...groups.values()].flatMap(({ resources }) => resources[0]?.gvk ?? []);
-    const shared = collectSchemas({ registry, descriptions, refPrefix, extraKinds: (type) => kindsOfType(type, versions) }, roots);
+    const shared = yield* collectSchemas({ registry, descriptions, refPrefix, extraKinds: (type) => kindsOfType(type, versions) }, roots);
     const schemas: Uint8Array[] = [];
     for (const [name, schema] of Object.entries(shared)) {
       yield;
       if (!custom.has(name)) schemas.push(form.schema(name, schema));
     }
+    yield;
     const paths = [...new Map(fragments.flatMap((fragment) => fragment.paths))].sort(([a], [b]) => (a < b ? -1 : 1));
-    const parameters = new Map(fragments.flatMap((fragment) => [...fragment.parameters]));
+    const parameters: SharedParameters = new Map();
+    for (const fragment of fragments) {
+      yield;
+      for (const [name, parameter] of fragment.parameters) parameters.set(name, parameter);
+    }
     return form.join(
       paths.map(([, bytes]) => bytes),
       [...schemas, ...custom.values()],
@@ -181,18 +184,12 @@ function* fragmentOf(form: DocumentForm, items: readonly [string, PathItem][], c
   const parameters: SharedParameters = new Map();
   const references = new Set<string>();
   addReferences([items, custom], references);
+  yield;
   const paths = items.map(([path, item]) => [path, form.path(path, item, parameters)] as const);
   yield;
   const schemas = Object.entries(custom).map(([name, schema]) => [name, form.schema(name, schema)] as const);
   yield;
   return { paths, schemas, parameters, references: [...references] };
-}
-
-function finish<T>(steps: Steps<T>): T {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
 }
 
 const factsHashes = new WeakMap<OpenAPIResource, string>();

@@ -4,6 +4,8 @@
 // O2. Values that upstream's types hold in place show a default ({} for objects, the zero value for required scalars), others none.
 // O3. The list of components is closed: every reference of a component leads to one.
 // Source: k8s.io/kube-openapi pkg/generators.
+
+import type { Steps } from "@lenj/base";
 import type { DescriptionTable } from "../schema/table.js";
 import type { FieldSchema, ScalarSchema, Schema, SchemaRegistry, StructSchema } from "../schema/types.js";
 
@@ -21,7 +23,7 @@ export interface SchemaSource {
 }
 
 /** The types named and everything they refer to, by name, sorted. */
-export function collectSchemas(source: SchemaSource, roots: Iterable<string>): Record<string, OpenAPISchema> {
+export function* collectSchemas(source: SchemaSource, roots: Iterable<string>): Steps<Record<string, OpenAPISchema>> {
   const pending = [...roots];
   const done = new Map<string, OpenAPISchema>();
   const refer = (name: string): string => {
@@ -30,6 +32,7 @@ export function collectSchemas(source: SchemaSource, roots: Iterable<string>): R
   };
   for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
     if (done.has(name)) continue;
+    yield;
     const schema = name === patchType ? undefined : source.registry.type(name);
     done.set(name, schema === undefined ? { type: "object" } : component(source, name, schema, refer));
   }

@@ -1,8 +1,9 @@
+import type { Steps } from "@lenj/base";
 import { loadSchemaTable } from "@lenj/proto/testing";
 import { WireReader } from "../codec/wire-reader.js";
 import { allVerbs } from "../resource/define.js";
 import { createSchemaRegistry } from "../schema/registry.js";
-import { OpenAPIDocuments, type Steps } from "./documents.js";
+import { OpenAPIDocuments } from "./documents.js";
 import type { OpenAPIResource } from "./paths.js";
 import type { OpenAPISchema } from "./schemas.js";
 import { component, definition, type SwaggerDocument } from "./swagger.js";

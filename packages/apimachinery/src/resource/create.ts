@@ -1,5 +1,5 @@
 // What the server does to an object before it first stores it. Source: k8s.io/apiserver pkg/registry/rest/create.go, meta.go.
-import { invariant } from "@lenj/base";
+import { finishSteps, invariant, type Steps } from "@lenj/base";
 import { newBadRequest, newInvalid } from "../errors/status-error.js";
 import { generateName, generateUID } from "../meta/generate-name.js";
 import { withoutNulls } from "../meta/json.js";
@@ -55,6 +55,14 @@ export function beforeCreate<T extends KubernetesObject>(
   object: T,
   context: RequestContext,
 ): string[] {
+  return finishSteps(beforeCreateInSteps(declaration, object, context));
+}
+
+export function* beforeCreateInSteps<T extends KubernetesObject>(
+  declaration: ResourceDeclaration<T>,
+  object: T,
+  context: RequestContext,
+): Steps<string[]> {
   const meta = metadataOf(object);
   invariant(meta.uid !== undefined && meta.uid !== "", () => "cannot create: system metadata was not initialized");
   ensureNamespace(meta, declaration, context);
@@ -66,7 +74,7 @@ export function beforeCreate<T extends KubernetesObject>(
   const own = [
     ...validateObjectMeta(meta, { namespaced: declaration.scope === "Namespaced", validateName: declaration.validateName }),
     ...(declaration.needsQualifiedFinalizers === true ? validateFinalizerDomains(meta) : []),
-    ...(strategy.validateCreate?.(given, context) ?? []),
+    ...(strategy.validateInSteps ? yield* strategy.validateInSteps(given) : (strategy.validateCreate?.(given, context) ?? [])),
   ];
   if (own.length > 0) throw newInvalid(declaration.gvk, meta.name ?? "", own);
   const generic = validateObjectMeta(meta, { namespaced: declaration.scope === "Namespaced", validateName: nameIsPathSegment });

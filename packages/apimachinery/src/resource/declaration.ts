@@ -7,6 +7,8 @@
 // D3. `validate…` and `warnings…` see absent fields where the normal form has null.
 // D4. `validate…` returns every error of the object, never only the first.
 // Source: k8s.io/apiserver pkg/registry/rest (RESTCreateStrategy, RESTUpdateStrategy, RESTDeleteStrategy).
+
+import type { Steps } from "@lenj/base";
 import type { FieldError } from "../field/field-error.js";
 import type { GroupVersionKind, KubernetesObject } from "../meta/object.js";
 import type { TableDefinition } from "../table/table.js";
@@ -21,6 +23,8 @@ export interface UpdateStrategy<T extends KubernetesObject = KubernetesObject> {
   prepareForUpdate?(object: T, old: T, context: RequestContext): void;
   /** Kind-specific rules; metadata is checked by the caller. */
   validateUpdate?(object: T, old: T, context: RequestContext): FieldError[];
+  /** For kinds whose validation takes long: runs instead of `validateCreate` (no `old`) and `validateUpdate`, with the same result. */
+  validateInSteps?(object: T, old?: T): Steps<FieldError[]>;
   warningsOnUpdate?(object: T, old: T, context: RequestContext): string[];
   /** Brings an accepted object to its normal form; runs last. */
   canonicalize?(object: T): void;

@@ -1,4 +1,6 @@
 // What the server does to an object before it replaces a stored one. Source: k8s.io/apiserver pkg/registry/rest/update.go.
+
+import { finishSteps, type Steps } from "@lenj/base";
 import { newInvalid } from "../errors/status-error.js";
 import { type FieldError, invalid } from "../field/field-error.js";
 import { withoutNulls } from "../meta/json.js";
@@ -19,6 +21,14 @@ export function beforeUpdate<T extends KubernetesObject>(
   strategy: UpdateStrategy<T>,
   objects: { object: T; old: T; context: RequestContext },
 ): string[] {
+  return finishSteps(beforeUpdateInSteps(declaration, strategy, objects));
+}
+
+export function* beforeUpdateInSteps<T extends KubernetesObject>(
+  declaration: ResourceDeclaration<T>,
+  strategy: UpdateStrategy<T>,
+  objects: { object: T; old: T; context: RequestContext },
+): Steps<string[]> {
   const { object, old, context } = objects;
   const oldMeta = metadataOf(old);
   const given = metadataOf(object);
@@ -35,6 +45,7 @@ export function beforeUpdate<T extends KubernetesObject>(
   if (meta.deletionGracePeriodSeconds === undefined) assign(meta, "deletionGracePeriodSeconds", oldMeta.deletionGracePeriodSeconds);
   const isCustom = declaration.definition !== undefined;
   const after = isCustom ? object : withoutNulls(object);
+  yield;
   const before = isCustom ? old : withoutNulls(old);
   // Custom resources have their own ratcheting, and a subresource may refuse an object as such.
   const sparesAll = !isCustom && (strategy === declaration.strategy || strategy.keepsGeneration === true);
@@ -45,7 +56,7 @@ export function beforeUpdate<T extends KubernetesObject>(
       (message) => invalid("metadata.generateName", meta.generateName, message),
     ),
     ...(declaration.needsQualifiedFinalizers === true ? validateFinalizerDomains(meta, oldMeta) : []),
-    ...newErrors((changed) => strategy.validateUpdate?.(changed, before, context) ?? [], after, before, sparesAll),
+    ...(yield* newErrors((changed) => kindErrors(strategy, changed, before, context), after, before, sparesAll)),
   ];
   if (errors.length > 0) throw newInvalid(declaration.gvk, meta.name ?? "", errors);
   const warnings = strategy.warningsOnUpdate?.(after, before, context) ?? [];
@@ -53,12 +64,21 @@ export function beforeUpdate<T extends KubernetesObject>(
   return warnings;
 }
 
+function* kindErrors<T extends KubernetesObject>(
+  strategy: UpdateStrategy<T>,
+  object: T,
+  old: T,
+  context: RequestContext,
+): Steps<FieldError[]> {
+  return strategy.validateInSteps ? yield* strategy.validateInSteps(object, old) : (strategy.validateUpdate?.(object, old, context) ?? []);
+}
+
 /** Leaves out the errors that the stored object has too: it was accepted by an earlier release, and must stay writable and deletable. */
-function newErrors<T>(validate: (object: T) => FieldError[], after: T, before: T, sparesAll: boolean): FieldError[] {
-  const errors = validate(after);
+function* newErrors<T>(validate: (object: T) => Steps<FieldError[]>, after: T, before: T, sparesAll: boolean): Steps<FieldError[]> {
+  const errors = yield* validate(after);
   const isSpared = ({ sparesStored }: FieldError): boolean => sparesAll || sparesStored === true;
   if (!errors.some(isSpared)) return errors;
-  const stored = validate(before).filter(isSpared);
+  const stored = (yield* validate(before)).filter(isSpared);
   return errors.filter((error) => !stored.some(({ field, body }) => field === error.field && body === error.body));
 }
 

@@ -7,7 +7,12 @@ export { encodeMessage } from "../codec/protobuf-encode.js";
 export { celTypeOfSchema } from "./cel-type.js";
 // Custom resources: a definition's schema checked, compiled and held against objects.
 export { celTypeOf } from "./custom/cel-types.js";
-export { type DefinitionSchemaOptions, unrecognizedFormats, validateDefinitionSchema } from "./custom/definition-schema.js";
+export {
+  type DefinitionSchemaOptions,
+  unrecognizedFormats,
+  validateDefinitionSchema,
+  validateDefinitionSchemaInSteps,
+} from "./custom/definition-schema.js";
 export { findField } from "./custom/field-path.js";
 export { validateStructural } from "./custom/invariants.js";
 export type { JSONSchemaProps, ValidationRule } from "./custom/props.js";

@@ -1,5 +1,17 @@
-import { promisify } from "node:util";
-import { gunzip, gzip } from "node:zlib";
+// Both directions take and return pieces: joining many megabytes would block the event loop.
+import type { Transform } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { createGunzip, createGzip } from "node:zlib";
+import { slicesOf } from "./http/slices.js";
 
-export const compress: (bytes: Uint8Array, options?: { readonly level: number }) => Promise<Uint8Array> = promisify(gzip);
-export const decompress: (bytes: Uint8Array) => Promise<Uint8Array> = promisify(gunzip);
+/** Each chunk of output costs a round trip to the thread pool. */
+const chunkSize = 128 * 1024;
+
+async function transform(pieces: readonly Uint8Array[], stream: Transform): Promise<Uint8Array[]> {
+  const [output] = await Promise.all([stream.toArray() as Promise<Uint8Array[]>, pipeline(slicesOf(pieces), stream)]);
+  return output;
+}
+
+export const compress = (pieces: readonly Uint8Array[], options?: { readonly level: number }): Promise<Uint8Array[]> =>
+  transform(pieces, createGzip({ chunkSize, ...options }));
+export const decompress = (pieces: readonly Uint8Array[]): Promise<Uint8Array[]> => transform(pieces, createGunzip({ chunkSize }));

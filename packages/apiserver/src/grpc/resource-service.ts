@@ -1,5 +1,6 @@
 // lenj.api.v1.ResourceService on the handlers that REST uses too: the same identity, rights, admission and rules.
 import { type DeleteOptions, isJSONObject, newBadRequest, newDeleteSuccess, newMethodNotSupported, type Verb } from "@lenj/apimachinery";
+import type { Steps } from "@lenj/base";
 import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import type { ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import {
@@ -19,6 +20,7 @@ import {
   type Object as WireObject,
   type WriteOptions as WireWriteOptions,
 } from "@lenj/proto/lenj";
+import type { CachedObject } from "../core/cached-object.js";
 import { emptyListOptions, type ListOptions } from "../core/list-options.js";
 import type { WatchItem } from "../core/watch-cache.js";
 import { actOn } from "../handlers/act.js";
@@ -207,19 +209,26 @@ async function* list(
   const result = await listObjects(context, call, options);
   const resourceVersion = String(result.revision);
   const contentType = contentTypeFor(context, call.endpoint.declaration.gvk, accept);
-  let items: Bytes[] = [];
-  let sizeBytes = 0;
-  for (const state of result.states) {
-    const bytes = encodeState(context, call, state, contentType);
-    if (items.length > 0 && sizeBytes + bytes.length > chunkBytes) {
-      yield { items, contentType, resourceVersion, continue: "", last: false };
-      items = [];
-      sizeBytes = 0;
+  const { states } = result;
+  let next = 0;
+  function* encodeChunk(): Steps<Bytes[]> {
+    const items: Bytes[] = [];
+    for (let sizeBytes = 0; next < states.length; next += 1) {
+      const bytes = encodeState(context, call, states[next] as CachedObject, contentType);
+      sizeBytes += bytes.length;
+      if (items.length > 0 && sizeBytes > chunkBytes) break;
+      items.push(bytes);
+      yield;
     }
-    items.push(bytes);
-    sizeBytes += bytes.length;
+    return items;
   }
-  yield { items, contentType, resourceVersion, continue: result.continue, last: true };
+  for (let last = false; !last; ) {
+    const items = await (next === 0
+      ? context.slicer.run(states, encodeChunk(), call.signal)
+      : context.slicer.enqueue(encodeChunk(), call.signal));
+    last = next === states.length;
+    yield { items, contentType, resourceVersion, continue: last ? result.continue : "", last };
+  }
 }
 
 async function* watch(

@@ -37,7 +37,7 @@ export interface AdmittedWrite {
 /** Runs the stages up to `settle`; `subject.object` changes in place. Throws StatusError for a rejection. */
 export async function admitWrite(context: HandlerContext, call: Call, subject: WriteSubject): Promise<AdmittedWrite> {
   const { object, track } = subject;
-  if (object !== undefined) await track?.(object);
+  if (object !== undefined) await context.slicer.stage(object, () => track?.(object));
   const owners = object?.metadata?.managedFields;
   await mutate(context, call, subject);
   if (object !== undefined) guardManagedFields(object, owners, call.warnings);

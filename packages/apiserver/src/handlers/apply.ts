@@ -57,11 +57,11 @@ export async function appliedObject(
 ): Promise<KubernetesObject> {
   const { options, force } = request;
   const { gvk } = call.endpoint.declaration;
-  const merged = await context.managedFields.apply(live, { call, options, config, force });
+  const merged = await context.slicer.stage([live, config], () => context.managedFields.apply(live, { call, options, config, force }));
   noteStrictProblems(call, options, request.strictProblems ?? []);
   let object: KubernetesObject;
   try {
-    object = call.endpoint.resource.codec.normalize(merged, gvk).object;
+    object = await context.slicer.stage(merged, () => call.endpoint.resource.codec.normalize(merged, gvk).object);
   } catch (error) {
     if (!isSchemaError(error)) throw error;
     const { namespace = "", name = "" } = merged.metadata ?? {};

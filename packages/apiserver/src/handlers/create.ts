@@ -1,6 +1,6 @@
 // Creates. Source: k8s.io/apiserver pkg/endpoints/handlers/create.go, pkg/registry/generic/registry/store.go Create.
 import {
-  beforeCreate,
+  beforeCreateInSteps,
   cloneJSON,
   ensureNamespace,
   initializeNewObject,
@@ -67,7 +67,7 @@ export async function createObject(
     const candidate = attempt === 1 ? object : cloneJSON(untouched);
     initializeNewObject(candidate, requestContext);
     try {
-      const state = await createOnce(call, candidate, { admitted, requestContext });
+      const state = await createOnce(context, call, candidate, { admitted, requestContext });
       if (!options.dryRun) context.journal.record(call, "create", { state, change: "written" });
       return state;
     } catch (error) {
@@ -78,6 +78,7 @@ export async function createObject(
 }
 
 async function createOnce(
+  { slicer }: HandlerContext,
   call: Call,
   object: KubernetesObject,
   { admitted, requestContext }: { admitted: AdmittedWrite; requestContext: RequestContext },
@@ -86,7 +87,8 @@ async function createOnce(
   const finish = (await resource.extension?.beginCreate?.(object, call, requestContext.dryRun)) ?? nothingToFinish;
   let isCommitted = false;
   try {
-    for (const warning of beforeCreate(declaration, object, requestContext)) call.warnings.add(warning);
+    for (const warning of await slicer.run(object, beforeCreateInSteps(declaration, object, requestContext), call.signal))
+      call.warnings.add(warning);
     await admitted.validate(object);
     const store = storeOf(resource);
     const key = store.keyOf(call.namespace, object.metadata?.name ?? "");

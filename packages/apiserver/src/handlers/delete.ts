@@ -62,9 +62,10 @@ export async function deleteCollection(
   options: DeleteOptions,
 ): Promise<ListResult> {
   const found = await listObjects(context, call, select);
-  const waiting = [...found.states];
+  // The workers share one iterator.
+  const waiting = found.states.values();
   const work = async (): Promise<void> => {
-    for (let state = waiting.shift(); state !== undefined; state = waiting.shift()) {
+    for (const state of waiting) {
       call.signal.throwIfAborted();
       try {
         await deleteObject(context, { ...call, namespace: state.namespace, name: state.name }, options);

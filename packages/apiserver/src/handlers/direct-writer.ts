@@ -41,8 +41,9 @@ export class DirectWriter implements ObjectWriter {
     subresource = "",
   ): Promise<T> {
     const call = this.#call(resource, { namespace, name: object.metadata?.name ?? "", signal, subresource });
-    const { state } = await replaceObject(this.#context, call, this.#normal(call, object), options);
-    return cloneJSON(state.object) as T;
+    const { slicer } = this.#context;
+    const { state } = await replaceObject(this.#context, call, await slicer.stage(object, () => this.#normal(call, object)), options);
+    return slicer.stage(object, () => cloneJSON(state.object) as T);
   }
 
   async delete(resource: GroupResource, namespace: string | undefined, name: string, signal?: AbortSignal): Promise<void> {

@@ -6,6 +6,7 @@ import type { ObjectCodec } from "../core/codec.js";
 import type { RequestInfo } from "../core/request-info.js";
 import type { ObjectStorage } from "../core/storage.js";
 import type { Interceptors } from "../request/interception.js";
+import type { TimeSlicer } from "../request/time-slicer.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { type ServedResources, storeOf } from "../resources/served-resources.js";
 import type { Exchange } from "../rest/exchange.js";
@@ -24,6 +25,7 @@ export interface HandlerContext extends HandlerTools {
   readonly codec: ObjectCodec;
   readonly storage: ObjectStorage;
   readonly interceptors: Interceptors;
+  readonly slicer: TimeSlicer;
   readonly journal: WriteJournal;
   readonly admission: AdmissionChain;
   readonly managedFields: ManagedFieldsTracker;

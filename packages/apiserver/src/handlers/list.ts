@@ -1,6 +1,7 @@
 // Lists: from the cache where it can show what is asked for, else page by page from the store.
 // Source: k8s.io/apiserver pkg/storage/cacher (delegation rules), pkg/storage/etcd3 GetList.
 import { newExpired, newResourceVersionTooLarge, type StatusError } from "@lenj/apimachinery";
+import type { Steps } from "@lenj/base";
 import type { Selection } from "../core/cache-event.js";
 import type { CachedObject } from "../core/cached-object.js";
 import { encodeContinueToken } from "../core/continue-token.js";
@@ -17,6 +18,7 @@ import { selectionOf } from "./selection.js";
 export const freshnessTimeoutMs = 3_000;
 /** Keys read from the store at once where a selector may discard many of them. */
 const storePageSize = 500;
+const matchesPerStep = 128;
 
 const continueExpired =
   "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.";
@@ -39,7 +41,7 @@ export async function listObjects(context: HandlerContext, call: Call, options: 
     // The caches are late: the store answers by itself.
     return listFromStore(store, page, storeStart(plan), call.signal);
   }
-  return listFromCache(store, page, "token" in plan ? plan.token.startKey : undefined);
+  return listFromCache(context, call, page, "token" in plan ? plan.token.startKey : undefined);
 }
 
 export function tooLargeResourceVersion({ freshness }: Pick<ObjectStore, "freshness">, revision: number): StatusError {
@@ -66,10 +68,25 @@ async function isFreshEnough(
   return freshness.waitFor(revision, { timeoutMs: freshnessTimeoutMs, signal });
 }
 
-function listFromCache(store: ObjectStore, page: Page, startKey: string | undefined): ListResult {
-  const { revision } = store.cache;
+/** The states of `snapshot` that match; not many more than `max`. */
+function* select(snapshot: readonly CachedObject[], matches: NonNullable<Selection["matches"]>, max: number): Steps<CachedObject[]> {
+  const found: CachedObject[] = [];
+  for (let at = 0; at < snapshot.length && found.length <= max; at += matchesPerStep) {
+    found.push(...snapshot.slice(at, at + matchesPerStep).filter(({ object }) => matches(object)));
+    yield;
+  }
+  return found;
+}
+
+async function listFromCache({ slicer }: HandlerContext, call: Call, page: Page, startKey: string | undefined): Promise<ListResult> {
+  const { cache } = storeOf(call.endpoint.resource);
+  const { revision } = cache;
+  const { matches } = page.selection;
   // How many are left is told of whole ranges only, so a selector may stop looking after the page.
-  const found = store.cache.list(page.selection, startKey, page.isSelective && page.limit > 0 ? page.limit : undefined);
+  const max = page.isSelective && page.limit > 0 ? page.limit : Number.POSITIVE_INFINITY;
+  // The cache can change between steps, so the selector runs on a snapshot.
+  const snapshot = cache.list({ ...page.selection, matches: undefined }, startKey, matches === undefined ? max : undefined);
+  const found = matches === undefined ? snapshot : await slicer.run(snapshot, select(snapshot, matches, max), call.signal);
   if (page.limit <= 0 || found.length <= page.limit) return { states: found, revision, continue: "", remainingItemCount: undefined };
   const states = found.slice(0, page.limit);
   return {

@@ -1,7 +1,7 @@
 // Replaces objects: PUT, and what patches end in.
 // Source: k8s.io/apiserver pkg/endpoints/handlers/update.go, pkg/registry/generic/registry/store.go Update.
 import {
-  beforeUpdate,
+  beforeUpdateInSteps,
   cloneJSON,
   field,
   isReadyForRemoval,
@@ -119,8 +119,9 @@ async function prepareUpdate(
 ): Promise<{ object: KubernetesObject; finish: FinishWrite }> {
   const { declaration, resource, subresource } = call.endpoint;
   const { options } = request;
-  const old = cloneJSON(current.object);
-  const object = await request.makeNext(cloneJSON(old));
+  const { slicer } = context;
+  const [old, copy] = await slicer.stage(current.object, () => [cloneJSON(current.object), cloneJSON(current.object)] as const);
+  const object = await slicer.stage(old, () => request.makeNext(copy));
   checkVersionAndIdentity(call, object, old);
   const admitted = await admitWrite(context, call, {
     operation: "UPDATE",
@@ -137,8 +138,8 @@ async function prepareUpdate(
   const extension = subresource === undefined ? resource.extension : undefined;
   const finish = (await extension?.beginUpdate?.(object, old, call, options.dryRun)) ?? nothingToFinish;
   try {
-    for (const warning of beforeUpdate(declaration, strategy, { object, old, context: contextOf(call, context, options.dryRun) }))
-      call.warnings.add(warning);
+    const steps = beforeUpdateInSteps(declaration, strategy, { object, old, context: contextOf(call, context, options.dryRun) });
+    for (const warning of await slicer.run(object, steps, call.signal)) call.warnings.add(warning);
     keepTimesOfNoChange(object, old);
     await admitted.validate();
     return { object, finish };

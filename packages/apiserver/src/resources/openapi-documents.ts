@@ -2,15 +2,16 @@
 
 import { OpenAPIDocuments } from "@lenj/apimachinery/openapi";
 import type { DescriptionTable, SchemaRegistry } from "@lenj/apimachinery/schema";
-import { type Clock, KeyedLock, nextTurn } from "@lenj/base";
-import { concatBytes, encodeUTF8 } from "@lenj/base/bytes";
+import { KeyedLock } from "@lenj/base";
+import { encodeUTF8 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import { compress } from "#gzip";
+import type { TimeSlicer } from "../request/time-slicer.js";
 import type { OpenAPISource, SwaggerEncoding } from "../rest/openapi-routes.js";
 import type { ServedResources } from "./served-resources.js";
 
 export interface OpenAPISettings {
-  readonly clock: Clock;
+  readonly slicer: TimeSlicer;
   readonly registry: SchemaRegistry;
   readonly resources: () => ServedResources;
   readonly loadDescriptions: () => Promise<DescriptionTable>;
@@ -19,12 +20,13 @@ export interface OpenAPISettings {
 }
 
 interface Swagger {
-  readonly gzipped: Uint8Array;
+  readonly gzipped: readonly Uint8Array[];
   readonly hash: string;
 }
 
 /** Nothing is loaded or built before the first request for it. The documents follow the resources. */
 export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
+  const { slicer } = settings;
   let source: OpenAPIDocuments | undefined;
   let shown: ServedResources | undefined;
   const documents = oneAtATime(async (): Promise<OpenAPIDocuments> => {
@@ -32,7 +34,7 @@ export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
     const resources = settings.resources();
     if (resources === shown) return source;
     const declarations = resources.all.map(({ declaration }) => declaration);
-    await inTurns(settings.clock, source.prepare(declarations));
+    await slicer.enqueue(source.prepare(declarations));
     source.replace(declarations);
     shown = resources;
     return source;
@@ -43,8 +45,7 @@ export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
     return oneAtATime(async () => {
       const current = await documents();
       const hash = current.hash();
-      if (last?.hash !== hash)
-        last = { gzipped: await compress(concatBytes(await inTurns(settings.clock, current.buildSwagger(encoding)))), hash };
+      if (last?.hash !== hash) last = { gzipped: await compress(await slicer.enqueue(current.buildSwagger(encoding))), hash };
       return last;
     });
   };
@@ -52,23 +53,9 @@ export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
   const groupBuilds = new KeyedLock();
   return {
     index: async () => encodeUTF8(JSON.stringify((await documents()).index())),
-    document: (key) => groupBuilds.run(key, async () => inTurns(settings.clock, (await documents()).buildDocument(key))),
+    document: (key) => groupBuilds.run(key, async () => slicer.enqueue((await documents()).buildDocument(key))),
     swagger: (encoding) => swaggers[encoding](),
   };
-}
-
-/** Longer than an answer's turn: a computation of several seconds has to advance on a busy server too. */
-const workTurnMsMax = 10;
-
-/** Runs a long computation, and leaves the event loop to others between its steps. */
-async function inTurns<T>(clock: Clock, steps: Iterator<void, T>): Promise<T> {
-  for (let turnStartMs = clock.monotonicMs(); ; ) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-    if (clock.monotonicMs() - turnStartMs < workTurnMsMax) continue;
-    await nextTurn(clock);
-    turnStartMs = clock.monotonicMs();
-  }
 }
 
 /** Callers that arrive during a run share the next one, so each gets a result that is at least as new as its call. */

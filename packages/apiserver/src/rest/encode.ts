@@ -16,10 +16,12 @@ const comma = 0x2c;
 
 /** As lists hold it, behind a comma, and made once. Items of built-in kinds go without kind and apiVersion. */
 function stateItemJSON(declaration: ResourceDeclaration, state: CachedObject): Uint8Array {
-  return state.encoded(formOf("json", declaration), () => {
-    const { kind: _kind, apiVersion: _apiVersion, ...rest } = state.object;
-    return `,${stringifyExactJSON(isWhole(declaration) ? withKind(declaration.gvk, state.object) : rest)}`;
-  });
+  return state.encoded(formOf("json", declaration), () => `,${stringifyExactJSON(listItemOf(declaration, state.object))}`);
+}
+
+export function listItemOf(declaration: ResourceDeclaration, object: KubernetesObject): object {
+  const { kind: _kind, apiVersion: _apiVersion, ...rest } = object;
+  return isWhole(declaration) ? withKind(declaration.gvk, object) : rest;
 }
 
 /** The JSON of a stored state in the declaration's version. */
@@ -94,20 +96,25 @@ export function tableOf(
   meta: Partial<ListMeta>,
   options: TableOptions,
 ): object {
-  const { columns, row, conditions } = declaration.table;
   return {
     kind: "Table",
     apiVersion: options.apiVersion,
     metadata: meta,
-    columnDefinitions: options.omitColumns === true ? null : columns,
-    rows: objects.map((object) => {
-      const rowConditions = conditions?.(object) ?? [];
-      return {
-        cells: row(object, options.nowMs),
-        ...(rowConditions.length > 0 && { conditions: rowConditions }),
-        object: rowObject(declaration, object, options),
-      };
-    }),
+    columnDefinitions: options.omitColumns === true ? null : declaration.table.columns,
+    rows: objects.map((object) => tableRowOf(declaration, object, options)),
+  };
+}
+
+export function tableRowOf(
+  declaration: Pick<ResourceDeclaration, "gvk" | "table">,
+  object: KubernetesObject,
+  options: TableOptions,
+): object {
+  const conditions = declaration.table.conditions?.(object) ?? [];
+  return {
+    cells: declaration.table.row(object, options.nowMs),
+    ...(conditions.length > 0 && { conditions }),
+    object: rowObject(declaration, object, options),
   };
 }
 
@@ -138,7 +145,7 @@ export function encodeDocument(document: object, representation: Pick<Representa
 }
 
 /** Numbers that only the exact printer knows are worth more than the indentation. */
-function prettyJSON(document: object): string {
+export function prettyJSON(document: object): string {
   try {
     return JSON.stringify(document, null, 2);
   } catch {
@@ -158,18 +165,27 @@ export function contentTypeOf(representation: Representation): string {
 }
 
 /** The same in protobuf. The length stands first, so items are encoded before, with an empty piece for each. */
-export function* encodeListProtobuf(
+export function encodeListProtobuf(
   codec: ObjectCodec,
   declaration: ResourceDeclaration,
   states: readonly CachedObject[],
   meta: ListMeta,
 ): Generator<Uint8Array> {
   const kind = { ...declaration.gvk, kind: declaration.listKind };
+  return encodeItemsProtobuf(codec, { kind, meta, states }, (state) => stateItem(codec, declaration, state));
+}
+
+/** `encodeItem` includes the field's tag and length. */
+export function* encodeItemsProtobuf(
+  codec: ObjectCodec,
+  { kind, meta, states }: { readonly kind: GroupVersionKind; readonly meta: ListMeta; readonly states: readonly CachedObject[] },
+  encodeItem: (state: CachedObject) => Uint8Array,
+): Generator<Uint8Array> {
   // Metadata is the first field of every list, items the second.
   const chunks: Uint8Array[] = [codec.encodeMessage({ metadata: meta, items: [] } as unknown as KubernetesObject, kind)];
   let sizeBytes = chunks[0]?.length ?? 0;
   for (const state of states) {
-    const item = stateItem(codec, declaration, state);
+    const item = encodeItem(state);
     chunks.push(item);
     sizeBytes += item.length;
     yield nothing;

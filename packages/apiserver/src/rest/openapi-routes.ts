@@ -2,7 +2,7 @@
 import { decompress } from "#gzip";
 import { jsonObject, parseAccept } from "../core/media-type.js";
 import type { Exchange } from "./exchange.js";
-import { type Answer, acceptsGzip, sendBytes } from "./respond.js";
+import { type Answer, acceptsGzip, sendBytes, sendChunks } from "./respond.js";
 
 export type SwaggerEncoding = "json" | "protobuf";
 
@@ -12,7 +12,7 @@ export interface OpenAPISource {
   /** `key`: "api/v1", "apis/apps/v1", "version". */
   document(key: string): Promise<{ bytes: Uint8Array; hash: string } | undefined>;
   /** The v2 document, compressed with gzip; undefined where there is none. */
-  swagger(encoding: SwaggerEncoding): Promise<{ gzipped: Uint8Array; hash: string } | undefined>;
+  swagger(encoding: SwaggerEncoding): Promise<{ gzipped: readonly Uint8Array[]; hash: string } | undefined>;
 }
 
 const yearMs = 365 * 24 * 3_600_000;
@@ -66,7 +66,7 @@ async function serveSwagger(exchange: Exchange, openapi: OpenAPISource): Promise
   const etag = `"${document.hash}"`;
   const headers = { "content-type": encoding === "json" ? "application/json" : protobufType, etag, vary: "Accept, Accept-Encoding" };
   if (exchange.header("if-none-match") === etag) await exchange.send(304, headers, "");
-  else if (acceptsGzip(exchange)) await exchange.send(200, { ...headers, "content-encoding": "gzip" }, document.gzipped);
-  else await exchange.send(200, headers, await decompress(document.gzipped));
+  else if (acceptsGzip(exchange)) await sendChunks(exchange, 200, { ...headers, "content-encoding": "gzip" }, document.gzipped);
+  else await sendChunks(exchange, 200, headers, await decompress(document.gzipped));
   return true;
 }

@@ -11,7 +11,8 @@ import type { ResourceRequest } from "../handlers/handler-context.js";
 import { listObjects } from "../handlers/list.js";
 import { replaceObject } from "../handlers/update.js";
 import { readDeleteOptions, readObjectBody, writeOptions } from "./request-body.js";
-import { representationFor, sendDocument, sendList, sendState } from "./respond.js";
+import { representationFor, sendDocument, sendState } from "./respond.js";
+import { sendList } from "./send-list.js";
 import { servePatch } from "./serve-patch.js";
 import { serveWatch } from "./serve-watch.js";
 import { serveSubresource } from "./subresource-routes.js";
@@ -57,7 +58,7 @@ async function serveGet({ context, call, exchange, answer }: ResourceRequest): P
 async function serveList({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  await sendList(answer, declaration, await listObjects(context, call, parseListOptions(exchange.query)), representation);
+  await sendList({ context, call, answer }, await listObjects(context, call, parseListOptions(exchange.query)), representation);
 }
 
 async function serveCreate({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
@@ -65,7 +66,8 @@ async function serveCreate({ context, call, exchange, answer }: ResourceRequest)
   // What is answered and not kept has neither columns nor metadata of its own.
   const representation = representationFor(answer, declaration.gvk, declaration.storage !== undefined);
   const options = writeOptions(exchange, "CreateOptions", call);
-  const object = decodeBody(call, await readObjectBody(exchange), declaration.gvk, options);
+  const body = await readObjectBody(exchange);
+  const object = await context.slicer.stage(body, () => decodeBody(call, body, declaration.gvk, options));
   if (declaration.storage === undefined) return sendDocument(answer, 201, await actOn(context, call, object, options), representation);
   await sendState(answer, 201, declaration, await createObject(context, call, object, options), representation);
 }
@@ -74,7 +76,8 @@ async function serveUpdate({ context, call, exchange, answer }: ResourceRequest)
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
   const options = writeOptions(exchange, "UpdateOptions", call);
-  const object = decodeBody(call, await readObjectBody(exchange), declaration.gvk, options);
+  const body = await readObjectBody(exchange);
+  const object = await context.slicer.stage(body, () => decodeBody(call, body, declaration.gvk, options));
   const { state, isNew } = await replaceObject(context, call, object, options);
   await sendState(answer, isNew ? 201 : 200, declaration, state, representation);
 }
@@ -97,5 +100,5 @@ async function serveDeleteCollection({ context, call, exchange, answer }: Resour
   const representation = representationFor(answer, declaration.gvk, true);
   const options = await readDeleteOptions(context, exchange);
   const select = { ...parseListOptions(exchange.query), watch: false };
-  await sendList(answer, declaration, await deleteCollection(context, call, select, options), representation);
+  await sendList({ context, call, answer }, await deleteCollection(context, call, select, options), representation);
 }

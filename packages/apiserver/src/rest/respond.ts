@@ -1,7 +1,6 @@
 // Answers of the REST front: content negotiation done, headers that every answer carries, compression, Status errors.
 
 import {
-  formatAPIVersion,
   type GroupVersionKind,
   isStatusError,
   type KubernetesObject,
@@ -14,22 +13,16 @@ import {
   type Status,
   StatusError,
 } from "@lenj/apimachinery";
-import { parseExactJSON } from "@lenj/apimachinery/schema";
-import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import { compress } from "#gzip";
 import type { AuditNotes } from "../audit/notes.js";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ObjectCodec } from "../core/codec.js";
-import type { ListResult } from "../core/list-options.js";
 import { acceptedMediaTypes, jsonObject, negotiate, type Representation } from "../core/media-type.js";
 import { isStorageError } from "../core/storage.js";
 import {
   contentTypeOf,
   encodeDocument,
-  encodeListJSON,
-  encodeListProtobuf,
   type IncludeObject,
-  listMetaOf,
   partialMetadata,
   stateJSON,
   stateProtobuf,
@@ -96,62 +89,6 @@ export async function sendObject(
   }
 }
 
-export async function sendList(
-  answer: Answer,
-  declaration: ResourceDeclaration,
-  result: ListResult,
-  representation: Representation,
-): Promise<void> {
-  const { exchange } = answer;
-  const { encoding, transform } = representation;
-  const meta = listMetaOf(result);
-  const objects = (): KubernetesObject[] => result.states.map(({ object }) => object);
-  const { group, version, kind } = declaration.gvk;
-  answer.audit.responseObject(() => ({
-    kind: `${kind}List`,
-    apiVersion: formatAPIVersion(group, version),
-    metadata: meta,
-    items: objects(),
-  }));
-  if (transform.as === "Table") {
-    return sendDocument(
-      answer,
-      200,
-      tableOf(declaration, objects(), meta, {
-        apiVersion: transform.apiVersion,
-        includeObject: includeObjectOf(exchange),
-        nowMs: answer.nowMs(),
-      }),
-      representation,
-    );
-  }
-  if (transform.as !== "object") {
-    const items = objects().map((object) => partialMetadata(object, transform.apiVersion));
-    return sendDocument(
-      answer,
-      200,
-      { kind: "PartialObjectMetadataList", apiVersion: transform.apiVersion, metadata: meta, items },
-      representation,
-    );
-  }
-  const pieces =
-    encoding === "protobuf"
-      ? encodeListProtobuf(answer.codec, declaration, result.states, meta)
-      : encodeListJSON(declaration, result.states, meta);
-  if (encoding === "yaml" || (encoding === "json" && isPretty(exchange)))
-    return sendDocument(answer, 200, parseExactJSON(decodeUTF8(concatBytes([...pieces]))) as object, representation);
-  // Small lists are not worth the turns, and many clients like to know the length.
-  if (result.states.length < longListItems || exchange.sendPieces === undefined) return sendBytes(answer, 200, representation, [...pieces]);
-  const isCompressed = acceptsGzip(exchange);
-  const headers = {
-    "content-type": contentTypeOf(representation),
-    ...(isCompressed && { "content-encoding": "gzip", vary: "Accept-Encoding" }),
-  };
-  return exchange.sendPieces(200, headers, pieces, isCompressed);
-}
-
-const longListItems = 512;
-
 /** Answers with a document that names its kind. Kinds without a protobuf form (tables) come as JSON. */
 export async function sendDocument(
   answer: Answer,
@@ -179,13 +116,27 @@ export async function sendBytes(
 ): Promise<void> {
   const { exchange } = answer;
   const all = { "content-type": contentTypeOf(representation), ...headers };
-  let sizeBytes = 0;
-  for (const chunk of chunks) sizeBytes += chunk.length;
-  if (sizeBytes > gzipThresholdBytes && acceptsGzip(exchange)) {
-    const compressed = await compress(concatBytes(chunks), { level: 1 });
+  if (sizeOf(chunks) > gzipThresholdBytes && acceptsGzip(exchange)) {
+    const compressed = await compress(chunks, { level: 1 });
     return exchange.send(code, { ...all, "content-encoding": "gzip", vary: "Accept-Encoding" }, compressed);
   }
-  return exchange.send(code, all, chunks);
+  return sendChunks(exchange, code, all, chunks);
+}
+
+/** A longer body is not copied into one buffer. */
+const joinedBytesMax = 4 * 1024 * 1024;
+
+const sizeOf = (chunks: readonly Uint8Array[]): number => chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+
+export function sendChunks(
+  exchange: Exchange,
+  code: number,
+  headers: Readonly<Record<string, string>>,
+  chunks: readonly Uint8Array[],
+): Promise<void> {
+  const sizeBytes = sizeOf(chunks);
+  if (sizeBytes <= joinedBytesMax || exchange.sendPieces === undefined) return exchange.send(code, headers, chunks);
+  return exchange.sendPieces(code, { ...headers, "content-length": String(sizeBytes) }, chunks, false);
 }
 
 export async function sendText(
@@ -223,7 +174,7 @@ export function isExpected(error: unknown): boolean {
   return error instanceof StatusError || isStorageError(error) || error instanceof DOMException;
 }
 
-function includeObjectOf(exchange: Exchange): IncludeObject {
+export function includeObjectOf(exchange: Exchange): IncludeObject {
   const wanted = exchange.query.get("includeObject");
   return wanted === "None" || wanted === "Object" ? wanted : "Metadata";
 }

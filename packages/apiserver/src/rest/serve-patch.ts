@@ -5,7 +5,7 @@ import { parseYAML } from "@lenj/apimachinery/yaml";
 import { type Bytes, decodeUTF8 } from "@lenj/base/bytes";
 import { mediaTypeOf } from "../core/media-type.js";
 import type { PatchRequest, PatchType } from "../handlers/call.js";
-import type { ResourceRequest } from "../handlers/handler-context.js";
+import type { HandlerContext, ResourceRequest } from "../handlers/handler-context.js";
 import { parsePatch, patchObject } from "../handlers/patch.js";
 import { checkWriteOptions, rawWriteOptions } from "../handlers/write-options.js";
 import type { Exchange } from "./exchange.js";
@@ -15,7 +15,7 @@ import { representationFor, sendState } from "./respond.js";
 export async function servePatch({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  const { type, ...read } = await readPatch(exchange);
+  const { type, ...read } = await readPatch(context, exchange);
   const raw = {
     ...rawWriteOptions(exchange.query),
     isApply: type === "apply",
@@ -35,13 +35,12 @@ const patchTypes: Readonly<Record<string, PatchType>> = {
 
 export type ReadPatch = Pick<PatchRequest, "type" | "patch" | "text" | "strictProblems">;
 
-export async function readPatch(exchange: Exchange): Promise<ReadPatch> {
+export async function readPatch(context: HandlerContext, exchange: Exchange): Promise<ReadPatch> {
   const type = patchTypes[mediaTypeOf(exchange.header("content-type"))];
   if (type === undefined) throw newUnsupportedMediaType(Object.keys(patchTypes));
   const body = await exchange.readBody(bodyLimitBytes);
   const text = decodeUTF8(body);
-  if (type === "apply") return { type, text, ...parseConfiguration(body) };
-  return { type, text, patch: parsePatch(text) };
+  return context.slicer.stage(body, () => ({ type, text, ...(type === "apply" ? parseConfiguration(body) : { patch: parsePatch(text) }) }));
 }
 
 /** A configuration to apply: YAML, of which JSON is a part. Throws StatusError BadRequest. */

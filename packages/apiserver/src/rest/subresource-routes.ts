@@ -50,7 +50,7 @@ async function serveScale({ context, call, request, exchange, answer }: Resource
     const scale = decodeBody(call, await readObjectBody(exchange), kind, options);
     return send(await updateScale(context, call, scale, options));
   }
-  const { type, ...read } = await readPatch(exchange);
+  const { type, ...read } = await readPatch(context, exchange);
   const raw = {
     ...rawWriteOptions(exchange.query),
     isApply: type === "apply",

@@ -1,4 +1,6 @@
 // Defaults of a schema must be valid themselves, or every object that gets one would be broken.
+
+import type { Steps } from "@lenj/base";
 import { type FieldError, formatFieldError, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
 import { isJSONObject } from "../../meta/json.js";
@@ -9,7 +11,8 @@ import { additionalOf, itemsOf, type JSONSchemaProps, metaFields, propertyOf } f
 import { createValueValidation } from "./value-rules.js";
 
 /** `isInsideMeta` below apiVersion, kind and metadata, which are typed whatever the schema says. */
-export function checkDefaults(props: JSONSchemaProps, path: FieldPath, isInsideMeta = false, isRoot = true): FieldError[] {
+export function* checkDefaults(props: JSONSchemaProps, path: FieldPath, isInsideMeta = false, isRoot = true): Steps<FieldError[]> {
+  if (props.properties !== undefined) yield;
   const isObject = isRoot || props["x-kubernetes-embedded-resource"] === true;
   const check = isInsideMeta && !isObject ? checkMetaDefault : checkDefault;
   const errors =
@@ -17,10 +20,10 @@ export function checkDefaults(props: JSONSchemaProps, path: FieldPath, isInsideM
       ? []
       : check(isRoot ? { ...props, "x-kubernetes-embedded-resource": true } : props, props.default, path.child("default"));
   const items = itemsOf(props);
-  if (items !== undefined) errors.push(...checkDefaults(items, path.child("items"), isInsideMeta, false));
+  if (items !== undefined) errors.push(...(yield* checkDefaults(items, path.child("items"), isInsideMeta, false)));
   for (const [name, child] of Object.entries(props.properties ?? {})) {
     const isMeta = isObject ? metaFields.has(name) : isInsideMeta;
-    errors.push(...checkDefaults(child, path.child("properties").key(name), isMeta, false));
+    errors.push(...(yield* checkDefaults(child, path.child("properties").key(name), isMeta, false)));
   }
   return errors;
 }

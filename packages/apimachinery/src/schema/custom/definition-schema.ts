@@ -3,6 +3,7 @@
 // D1. Rules are compiled only when the schema itself is right: their mistakes would be its echo.
 // Source: k8s.io/apiextensions-apiserver pkg/apis/apiextensions/validation.
 
+import { finishSteps, type Steps } from "@lenj/base";
 import { escapeName } from "@lenj/cel";
 import { type FieldError, forbidden, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
@@ -11,7 +12,7 @@ import { checkDefaults } from "./definition-defaults.js";
 import { checkNodeKeywords, type KeywordContext } from "./definition-keywords.js";
 import { checkNodeRules, checkTotalCost, type RuleContext, type RuleCost } from "./definition-rules.js";
 import { formatCheck } from "./formats.js";
-import { validateStructural } from "./invariants.js";
+import { validateStructuralInSteps } from "./invariants.js";
 import { additionalOf, itemsOf, type JSONSchemaProps, metaFields } from "./props.js";
 
 export interface DefinitionSchemaOptions {
@@ -32,17 +33,27 @@ const rootNames =
 
 /** `path` is that of the schema: `spec.versions[0].schema.openAPIV3Schema`. */
 export function validateDefinitionSchema(props: JSONSchemaProps, path: FieldPath, options: DefinitionSchemaOptions): FieldError[] {
+  return finishSteps(validateDefinitionSchemaInSteps(props, path, options));
+}
+
+export function* validateDefinitionSchemaInSteps(
+  props: JSONSchemaProps,
+  path: FieldPath,
+  options: DefinitionSchemaOptions,
+): Steps<FieldError[]> {
+  yield;
   const errors: FieldError[] = options.hasStatus ? checkRoot(props, path) : [];
   if (props.nullable === true) errors.push(forbidden(path.child("nullable"), "nullable cannot be true at the root"));
   if (someSchema(props, ({ $schema }) => Boolean($schema))) errors.push(invalid(path, "", "OpenAPIV3Schema 'schema' is not supported"));
-  const shape = hasOnlyKnownForms(props) ? validateStructural(props, path) : [];
-  if (shape.length === 0) shape.push(...checkDefaults(props, path));
+  yield;
+  const shape = hasOnlyKnownForms(props) ? yield* validateStructuralInSteps(props, path) : [];
+  if (shape.length === 0) shape.push(...(yield* checkDefaults(props, path)));
   errors.push(...shape);
   // Most schemas have thousands of nodes and no rule.
   const type = shape.length === 0 && hasRules(props) ? celTypeOf(props, "selfType", true) : undefined;
   const costs: RuleCost[] = [];
   const walk = new SchemaWalk(costs, options.isUnchanged === true);
-  const found = walk.visit(props, path, { keywords: { isRoot: true }, rules: type && { type, cardinality: 1 } });
+  const found = yield* walk.visit(props, path, { keywords: { isRoot: true }, rules: type && { type, cardinality: 1 } });
   return [...errors, ...found.schema, ...found.rules, ...checkTotalCost(costs, path)];
 }
 
@@ -109,12 +120,13 @@ class SchemaWalk {
     private readonly isUnchanged: boolean,
   ) {}
 
-  visit(props: JSONSchemaProps | undefined, path: FieldPath, context: Context): Findings {
+  *visit(props: JSONSchemaProps | undefined, path: FieldPath, context: Context): Steps<Findings> {
     const found: Findings = { schema: [], rules: [] };
     if (props === undefined) return found;
+    if (props.properties !== undefined || props["x-kubernetes-validations"] !== undefined) yield;
     found.schema.push(...checkNodeKeywords(props, path, context.keywords));
     for (const [child, at, below] of childrenOf(props, path, context)) {
-      const { schema, rules } = this.visit(child, at, below);
+      const { schema, rules } = yield* this.visit(child, at, below);
       found.schema.push(...schema);
       found.rules.push(...rules);
     }

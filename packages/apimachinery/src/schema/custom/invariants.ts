@@ -1,6 +1,7 @@
 // Whether a schema is structural: every value has one known shape, and junctors (allOf, anyOf, oneOf, not) only judge values.
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/{validation,complete}.go.
 
+import { finishSteps, type Steps } from "@lenj/base";
 import { patternError } from "@lenj/cel/pattern";
 import { type FieldError, forbidden, formatFieldError, invalid, required } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
@@ -8,7 +9,11 @@ import { additionalOf, itemsOf, type JSONSchemaProps, propertyOf } from "./props
 
 /** All breaches, sorted by their text. `props` must be free of what definitions may never use ($ref, list forms of items…). */
 export function validateStructural(props: JSONSchemaProps, path: FieldPath): FieldError[] {
-  const errors = [...checkNode(props, "root", path), ...checkComplete(props, props, { shape: path, value: path })];
+  return finishSteps(validateStructuralInSteps(props, path));
+}
+
+export function* validateStructuralInSteps(props: JSONSchemaProps, path: FieldPath): Steps<FieldError[]> {
+  const errors = [...(yield* checkNode(props, "root", path)), ...checkComplete(props, props, { shape: path, value: path })];
   return errors.sort((a, b) => (formatFieldError(a) < formatFieldError(b) ? -1 : 1));
 }
 
@@ -20,17 +25,18 @@ const emptyTypeTexts: Readonly<Record<Level, string>> = {
   field: "must not be empty for specified object fields",
 };
 
-function checkNode(props: JSONSchemaProps, level: Level, path: FieldPath): FieldError[] {
+function* checkNode(props: JSONSchemaProps, level: Level, path: FieldPath): Steps<FieldError[]> {
+  if (props.properties !== undefined) yield;
   const items = itemsOf(props);
   const additional = additionalOf(props);
   const errors: FieldError[] = [];
   if (props.type === "array" && items === undefined) errors.push(required(path.child("items"), "must be specified"));
-  if (items !== undefined) errors.push(...checkNode(items, "item", path.child("items")));
+  if (items !== undefined) errors.push(...(yield* checkNode(items, "item", path.child("items"))));
   for (const [name, property] of Object.entries(props.properties ?? {}))
-    errors.push(...checkNode(property, "field", path.child("properties").key(name)));
+    errors.push(...(yield* checkNode(property, "field", path.child("properties").key(name))));
   if (props.additionalProperties !== undefined && level === "root")
     errors.push(forbidden(path.child("additionalProperties"), "must not be used at the root"));
-  if (additional !== undefined) errors.push(...checkNode(additional, "field", path.child("additionalProperties")));
+  if (additional !== undefined) errors.push(...(yield* checkNode(additional, "field", path.child("additionalProperties"))));
   errors.push(...checkIntOrString(props, path));
   errors.push(...checkValueRules(props, { anyOf: isIntOrString(props.anyOf), firstAllOf: isIntOrString(props.allOf?.[0]?.anyOf) }, path));
   errors.push(...checkType(props, level, path), ...checkMetaProperties(props, level, path));

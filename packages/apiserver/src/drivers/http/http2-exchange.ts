@@ -1,7 +1,7 @@
 // One request and answer of HTTP/2.
 //
 // E1. The signal aborts when the client goes away before the answer is complete, or when the time is over.
-import { Readable } from "node:stream";
+import { pipeline, Readable } from "node:stream";
 import { createGzip } from "node:zlib";
 import { newRequestEntityTooLarge } from "@lenj/apimachinery";
 import { unsentBytesMax, type WebStream } from "@lenj/grpc";
@@ -176,7 +176,8 @@ export class WebExchange implements Exchange {
     this.#start(code, headers);
     if (this.method === "HEAD") return this.#stream.end();
     const slices = slicesOf(pieces, isCompressed ? undefined : unsentBytesMax);
-    const sent = isCompressed ? Readable.from(slices, { objectMode: false }).pipe(createGzip({ level: 1 })) : slices;
+    // A failure destroys the last stream, so the loop throws it.
+    const sent = isCompressed ? pipeline(Readable.from(slices, { objectMode: false }), createGzip({ level: 1 }), noListener) : slices;
     for await (const slice of sent as AsyncIterable<Uint8Array>) {
       await this.#write(slice);
       if (this.#isGone) return;

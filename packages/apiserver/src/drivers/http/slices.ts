@@ -7,7 +7,7 @@ export const sliceBytes = 256 * 1024;
 const runBytesMin = 32 * 1024;
 /** An answer leaves the event loop to others after this. */
 const turnMsMax = 2;
-/** Pieces between two looks at the clock. */
+/** Short pieces between two looks at the clock. */
 const piecesALook = 8;
 
 /**
@@ -58,7 +58,7 @@ export async function* slicesOf(pieces: Iterable<Uint8Array>, unsentBytesMax = N
       }
       runEnd = piece.byteOffset + piece.length;
     }
-    if (count++ % piecesALook !== 0 || performance.now() - turnStartMs < turnMsMax) continue;
+    if ((count++ % piecesALook !== 0 && piece.length < runBytesMin) || performance.now() - turnStartMs < turnMsMax) continue;
     await new Promise<void>((resolve) => setImmediate(resolve));
     turnStartMs = performance.now();
   }

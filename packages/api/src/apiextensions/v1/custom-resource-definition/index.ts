@@ -1,7 +1,7 @@
 import { defineResource, statusSubresource, withStatus } from "@lenj/apimachinery";
 import { type JSONSchemaProps, unrecognizedFormats } from "@lenj/apimachinery/schema";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
-import { validateDefinition, validateDefinitionStatus } from "./validation.js";
+import { validateDefinition, validateDefinitionInSteps, validateDefinitionStatus } from "./validation.js";
 
 const gvk = { group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition" } as const;
 
@@ -40,10 +40,12 @@ export const customResourceDefinition = defineResource<apiextensionsv1.CustomRes
     },
     validateCreate: (object) => validateDefinition(object),
     validateUpdate: validateDefinition,
+    validateInSteps: validateDefinitionInSteps,
     warningsOnCreate: formatWarnings,
     warningsOnUpdate(object, old) {
-      const known = formatWarnings(old);
-      return formatWarnings(object).filter((warning) => !known.includes(warning));
+      const warnings = formatWarnings(object);
+      const known = warnings.length === 0 ? [] : formatWarnings(old);
+      return warnings.filter((warning) => !known.includes(warning));
     },
   }),
   subresources: [statusSubresource(gvk, { validateUpdate: validateDefinitionStatus })],

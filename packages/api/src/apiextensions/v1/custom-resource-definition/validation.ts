@@ -14,7 +14,8 @@ import {
   tooMany,
   validateImmutable,
 } from "@lenj/apimachinery";
-import { findField, type JSONSchemaProps, validateDefinitionSchema } from "@lenj/apimachinery/schema";
+import { findField, type JSONSchemaProps, validateDefinitionSchemaInSteps } from "@lenj/apimachinery/schema";
+import { finishSteps, type Steps } from "@lenj/base";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import { checkEach } from "../../../validation/checks.js";
 import { checkWebhookService, checkWebhookURL } from "../../../validation/webhook.js";
@@ -39,9 +40,13 @@ const laterRules = [
 ];
 
 export function validateDefinition(object: Definition, old?: Definition): FieldError[] {
-  const errors = allErrors(object, old);
+  return finishSteps(validateDefinitionInSteps(object, old));
+}
+
+export function* validateDefinitionInSteps(object: Definition, old?: Definition): Steps<FieldError[]> {
+  const errors = yield* allErrors(object, old);
   if (errors.length === 0 || old === undefined) return errors;
-  const before = allErrors(old);
+  const before = yield* allErrors(old);
   const broken = laterRules.filter((rule) => before.some(({ body }) => body.endsWith(rule)));
   return errors.filter(({ body }) => !broken.some((rule) => body.endsWith(rule)));
 }
@@ -50,13 +55,13 @@ export function validateDefinitionStatus({ status }: Definition): FieldError[] {
   return validateNames(status?.acceptedNames, FieldPath.of("status", "acceptedNames"));
 }
 
-function allErrors(object: Definition, old?: Definition): FieldError[] {
+function* allErrors(object: Definition, old?: Definition): Steps<FieldError[]> {
   const { metadata, spec, status } = object;
   const wanted = `${spec.names?.plural ?? ""}.${spec.group ?? ""}`;
   const name = metadata?.name ?? "";
   const errors =
     name === wanted || name === "" || old !== undefined ? [] : [invalid("metadata.name", name, 'must be spec.names.plural+"."+spec.group')];
-  errors.push(...validateSpec(spec, old?.spec));
+  errors.push(...(yield* validateSpec(spec, old?.spec)));
   if (old !== undefined) errors.push(...validateImmutables(object, old));
   errors.push(...validateNames(status?.acceptedNames, FieldPath.of("status", "acceptedNames")));
   errors.push(...validateStoredVersions(status?.storedVersions ?? [], spec.versions ?? []), ...validateApproval(object, old));
@@ -77,7 +82,7 @@ function validateImmutables({ spec }: Definition, old: Definition): FieldError[]
   ];
 }
 
-function validateSpec(spec: Definition["spec"], old: Definition["spec"] | undefined): FieldError[] {
+function* validateSpec(spec: Definition["spec"], old: Definition["spec"] | undefined): Steps<FieldError[]> {
   const versions = spec.versions ?? [];
   const errors = [...validateGroup(spec.group), ...validateScope(spec.scope)];
   for (const [i, version] of versions.entries()) {
@@ -85,7 +90,8 @@ function validateSpec(spec: Definition["spec"], old: Definition["spec"] | undefi
     const places = [specPath.child("versions").index(i).child("name"), ...(i === 0 && version.name ? [specPath.child("version")] : [])];
     if (messages.length > 0) errors.push(...places.map((place) => invalid(place, version.name ?? "", messages.join(","))));
   }
-  errors.push(...versions.flatMap((version, i) => validateVersion(version, specPath.child("versions").index(i), { versions, old })));
+  for (const [i, version] of versions.entries())
+    errors.push(...(yield* validateVersion(version, specPath.child("versions").index(i), { versions, old })));
   if (new Set(versions.map(({ name }) => name)).size < versions.length)
     errors.push(invalid(specPath.child("versions"), versions.map(summaryOf), "must contain unique version names"));
   if (versions.filter(({ storage }) => storage).length !== 1)
@@ -142,7 +148,7 @@ interface Others {
   readonly old: Definition["spec"] | undefined;
 }
 
-function validateVersion(version: Version, path: FieldPath, { versions, old }: Others): FieldError[] {
+function* validateVersion(version: Version, path: FieldPath, { versions, old }: Others): Steps<FieldError[]> {
   const isFirst = version === versions[0];
   /** Undefined when another version has reported the same before. */
   const placeOf = (field: "schema" | "subresources" | "additionalPrinterColumns" | "selectableFields"): FieldPath | undefined => {
@@ -158,7 +164,7 @@ function validateVersion(version: Version, path: FieldPath, { versions, old }: O
     const before = old?.versions?.find(({ name }) => name === version.name)?.schema;
     const isUnchanged = before !== undefined && semanticEqual(before, version.schema);
     const hasStatus = version.subresources?.status !== undefined;
-    errors.push(...validateDefinitionSchema(schema, schemaPath.child("openAPIV3Schema"), { hasStatus, isUnchanged }));
+    errors.push(...(yield* validateDefinitionSchemaInSteps(schema, schemaPath.child("openAPIV3Schema"), { hasStatus, isUnchanged })));
   }
   const subresources = placeOf("subresources");
   if (subresources !== undefined) errors.push(...validateScale(version.subresources?.scale, subresources));
