@@ -133,7 +133,12 @@ describeLab("pretend nodes", () => {
       await dashboard.close();
       await k("delete", "deployment", ...names, "--ignore-not-found", "--wait=false");
     }
-  }, 900_000);
+    // On a busy host the deletion takes minutes, which must not count against the next test.
+    const isGone = async (): Promise<boolean> =>
+      JSON.parse(await k("get", "--raw", `/api/v1/pods?limit=1&labelSelector=${encodeURIComponent(`app in (${names})`)}`)).items.length ===
+      0;
+    await eventually("the pods to be deleted", isGone, 600_000);
+  }, 1_500_000);
 
   it("come when pods find no place", async () => {
     const spec = { nodeSelector: { "lenj.dev/node-group": "small" }, containers: [{ name: "app", image: "example.com/app:1" }] };

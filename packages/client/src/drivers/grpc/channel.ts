@@ -4,6 +4,8 @@ import type { ClientConfig } from "../../config/client-config.js";
 
 /** The largest message a server may send: a list chunk or one object, far above the 3 MiB limit of a request. */
 const RECEIVE_BYTES_MAX = 64 * 1024 * 1024;
+/** With HTTP/2's default of 64 KiB, all watches of a process together get a few events per round trip, and lag behind a busy server. */
+const WINDOW_BYTES = 4 * 1024 * 1024;
 
 export function channelCredentials(config: ClientConfig): ChannelCredentials {
   if (config.server.startsWith("http://")) return credentials.createInsecure();
@@ -33,6 +35,7 @@ export function channelOptions(config: ClientConfig): ChannelOptions {
     "grpc.max_reconnect_backoff_ms": 3_000,
     "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,
     "grpc.max_send_message_length": RECEIVE_BYTES_MAX,
+    "grpc-node.flow_control_window": WINDOW_BYTES,
     // Nothing on this wire reads a service config from DNS.
     "grpc.service_config_disable_resolution": 1,
     ...(config.userAgent !== undefined && { "grpc.primary_user_agent": config.userAgent }),
