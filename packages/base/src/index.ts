@@ -1,2 +1,3 @@
+export { clientSecureContext, type TLSMaterial } from "./drivers/secure-context.js";
 export { type TLSPeer, tlsPeerOf } from "./drivers/tls-peer.js";
 export * from "./portable.js";

@@ -11,7 +11,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { isIP } from "node:net";
 import type { Readable } from "node:stream";
 import { type ConnectionOptions, type TLSSocket, connect as tlsConnect } from "node:tls";
-import type { Clock, Timer } from "@lenj/base";
+import { type Clock, clientSecureContext, type Timer, type TLSMaterial } from "@lenj/base";
 import type { ClientConfig } from "../../config/client-config.js";
 
 const PING_EVERY_MS = 15_000;
@@ -36,7 +36,7 @@ export interface HttpResponse {
 
 export class HttpConnection {
   readonly #url: URL;
-  readonly #tls: ConnectionOptions;
+  readonly #tls: ConnectionOptions & TLSMaterial;
   readonly #clock: Clock;
   #session: Promise<ClientHttp2Session | undefined> | undefined;
   #agent: HttpAgent | HttpsAgent | undefined;
@@ -174,9 +174,9 @@ function sendHttp2(session: ClientHttp2Session, request: HttpRequest, pathPrefix
   });
 }
 
-function openTls(options: ConnectionOptions, clock: Clock): Promise<TLSSocket> {
+function openTls(options: ConnectionOptions & TLSMaterial, clock: Clock): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
-    const socket = tlsConnect({ ...options, ALPNProtocols: ["h2", "http/1.1"] });
+    const socket = tlsConnect({ ...options, secureContext: clientSecureContext(options), ALPNProtocols: ["h2", "http/1.1"] });
     const timer = clock.after(CONNECT_WITHIN_MS, () => socket.destroy(new Error(`dial tcp ${options.host}:${options.port}: i/o timeout`)));
     socket.setNoDelay(true);
     socket.once("secureConnect", () => {
