@@ -16,6 +16,7 @@ import { createAdmission } from "./admission/index.js";
 import { Aggregator } from "./aggregation/aggregator.js";
 import { registerAvailabilityMetrics } from "./aggregation/availability-metrics.js";
 import { noAuditor } from "./audit/auditor.js";
+import { StartupAuthorizer } from "./auth/authorization/startup.js";
 import type { ObjectReader } from "./auth/ports.js";
 import { startBackground } from "./background.js";
 import { apiServicesHook, followDefinitions } from "./bootstrap/api-services.js";
@@ -168,11 +169,12 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
         : [["apiextensions.k8s.io/customresourcedefinitions", definitionExtension(definitions.declaration)] as const]),
     ]),
   );
+  const startup = new StartupAuthorizer(auth.authorizer, clock);
   const pipeline = new Pipeline({
     clock,
     interceptors: handlerContext.interceptors,
     authenticator: auth.authenticator,
-    authorizer: auth.authorizer,
+    authorizer: startup,
     flowControl: createFlowControl(settings, { reader, clock, metrics }),
     requestTimeoutMs: settings.requestTimeoutMs,
     allowAnonymous: auth.anonymous?.enabled ?? settings.allowAnonymous,
@@ -254,7 +256,11 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     freshness: feed,
     failed: Promise.race([feed.failed, tasks.failed]),
     start: (servingPort) => {
-      if (settings.isFair === true) endReports = reportDangling({ reader, clock, changer: createObjectChanger(resources) });
+      void feed.warm.then(() => {
+        if (settings.isFair === true && closed === undefined)
+          endReports = reportDangling({ reader, clock, changer: createObjectChanger(resources) });
+      });
+      startup.onStarting();
       port = servingPort;
       background = startBackground(tasks, { settings, context, reader, writer, feed, allocators, port, faults });
       const ownHooks = [
@@ -269,6 +275,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
         feed,
         health,
         context,
+        onDone: () => startup.onStarted(),
       });
     },
     retire,

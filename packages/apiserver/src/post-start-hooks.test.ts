@@ -7,7 +7,8 @@ it("passes each check of the start when its part is done, and not before", async
   let [fill, finish] = [(): void => {}, (): void => {}];
   const feed = { isWarm: false, warm: new Promise<void>((resolve) => (fill = resolve)) };
   const finished = new Promise<void>((resolve) => (finish = resolve));
-  const tools = { health, feed, context: { logger: silentLogger } } as unknown as HookTools;
+  let isDone = false;
+  const tools = { health, feed, onDone: () => (isDone = true), context: { logger: silentLogger } } as unknown as HookTools;
   runHooks(tasks, [{ name: "kube-apiserver-autoregistration", run: () => finished }], tools);
   const failing = async (): Promise<string[]> => (await health.report("healthz")).text.match(/(?<=^\[-\])\S+/gm) ?? [];
 
@@ -20,7 +21,9 @@ it("passes each check of the start when its part is done, and not before", async
     "autoregister-completion",
     "poststarthook/apiservice-status-local-available-controller",
   ]);
+  expect(isDone).toBe(false);
   finish();
   await tasks.close();
+  expect(isDone).toBe(true);
   expect(await failing()).toEqual([]);
 });

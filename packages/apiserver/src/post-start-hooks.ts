@@ -14,6 +14,8 @@ export interface HookTools {
   readonly feed: StoreFeed;
   readonly health: HealthChecks;
   readonly context: ServerContext;
+  /** Called when the last hook has succeeded. */
+  readonly onDone: () => void;
 }
 
 const hookRetryMs = 1_000;
@@ -53,6 +55,7 @@ export function runHooks(tasks: TaskGroup, hooks: AuthModule["hooks"], tools: Ho
       if (!hasPassed()) throw new Error("not finished");
     });
   for (const name of startedByCaches) register(`poststarthook/${name}`, () => tools.feed.isWarm);
+  let pending = hooks.length;
   for (const hook of hooks) {
     let isDone = false;
     for (const name of [`poststarthook/${hook.name}`, ...(alsoDoneBy[hook.name] ?? [])]) register(name, () => isDone);
@@ -62,6 +65,7 @@ export function runHooks(tasks: TaskGroup, hooks: AuthModule["hooks"], tools: Ho
         try {
           await hook.run({ reader: tools.reader, writer: tools.writer, signal });
           isDone = true;
+          if (--pending === 0) tools.onDone();
           return;
         } catch (error) {
           if (signal.aborted) return;

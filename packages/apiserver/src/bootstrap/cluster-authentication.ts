@@ -4,6 +4,7 @@
 import { isStatusError } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject, PostStartHook } from "../auth/ports.js";
+import { ensureNamespace } from "./system-objects.js";
 
 type ConfigMap = corev1.ConfigMap & KubeObject;
 
@@ -32,7 +33,7 @@ export function clusterAuthenticationHook(authentication: ClusterAuthentication)
       const found = await reader.getFresh<ConfigMap>(configMaps, namespace, name, signal);
       const data = mergedData(found?.data ?? {}, dataOf(authentication));
       if (found === undefined) {
-        // The namespace is another hook's work; without it this one runs again.
+        await ensureNamespace(reader, writer, namespace, signal);
         const object: ConfigMap = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data };
         await writer.create(configMaps, namespace, object, signal).catch((error: unknown) => {
           if (!isStatusError(error, "AlreadyExists")) throw error;

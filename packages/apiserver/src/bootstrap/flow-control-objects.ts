@@ -89,19 +89,23 @@ const schemas: readonly (readonly [
 export const flowControlHook: PostStartHook = {
   name: "priority-and-fairness-config-producer",
   run: async ({ reader, writer, signal }) => {
-    for (const [name, spec] of Object.entries(levels)) {
-      const object = { apiVersion, kind: "PriorityLevelConfiguration", metadata: { name, annotations }, spec } as KubeObject;
-      await ensure(reader, writer, { group, resource: "prioritylevelconfigurations" }, object, signal);
-    }
-    for (const [name, level, matchingPrecedence, distinguisher, rule] of schemas) {
-      const spec: flowcontrolv1.FlowSchemaSpec = {
-        priorityLevelConfiguration: { name: level },
-        matchingPrecedence,
-        ...(distinguisher !== "" && { distinguisherMethod: { type: distinguisher } }),
-        rules: [rule],
-      };
-      const object = { apiVersion, kind: "FlowSchema", metadata: { name, annotations }, spec } as KubeObject;
-      await ensure(reader, writer, { group, resource: "flowschemas" }, object, signal);
-    }
+    await Promise.all(
+      Object.entries(levels).map(async ([name, spec]) => {
+        const object = { apiVersion, kind: "PriorityLevelConfiguration", metadata: { name, annotations }, spec } as KubeObject;
+        await ensure(reader, writer, { group, resource: "prioritylevelconfigurations" }, object, signal);
+      }),
+    );
+    await Promise.all(
+      schemas.map(async ([name, level, matchingPrecedence, distinguisher, rule]) => {
+        const spec: flowcontrolv1.FlowSchemaSpec = {
+          priorityLevelConfiguration: { name: level },
+          matchingPrecedence,
+          ...(distinguisher !== "" && { distinguisherMethod: { type: distinguisher } }),
+          rules: [rule],
+        };
+        const object = { apiVersion, kind: "FlowSchema", metadata: { name, annotations }, spec } as KubeObject;
+        await ensure(reader, writer, { group, resource: "flowschemas" }, object, signal);
+      }),
+    );
   },
 };

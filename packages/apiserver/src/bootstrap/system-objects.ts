@@ -26,8 +26,7 @@ export function systemObjectHooks(serviceCIDR: DefaultServiceCIDR): PostStartHoo
     {
       name: "start-system-namespaces-controller",
       run: async ({ reader, writer, signal }) => {
-        for (const name of systemNamespaces)
-          await ensure(reader, writer, namespaces, { apiVersion: "v1", kind: "Namespace", metadata: { name } }, signal);
+        for (const name of systemNamespaces) await ensureNamespace(reader, writer, name, signal);
       },
     },
     {
@@ -49,6 +48,10 @@ export function systemObjectHooks(serviceCIDR: DefaultServiceCIDR): PostStartHoo
       run: ({ signal }) => serviceCIDR.ensure(signal),
     },
   ];
+}
+
+export function ensureNamespace(reader: ObjectReader, writer: ObjectWriter, name: string, signal: AbortSignal): Promise<void> {
+  return ensure(reader, writer, namespaces, { apiVersion: "v1", kind: "Namespace", metadata: { name } }, signal);
 }
 
 /** Creates a cluster-scoped object unless it exists. */

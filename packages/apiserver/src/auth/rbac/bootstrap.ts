@@ -74,6 +74,10 @@ async function inBatches<T>(items: readonly T[], write: (item: T) => Promise<voi
   for (let at = 0; at < items.length; at += concurrentWritesMax) await Promise.all(items.slice(at, at + concurrentWritesMax).map(write));
 }
 
+/** The same before and after storage, which orders the fields and drops empty lists. */
+const keyOfRule = ({ verbs, apiGroups, resources, resourceNames, nonResourceURLs }: rbacv1.PolicyRule): string =>
+  JSON.stringify([verbs, apiGroups, resources, resourceNames, nonResourceURLs].map((list) => list ?? []));
+
 async function ensureRole(tools: Tools, resource: string, kind: string, role: BootstrapRole): Promise<void> {
   const object = {
     ...shell(kind, role),
@@ -82,8 +86,8 @@ async function ensureRole(tools: Tools, resource: string, kind: string, role: Bo
   } as rbacv1.ClusterRole;
   await ensure(tools, { group: rbacGroup, resource }, role.namespace, object as KubeObject, (found) => {
     const present = (found as rbacv1.ClusterRole).rules ?? [];
-    const known = new Set(present.map((rule) => JSON.stringify(rule)));
-    const missing = (object.rules ?? []).filter((rule) => !known.has(JSON.stringify(rule)));
+    const known = new Set(present.map(keyOfRule));
+    const missing = (object.rules ?? []).filter((rule) => !known.has(keyOfRule(rule)));
     // An aggregated role's rules are its parts' business.
     return missing.length === 0 || object.aggregationRule !== undefined
       ? undefined

@@ -10,7 +10,7 @@ const group = "flowcontrol.apiserver.k8s.io";
 const schemas = { group, resource: "flowschemas" };
 const levels = { group, resource: "prioritylevelconfigurations" };
 
-/** Returns the function that ends it. */
+/** Call it when the caches are synced: before that, every level is missing. Returns the function that ends it. */
 export function reportDangling({ reader, changer, clock }: { reader: ObjectReader; changer: ObjectChanger; clock: Clock }): () => void {
   const check = (schema: FlowSchema): void => {
     const level = schema.spec?.priorityLevelConfiguration?.name ?? "";
