@@ -51,7 +51,7 @@ async function followSteps(channel: LabChannel, control: LabClient, say: Progres
       steps += 1;
       say(event.text ?? "");
     }
-    return undefined;
+    return "it was stopped";
   };
   const watch = async (): Promise<string> => {
     for (;;) {
@@ -67,8 +67,7 @@ async function followSteps(channel: LabChannel, control: LabClient, say: Progres
     }
   };
   try {
-    const error = await Promise.race([follow(), watch()]);
-    return error ?? ((await control.status()).phase === "ready" ? undefined : "it was stopped");
+    return await Promise.race([follow(), watch()]);
   } catch {
     return "its supervisor exited";
   } finally {

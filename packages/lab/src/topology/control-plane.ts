@@ -138,6 +138,8 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
       "--use-service-account-credentials=true",
       `--bind-address=${controllerManagerAddress}`,
       "--secure-port=10257",
+      `--tls-cert-file=${paths.pki}/controller-manager.crt`,
+      `--tls-private-key-file=${paths.pki}/controller-manager.key`,
       "--leader-elect=true",
       `--root-ca-file=${paths.pki}/ca.crt`,
       `--cluster-signing-cert-file=${paths.pki}/ca.crt`,
@@ -166,6 +168,8 @@ export function schedulerProcess(paths: LabPaths): ProcessSpec {
       `--kubeconfig=${paths.kubeconfigs}/scheduler`,
       `--bind-address=${schedulerAddress}`,
       "--secure-port=10259",
+      `--tls-cert-file=${paths.pki}/scheduler.crt`,
+      `--tls-private-key-file=${paths.pki}/scheduler.key`,
       "--leader-elect=true",
     ],
   };

@@ -3,17 +3,19 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { formatKubeconfig } from "@lenj/client";
-import { createAuthority, createServiceAccountKey, issueCertificate, type KeyedCertificate, withKeyKind } from "@lenj/component-base/pki";
+import type { CertificateRequest, KeyedCertificate } from "@lenj/component-base/pki";
 import {
   addressPlan,
   apiserverAddress,
   apiserverPorts,
   chaosMeshAddress,
   clusterAddress,
+  controllerManagerAddress,
   fakeNodeAddresses,
   groupNodeAddresses,
   groupNodesMax,
   ordinals,
+  schedulerAddress,
   storeAddress,
 } from "../../topology/addresses.js";
 import { kindOfComponent } from "../../topology/component-settings.js";
@@ -25,6 +27,11 @@ const authorityDays = 3650;
 const leafDays = 365;
 /** A start renews what is valid for less: a lab may run for weeks. */
 const renewalDays = 60;
+
+/** A restart issues no certificate, and the supervisor seldom does. */
+const loadPKI = (): Promise<typeof import("@lenj/component-base/pki")> => import("@lenj/component-base/pki");
+const issueCertificate = async (authority: KeyedCertificate, request: CertificateRequest): Promise<KeyedCertificate> =>
+  (await loadPKI()).issueCertificate(authority, request);
 
 interface Leaf {
   readonly file: string;
@@ -98,8 +105,8 @@ function leaves(config: LabConfig): Leaf[] {
     { file: "front-proxy-client", authority: "frontProxy", commonName: "front-proxy-client", usages: ["client"] },
     client("apiserver-kubelet-client", "kube-apiserver-kubelet-client", "system:masters"),
     client("admin", "kubernetes-admin", "system:masters"),
-    client("controller-manager", "system:kube-controller-manager"),
-    client("scheduler", "system:kube-scheduler"),
+    { ...client("controller-manager", "system:kube-controller-manager"), ipAddresses: [controllerManagerAddress], usages: both },
+    { ...client("scheduler", "system:kube-scheduler"), ipAddresses: [schedulerAddress], usages: both },
     client("dns", "system:serviceaccount:kube-system:coredns", "system:serviceaccounts"),
     client("ingress", `system:serviceaccount:${ingressAccount.namespace}:${ingressAccount.name}`, "system:serviceaccounts"),
     ...nodesOf(config).flatMap(({ name, address }) => nodeLeaves(name, address)),
@@ -110,12 +117,12 @@ function leaves(config: LabConfig): Leaf[] {
 export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowMs: number): Promise<void> {
   mkdirSync(`${paths.pki}/etcd`, { recursive: true, mode: 0o700 });
   mkdirSync(paths.kubeconfigs, { recursive: true, mode: 0o700 });
+  const ensureAuthority = (file: string, commonName: string): Promise<KeyedCertificate> =>
+    ensureKeyed(`${paths.pki}/${file}`, async () => (await loadPKI()).createAuthority({ commonName, validDays: authorityDays, nowMs }));
   const authorities = {
-    cluster: await ensureKeyed(`${paths.pki}/ca`, () => createAuthority({ commonName: "kubernetes", validDays: authorityDays, nowMs })),
-    etcd: await ensureKeyed(`${paths.pki}/etcd/ca`, () => createAuthority({ commonName: "etcd-ca", validDays: authorityDays, nowMs })),
-    frontProxy: await ensureKeyed(`${paths.pki}/front-proxy-ca`, () =>
-      createAuthority({ commonName: "front-proxy-ca", validDays: authorityDays, nowMs }),
-    ),
+    cluster: await ensureAuthority("ca", "kubernetes"),
+    etcd: await ensureAuthority("etcd/ca", "etcd-ca"),
+    frontProxy: await ensureAuthority("front-proxy-ca", "front-proxy-ca"),
   };
   await Promise.all(
     leaves(config).map((leaf) =>
@@ -128,7 +135,7 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
     ),
   );
   if (!existsSync(`${paths.pki}/sa.key`)) {
-    const keys = createServiceAccountKey();
+    const keys = (await loadPKI()).createServiceAccountKey();
     write(`${paths.pki}/sa.pub`, keys.publicKey, 0o644);
     write(`${paths.pki}/sa.key`, keys.privateKey);
   }
@@ -224,7 +231,7 @@ async function ensureKeyed(
     Date.parse(certificate.validTo) >= validUntilMs &&
     addresses.every((address) => certificate.checkIP(address) !== undefined);
   if (found !== undefined && isGood) {
-    const key = withKeyKind(found.key);
+    const key = found.key.includes("BEGIN EC PRIVATE KEY") ? found.key : (await loadPKI()).withKeyKind(found.key);
     if (key === found.key) return found;
     // Not every client reads the form of older labs.
     write(`${base}.key`, key);

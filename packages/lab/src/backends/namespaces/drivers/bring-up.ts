@@ -21,8 +21,8 @@ import { ensureObject } from "../../drivers/ensure-object.js";
 import type { LabSupervisor } from "../../supervision/drivers/lab-supervisor.js";
 
 const pollMs = 50;
-/** A replica that is starting spends a fifth of its time on its metrics when it is asked as often as the others. */
-const storePollMs = 250;
+/** Metrics are costly for a replica that is starting. The first response of the API server ends this wait early. */
+const storePollMs = 3_000;
 const kubeletPort = 10_250;
 const answerMsMax = 1_000;
 /** A replica that died so often in a row is not waited for. */
@@ -87,28 +87,25 @@ export interface BringUpOptions {
 /** Waits until all is Ready; says each step. Never gives up by itself: what blocks is visible in the last step. */
 export async function bringUp(options: BringUpOptions): Promise<void> {
   const { config, client, progress } = options;
-  const { leader, count } = await until(
-    options,
-    async () => {
-      const stores = await readStores(config);
-      const found = [...stores.entries()].find(([, { role }]) => role === "leader");
-      return found === undefined ? undefined : { leader: found[0], count: stores.size };
-    },
-    storePollMs,
-  );
-  options.supervisor.onStoreFounded();
-  const all = plural(config.storeReplicas, "replica");
-  progress.step(`store: ${count === config.storeReplicas ? all : `${count} of ${all} so far`}, leader ${leader}`);
-  await until(options, () =>
+  const serving = until(options, () =>
     succeeds(async () => {
       const { resourceVersion } = await client.list(resources.namespaces, { limit: 1, signal: options.signal });
       recordRevision(options.supervisor.paths, Number(resourceVersion));
     }),
   );
+  const { leader, count } = await until(options, async () => {
+    await Promise.race([serving, delay(options.clock, storePollMs, options.signal)]);
+    const stores = await readStores(config);
+    const found = [...stores.entries()].find(([, { role }]) => role === "leader");
+    return found === undefined ? undefined : { leader: found[0], count: stores.size };
+  });
+  options.supervisor.onStoreFounded();
+  const all = plural(config.storeReplicas, "replica");
+  progress.step(`store: ${count === config.storeReplicas ? all : `${count} of ${all} so far`}, leader ${leader}`);
+  await serving;
   progress.step("api-server: serving");
-  // Releases the leases of a crashed start while the nodes come up.
-  await controlPlaneLeads(options);
-  await ensureClusterObjects(options);
+  // The first releases the leases of a crashed start while the nodes come up.
+  await Promise.all([controlPlaneLeads(options), ensureClusterObjects(options)]);
   progress.step(`cluster: ${config.backend === "process" ? "storage class" : "DNS service"} and roles in place`);
   const nodes = await until(options, () => readyNodes(options));
   const fakes = await until(options, () => readyFakeNodes(options));
@@ -140,12 +137,12 @@ async function storesSettle({ config, supervisor }: BringUpOptions): Promise<tru
   return ordinals(config.storeReplicas).every((n) => isSettled(`store-${n}`)) ? true : undefined;
 }
 
-async function until<T>(options: BringUpOptions, probe: () => Promise<T | undefined>, everyMs = pollMs): Promise<T> {
+async function until<T>(options: BringUpOptions, probe: () => Promise<T | undefined>): Promise<T> {
   for (;;) {
     options.signal.throwIfAborted();
     const found = await probe();
     if (found !== undefined) return found;
-    await delay(options.clock, everyMs, options.signal);
+    await delay(options.clock, pollMs, options.signal);
   }
 }
 
@@ -170,10 +167,11 @@ export async function readStores(config: LabConfig): Promise<ReadonlyMap<string,
 }
 
 async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
-  for (const entry of [...clusterObjects(), ...ingressObjects()])
-    await until(options, () => succeeds(() => ensureObject(options.client, entry, { signal: options.signal })));
-  const { registry } = options.config.ports;
-  if (registry !== undefined) await until(options, () => succeeds(() => announceLocalRegistry(options.client, registry)));
+  const { client, config, signal } = options;
+  const writes = [...clusterObjects(), ...ingressObjects()].map((entry) => () => ensureObject(client, entry, { signal }));
+  const { registry } = config.ports;
+  if (registry !== undefined) writes.push(() => announceLocalRegistry(client, registry));
+  await Promise.all(writes.map((write) => until(options, () => succeeds(write))));
 }
 
 export const isNodeReady = (node: corev1.Node): boolean =>
