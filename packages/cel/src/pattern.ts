@@ -1,5 +1,6 @@
 // Regular expressions that users write into schemas and rules: Go's syntax, and time linear in the text whatever the expression is.
-import { RE2JS } from "re2js";
+import type { RE2JS } from "re2js";
+import { loadRE2Library } from "#re2-library";
 
 /** Compiled expressions are kept: definitions and rules name few, and objects are held against them again and again. */
 const compiled = new Map<string, RE2JS>();
@@ -9,7 +10,7 @@ const compiledMax = 1_024;
 export function compilePattern(source: string): RE2JS {
   let pattern = compiled.get(source);
   if (pattern === undefined) {
-    pattern = RE2JS.compile(source);
+    pattern = loadRE2Library().RE2JS.compile(source);
     if (compiled.size >= compiledMax) compiled.clear();
     compiled.set(source, pattern);
   }

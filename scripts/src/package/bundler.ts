@@ -7,6 +7,7 @@ import { dirname, relative, sep } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type BuildOptions, build, type Metafile, type PluginBuild } from "esbuild";
 import { wrapped } from "./code-cache.js";
+import { separateLibraries, topPlaceholder, trimLibraries } from "./libraries.js";
 import { noticesFile, noticesOf } from "./notices.js";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
@@ -74,10 +75,14 @@ module.exports=cache.isMainWorld(globalThis)?cache.runCached(code,"${idOf(`${pla
  */
 export async function bundlePrograms(mains: readonly string[], starters: readonly string[], doors: readonly string[]): Promise<void> {
   const entries = [...mains, ...doors];
+  const libraries = new Set<string>();
   const inCheckout = (banner: string): string => banner.replace(baseOf, '.replace(/\\/dist\\/programs\\/.*$/,"/")');
-  await buildCached(entries, programsFolder, inCheckout(cjsBanner), (building) =>
-    keepPlaces(building, placeOf, (path, text) => (mains.includes(placeOf(path)) ? inFunction(text) : text)),
-  );
+  await buildCached(entries, programsFolder, inCheckout(cjsBanner), (building) => {
+    separateLibraries(building, libraries);
+    trimLibraries(building);
+    keepPlaces(building, placeOf, (path, text) => (mains.includes(placeOf(path)) ? inFunction(text) : text));
+  });
+  await buildCached([...libraries], programsFolder, inCheckout(cjsBanner), (building) => keepPlaces(building, placeOf));
   await build({
     ...small,
     format: "esm",
@@ -85,9 +90,9 @@ export async function bundlePrograms(mains: readonly string[], starters: readonl
     ...optionsOf(starters, programsFolder),
     plugins: [{ name: "places", setup: (building) => keepPlaces(building, placeOf) }],
   });
-  for (const entry of entries) {
-    const place = `${programsFolder}${entry.replace(/\.js$/, "")}`;
-    writeFileSync(`${place}.code.cjs`, wrapped(readFileSync(`${place}.code.cjs`, "latin1")));
+  for (const entry of [...entries, ...libraries]) {
+    const place = `${programsFolder}${entry.replace(/\.c?js$/, "")}`;
+    writeFileSync(`${place}.code.cjs`, wrapped(readFileSync(`${place}.code.cjs`, "latin1").replaceAll(topPlaceholder, upFrom(entry))));
     const code = `require.resolve("./${nameOf(place)}.code.cjs")`;
     writeFileSync(
       `${place}.js`,
@@ -125,7 +130,7 @@ async function buildCached(
     plugins: [{ name: "places", setup: place }],
   });
   for (const entry of entries) {
-    const file = `${folder}/${entry.replace(/\.js$/, ".code.cjs")}`;
+    const file = `${folder}/${entry.replace(/\.c?js$/, ".code.cjs")}`;
     writeFileSync(file, inASCII(readFileSync(file, "utf8")));
   }
   return built;

@@ -35,7 +35,7 @@ function addImported(file: string, root: string, files: Map<string, Buffer>): vo
   if (files.has(place)) return;
   const content = readFileSync(file);
   files.set(place, content);
-  for (const [, path] of content.toString("latin1").matchAll(/["'](\.{1,2}\/[\w./-]+\.c?js)["']/g)) {
+  for (const [, path] of content.toString("latin1").matchAll(/["'](\.{1,2}\/[\w@./-]+\.c?js)["']/g)) {
     const imported = join(dirname(file), path as string);
     if (imported.startsWith(root) && existsSync(imported)) addImported(imported, root, files);
   }

@@ -1,12 +1,16 @@
 // Reads one file of --pod-manifest-path as the api-server would read the pod: decoded, defaulted, validated.
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { adoptAppArmorAnnotations, setPodDefaults, validatePodAsStored } from "@lenj/api";
 import { formatFieldError } from "@lenj/apimachinery";
 import { createSchemaRegistry, decode } from "@lenj/apimachinery/schema";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { invariant } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
+import { loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { apiReference, placeStaticPod } from "../core/static-pod.js";
+
+const schemas = createSchemaRegistry(loadSchemaTable());
 
 /** Rejects when the file has no pod that this node may run; the message says why. */
 export async function readStaticPod(file: string, nodeName: string): Promise<corev1.Pod> {
@@ -15,7 +19,6 @@ export async function readStaticPod(file: string, nodeName: string): Promise<cor
   if ((written.metadata?.name ?? "") === "") throw new Error("invalid pod: name is needed for the pod");
   // Of the text as it stands, so that new defaults do not make a new pod.
   const hash = createHash("md5").update(`host:${nodeName}file:${file}`).update(JSON.stringify(written)).digest("hex");
-  const { schemas, adoptAppArmorAnnotations, setPodDefaults, validatePodAsStored } = await apiRules();
   const schema = schemas.kind({ group: "", version: "v1", kind: "Pod" });
   invariant(schema !== undefined, () => "the schema table has no Pod");
   const decoded = decode(schema, written).object as corev1.Pod;
@@ -27,20 +30,4 @@ export async function readStaticPod(file: string, nodeName: string): Promise<cor
   const reference = apiReference(pod);
   if (reference !== undefined) throw new Error(`static pods may not reference ${reference}`);
   return pod;
-}
-
-let rules: Promise<Awaited<ReturnType<typeof loadRules>>> | undefined;
-
-// Large, and of use only to nodes with static pods.
-function apiRules(): Promise<Awaited<ReturnType<typeof loadRules>>> {
-  rules ??= loadRules();
-  return rules;
-}
-
-async function loadRules() {
-  const [{ adoptAppArmorAnnotations, setPodDefaults, validatePodAsStored }, { loadSchemaTable }] = await Promise.all([
-    import("@lenj/api"),
-    import("@lenj/proto/k8s-schema"),
-  ]);
-  return { adoptAppArmorAnnotations, setPodDefaults, validatePodAsStored, schemas: createSchemaRegistry(loadSchemaTable()) };
 }

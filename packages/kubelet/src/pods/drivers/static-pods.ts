@@ -11,7 +11,6 @@ import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { StaticPodSource } from "../../assembly.js";
 import { podKey, podUID } from "../core/identity.js";
-import { readStaticPod } from "./manifest-reader.js";
 
 export interface StaticPodsOptions {
   readonly path: string;
@@ -74,6 +73,8 @@ export class StaticPods implements StaticPodSource {
     const files = await this.#files();
     for (const file of files) {
       try {
+        // Large, and of use only to nodes with static pods.
+        const { readStaticPod } = await import("./manifest-reader.js");
         const pod = await readStaticPod(file, this.options.nodeName);
         found.set(podUID(pod), pod);
         this.#refused.delete(file);

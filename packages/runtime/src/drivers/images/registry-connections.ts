@@ -6,7 +6,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { BlockList, isIP, type LookupFunction } from "node:net";
 import { createSecureContext, rootCertificates } from "node:tls";
 import { setFlagsFromString } from "node:v8";
-import { Agent, type Dispatcher, ProxyAgent } from "undici";
+import type { Dispatcher } from "undici";
+import { loadUndici } from "./http-library.js";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -89,7 +90,7 @@ export interface RegistryTLS {
 
 /** Connections of one pull. `authority` is the registry's own CA, PEM, trusted in addition to the host's CAs. */
 export class RegistryConnections {
-  readonly #plain = new Agent({ connect: { lookup: lookupHost } });
+  readonly #plain = new (loadUndici().Agent)({ connect: { lookup: lookupHost } });
   /** By the proxy that they go through; "" for none. */
   readonly #agents = new Map<string, Dispatcher>();
   /** Selects the proxy for each request, because a redirect may lead to a host with another one. */
@@ -128,6 +129,7 @@ export class RegistryConnections {
     });
     const proxyTls = { secureContext };
     const tls = { ...proxyTls, rejectUnauthorized: !isInsecure, lookup: lookupHost };
+    const { Agent, ProxyAgent } = loadUndici();
     // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.
     const agent =
       proxy === "" ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls, proxyTunnel: false });

@@ -5,10 +5,11 @@
 // S2. The registry's CAs also count for its token service and for the targets of its redirects, as with containerd.
 // Source: OCI distribution specification; docker's token authentication.
 import { STATUS_CODES } from "node:http";
-import { type Dispatcher, request } from "undici";
+import type { Dispatcher } from "undici";
 import { parseChallenges } from "../../core/auth-challenges.js";
 import { RuntimeError } from "../../core/errors.js";
 import { parseRetryAfter, parseServerMessage, RegistryError } from "../../core/registry-responses.js";
+import { loadUndici } from "./http-library.js";
 import { readRegistryCertificates } from "./registry-certificates.js";
 import { RegistryConnections } from "./registry-connections.js";
 
@@ -128,7 +129,7 @@ export class RegistrySession {
     // A pull-through mirror responds when it has the whole image, however long that takes.
     const timeoutMs = this.host.forwardsCredentials === true ? 0 : this.host.isMirror ? 5 * silenceMsMax : silenceMsMax;
     try {
-      const response = await request(url, {
+      const response = await loadUndici().request(url, {
         method,
         signal,
         dispatcher,

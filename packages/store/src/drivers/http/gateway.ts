@@ -50,11 +50,15 @@ const httpCodes: Readonly<Record<number, number>> = {
 
 export class Gateway {
   readonly #routes = new Map<string, Route>();
-  readonly #registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, Buffer.from(etcdDescriptorSet, "base64")));
+  #registry = createFileRegistry();
 
-  constructor(readonly options: GatewayOptions) {
+  constructor(readonly options: GatewayOptions) {}
+
+  /** At the first request, because most members never get one. */
+  #loadRoutes(): void {
+    this.#registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, Buffer.from(etcdDescriptorSet, "base64")));
     const byPath = new Map<string, Pick<Route, "method" | "handler">>();
-    for (const { definition, handlers } of options.services) {
+    for (const { definition, handlers } of this.options.services) {
       for (const [name, method] of Object.entries(definition)) {
         if (handlers[name] !== undefined) byPath.set(method.path, { method, handler: handlers[name] });
       }
@@ -72,6 +76,7 @@ export class Gateway {
   answer(request: IncomingMessage, response: ServerResponse): boolean {
     const path = requestURL(request).pathname.replace(/^\/v3beta\//, "/v3/");
     if (!path.startsWith("/v3/")) return false;
+    if (this.#routes.size === 0) this.#loadRoutes();
     const route = this.#routes.get(path);
     if (route === undefined) this.#fail(response, { code: grpcStatus.NOT_FOUND, details: "Not Found" });
     else if (request.method !== "POST") this.#fail(response, { code: grpcStatus.UNIMPLEMENTED, details: "Method Not Allowed" });
