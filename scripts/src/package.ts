@@ -37,7 +37,7 @@ const recipes: readonly Recipe[] = [
     description: "Kubernetes clusters on one host: separate processes, real containers and fault injection",
     keywords: ["cluster", "fault-injection", "chaos-engineering", "envtest"],
     bin: { lenj: mainOf("cli"), ...Object.fromEntries(processes.map((name) => [`lenj-${name}`, mainOf(name)])) },
-    programs: [...labPrograms, ...starters],
+    programs: [...labPrograms, ...starters, "packages/apiserver/dist/bin/yaml-thread.js"],
     assets: [
       dashboardSite,
       "packages/cli/package.json",

@@ -109,7 +109,8 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     defaultsOf: (kind) => live.current.byKind(kind)?.declaration.defaults,
   });
   const feed = new StoreFeed({ storage, clock, logger, keyRoot });
-  const live = new LiveResources({ storage, feed, clock, logger, keyRoot });
+  const slicer = new TimeSlicer(clock);
+  const live = new LiveResources({ storage, feed, clock, slicer, logger, keyRoot });
   const resources = (): ServedResources => live.current;
   live.addBuiltins(
     settings.declarations.map((declaration) => withEventTTL(declaration, settings.eventTTLSeconds)),
@@ -139,7 +140,8 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     codec,
     storage,
     interceptors: new Interceptors(),
-    slicer: new TimeSlicer(clock),
+    slicer,
+    convertYAML: settings.convertYAML,
     journal: new WriteJournal(clock),
     admission: new AdmissionChain(settings.admission.plugins ?? admission.plugins),
     managedFields: new ManagedFieldsTracker({ resources, clock }),
@@ -198,7 +200,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     resources,
     remote: () => aggregator.versions,
     openapi: createOpenAPISource({
-      slicer: handlerContext.slicer,
+      slicer,
       registry: schemas,
       resources,
       loadDescriptions: settings.loadDescriptions,

@@ -17,6 +17,7 @@ import { componentChecks } from "./drivers/outbound/component-checks.js";
 import { WebhookClient } from "./drivers/outbound/webhook-client.js";
 import { runCompactor } from "./drivers/store/compactor.js";
 import { openStorage } from "./drivers/store/open-storage.js";
+import { createYAMLConverter } from "./drivers/yaml-converter.js";
 import { type APIServerOptions, apiserverFlags, validateOptions } from "./options.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
@@ -42,6 +43,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       declarations: builtinResources,
       schemaTable: loadSchemaTable(),
       loadDescriptions,
+      convertYAML: createYAMLConverter(context.logger),
       storage,
       keyRoot,
       storageMediaType: options.storageMediaType as StorageMediaType,

@@ -1,6 +1,7 @@
 // What the handlers ask of the schema machinery: bytes to objects and back.
 import type { GroupVersionKind, KubernetesObject, PatchSchema } from "@lenj/apimachinery";
 import type { Shape } from "@lenj/apimachinery/apply";
+import type { Bytes } from "@lenj/base/bytes";
 import type { BodyEncoding } from "./media-type.js";
 
 export interface DecodedObject {
@@ -9,6 +10,9 @@ export interface DecodedObject {
   /** What a strict decoder minds: `unknown field "spec.foo"`, `duplicate field "spec.bar"`. */
   readonly strictProblems: readonly string[];
 }
+
+/** Converts a YAML body to JSON outside the event loop. Undefined: the caller parses the body itself. */
+export type YAMLConverter = (body: Uint8Array, signal: AbortSignal) => Promise<Bytes | undefined>;
 
 export interface ObjectCodec {
   /**

@@ -8,6 +8,7 @@ import type { Clock, Logger } from "@lenj/base";
 import type { ObjectCodec } from "../core/codec.js";
 import type { ObjectStorage } from "../core/storage.js";
 import type { ResourceExtension } from "../handlers/extension.js";
+import type { TimeSlicer } from "../request/time-slicer.js";
 import { ObjectStore } from "./object-store.js";
 import { type ServedResource, ServedResources } from "./served-resources.js";
 import type { FedResource, StoreFeed } from "./store-feed.js";
@@ -19,6 +20,7 @@ export interface LiveResourcesOptions {
   readonly storage: ObjectStorage;
   readonly feed: StoreFeed;
   readonly clock: Clock;
+  readonly slicer: TimeSlicer;
   readonly logger: Logger;
   /** Ends with a slash. */
   readonly keyRoot: string;
@@ -126,7 +128,7 @@ export class LiveResources {
   }
 
   #serve(sources: readonly VersionSource[]): { resources: ServedResource[]; fed: FedResource } {
-    const { storage, feed, clock, logger, keyRoot } = this.#options;
+    const { storage, feed, clock, slicer, logger, keyRoot } = this.#options;
     const versions = sources.map((source) => ({ ...source, form: formOver(storage, source.form) }));
     const views = versions.map(({ declaration, form }) => {
       const { group, version } = declaration.gvk;
@@ -139,7 +141,7 @@ export class LiveResources {
     feed.add(fed);
     const resources = versions.map(({ declaration, codec, form, convert, extension }, position): ServedResource => {
       const view = views[position] as VersionView;
-      const store = new ObjectStore({ declaration, form, storage, keyRoot, cache: view.cache, freshness: view, written });
+      const store = new ObjectStore({ declaration, form, storage, slicer, keyRoot, cache: view.cache, freshness: view, written });
       return { declaration, codec, store, extension, convert };
     });
     return { resources, fed };

@@ -21,6 +21,7 @@ import type { CachedObject } from "../core/cached-object.js";
 import type { CacheFreshness } from "../core/feed.js";
 import { isStorageError, type ListPage, type ObjectStorage, StorageError, type StoredRecord } from "../core/storage.js";
 import type { WatchCache } from "../core/watch-cache.js";
+import type { TimeSlicer } from "../request/time-slicer.js";
 import type { VersionForm } from "./version-form.js";
 import type { WrittenStates } from "./written-states.js";
 import { stamp } from "./written-states.js";
@@ -30,6 +31,7 @@ export interface ObjectStoreOptions {
   readonly form: VersionForm;
   readonly storage: ObjectStorage;
   readonly cache: WatchCache;
+  readonly slicer: TimeSlicer;
   /** How far `cache` is. */
   readonly freshness: CacheFreshness;
   /** Ends with a slash: "/registry/". */
@@ -57,6 +59,7 @@ export class ObjectStore {
   readonly keyPrefix: string;
   readonly #declaration: ResourceDeclaration;
   readonly #placement: StoragePlacement;
+  readonly #slicer: TimeSlicer;
   readonly #form: VersionForm;
   readonly #written: WrittenStates | undefined;
 
@@ -66,6 +69,7 @@ export class ObjectStore {
     this.storage = options.storage;
     this.#declaration = options.declaration;
     this.#placement = options.declaration.storage as StoragePlacement;
+    this.#slicer = options.slicer;
     this.#form = options.form;
     this.#written = options.written;
     this.keyPrefix = `${options.keyRoot}${this.#placement.prefix}/`;
@@ -106,7 +110,7 @@ export class ObjectStore {
   /** Throws StatusError AlreadyExists. The object's resourceVersion is set to that of the write. */
   async create(key: string, object: KubernetesObject, signal?: AbortSignal): Promise<CachedObject> {
     const { ttlSeconds } = this.#placement;
-    const written = await this.#form.write(object, signal);
+    const written = await this.#slicer.stage(object, () => this.#form.write(object, signal));
     const write = this.#written?.expect(key, written.value, written.object);
     const outcome = await this.#refusingTooLarge(() => this.storage.create(this.keyPrefix + key, written.value, { signal, ttlSeconds }));
     if (!outcome.done) throw newAlreadyExists(this.groupResource, metadataOf(object).name ?? "");
@@ -128,9 +132,10 @@ export class ObjectStore {
         };
       }
       const isCurrent = !current.isOutdated && this.storage.hasNewKey?.(this.keyPrefix + key, current.revision) !== true;
-      if ("keep" in change || (isCurrent && isUnchanged(change.write, current.object))) return { done: { state: current, change: "kept" } };
+      if ("keep" in change || (isCurrent && (await this.#slicer.stage(change, () => isUnchanged(change.write, current.object)))))
+        return { done: { state: current, change: "kept" } };
       const { ttlSeconds } = this.#placement;
-      const { value, object } = await this.#form.write(change.write, signal);
+      const { value, object } = await this.#slicer.stage(change, () => this.#form.write(change.write, signal));
       const write = this.#written?.expect(key, value, object);
       const outcome = await this.#refusingTooLarge(() =>
         this.storage.replace(this.keyPrefix + key, value, current.revision, { signal, ttlSeconds }),

@@ -15,9 +15,11 @@ export function writeOptions(exchange: Exchange, kind: WriteOptionsKind, call: C
 }
 
 /** Throws StatusError UnsupportedMediaType for encodings that objects do not come in. */
-export async function readObjectBody(exchange: Exchange): Promise<RequestBody> {
+export async function readObjectBody(context: HandlerContext, exchange: Exchange): Promise<RequestBody> {
   const encoding = encodingOf(exchange);
-  return { bytes: await exchange.readBody(bodyLimitBytes), encoding };
+  const bytes = await exchange.readBody(bodyLimitBytes);
+  const json = encoding === "yaml" ? await context.convertYAML?.(bytes, exchange.signal) : undefined;
+  return json === undefined ? { bytes, encoding } : { bytes: json, encoding: "json" };
 }
 
 function encodingOf(exchange: Exchange): RequestBody["encoding"] {

@@ -66,7 +66,7 @@ async function serveCreate({ context, call, exchange, answer }: ResourceRequest)
   // What is answered and not kept has neither columns nor metadata of its own.
   const representation = representationFor(answer, declaration.gvk, declaration.storage !== undefined);
   const options = writeOptions(exchange, "CreateOptions", call);
-  const body = await readObjectBody(exchange);
+  const body = await readObjectBody(context, exchange);
   const object = await context.slicer.stage(body, () => decodeBody(call, body, declaration.gvk, options));
   if (declaration.storage === undefined) return sendDocument(answer, 201, await actOn(context, call, object, options), representation);
   await sendState(answer, 201, declaration, await createObject(context, call, object, options), representation);
@@ -76,7 +76,7 @@ async function serveUpdate({ context, call, exchange, answer }: ResourceRequest)
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
   const options = writeOptions(exchange, "UpdateOptions", call);
-  const body = await readObjectBody(exchange);
+  const body = await readObjectBody(context, exchange);
   const object = await context.slicer.stage(body, () => decodeBody(call, body, declaration.gvk, options));
   const { state, isNew } = await replaceObject(context, call, object, options);
   await sendState(answer, isNew ? 201 : 200, declaration, state, representation);

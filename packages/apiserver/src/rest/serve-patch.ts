@@ -38,7 +38,8 @@ export type ReadPatch = Pick<PatchRequest, "type" | "patch" | "text" | "strictPr
 export async function readPatch(context: HandlerContext, exchange: Exchange): Promise<ReadPatch> {
   const type = patchTypes[mediaTypeOf(exchange.header("content-type"))];
   if (type === undefined) throw newUnsupportedMediaType(Object.keys(patchTypes));
-  const body = await exchange.readBody(bodyLimitBytes);
+  const sent = await exchange.readBody(bodyLimitBytes);
+  const body = type === "apply" ? ((await context.convertYAML?.(sent, exchange.signal)) ?? sent) : sent;
   const text = decodeUTF8(body);
   return context.slicer.stage(body, () => ({ type, text, ...(type === "apply" ? parseConfiguration(body) : { patch: parsePatch(text) }) }));
 }

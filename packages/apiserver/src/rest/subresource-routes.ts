@@ -34,7 +34,7 @@ async function serveParent(resource: ResourceRequest): Promise<void> {
   if (request.verb === "get")
     return sendState(answer, 200, declaration, await getObject(context, call, exchange.query.get("resourceVersion") ?? ""), representation);
   const options = writeOptions(exchange, "UpdateOptions", call);
-  const object = decodeBody(call, await readObjectBody(exchange), declaration.gvk, options);
+  const object = decodeBody(call, await readObjectBody(context, exchange), declaration.gvk, options);
   const { state } = await replaceObject(context, call, object, options);
   await sendState(answer, 200, declaration, state, representation);
 }
@@ -47,7 +47,7 @@ async function serveScale({ context, call, request, exchange, answer }: Resource
   if (request.verb === "get") return send(await getScale(context, call));
   if (request.verb === "update") {
     const options = writeOptions(exchange, "UpdateOptions", call);
-    const scale = decodeBody(call, await readObjectBody(exchange), kind, options);
+    const scale = decodeBody(call, await readObjectBody(context, exchange), kind, options);
     return send(await updateScale(context, call, scale, options));
   }
   const { type, ...read } = await readPatch(context, exchange);
@@ -65,6 +65,6 @@ async function serveAction({ context, call, request, exchange, answer }: Resourc
   if (request.verb !== "create") throw newMethodNotSupported(groupResourceOf(call), request.verb);
   const representation = representationFor(answer, subresource.gvk, false);
   const options = writeOptions(exchange, "CreateOptions", call);
-  const object = decodeBody(call, await readObjectBody(exchange), subresource.gvk, options);
+  const object = decodeBody(call, await readObjectBody(context, exchange), subresource.gvk, options);
   await sendDocument(answer, 201, await actOn(context, call, object, options), representation);
 }
