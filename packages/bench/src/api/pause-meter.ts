@@ -13,13 +13,17 @@ function waitedMs(): number {
 }
 
 let longestPauseMs = 0;
-let [lastMs, lastWaitedMs] = [performance.now(), waitedMs()];
-setInterval(() => {
-  const [nowMs, nowWaitedMs] = [performance.now(), waitedMs()];
-  // A timer that is in time is late by its resolution.
-  longestPauseMs = Math.max(longestPauseMs, nowMs - lastMs - resolutionMs - (nowWaitedMs - lastWaitedMs));
-  [lastMs, lastWaitedMs] = [nowMs, nowWaitedMs];
-}, resolutionMs).unref();
+
+// Not before it is needed: the timer costs CPU time, which other rows measure.
+process.once("message", () => {
+  let [lastMs, lastWaitedMs] = [performance.now(), waitedMs()];
+  setInterval(() => {
+    const [nowMs, nowWaitedMs] = [performance.now(), waitedMs()];
+    // A timer that is in time is late by its resolution.
+    longestPauseMs = Math.max(longestPauseMs, nowMs - lastMs - resolutionMs - (nowWaitedMs - lastWaitedMs));
+    [lastMs, lastWaitedMs] = [nowMs, nowWaitedMs];
+  }, resolutionMs).unref();
+});
 process.on("message", () => {
   process.send?.({ longestPauseMs });
   longestPauseMs = 0;

@@ -1,21 +1,17 @@
-// What `npm run bench:api` measures, in order. A row runs on both sides in turn.
+// Requests of an administrator: bulk creation with h2load, and one large list.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { Agent } from "node:https";
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type LoadShape, runRequests, together } from "../store/h2load.js";
-import { type Load, measure, median } from "../store/load.js";
+import { type Load, measure } from "../store/load.js";
 import { ask } from "./ask.js";
-import { configMap, pod } from "./objects.js";
+import { pod } from "./objects.js";
 import type { Side } from "./side.js";
-import { Watchers } from "./watchers.js";
 
 export const core = "/api/v1/namespaces/default";
 const protobuf = "application/vnd.kubernetes.protobuf";
 
 export interface RequestRow {
-  readonly part: "create" | "get" | "pod" | "list";
-  readonly name: string;
   readonly path: string;
   readonly accept?: string;
   readonly body?: string;
@@ -23,33 +19,8 @@ export interface RequestRow {
 }
 
 const usual = { clients: 64, connections: 8 } as const;
-const few = { clients: 4, connections: 4 } as const;
 
-/** `requests`: of a row with small answers. */
-export function requestRows(requests: number): RequestRow[] {
-  const lists = Math.max(4, Math.round(requests / 100));
-  return [
-    {
-      part: "create",
-      name: "create, 3 KB",
-      path: `${core}/configmaps`,
-      body: configMap({ generateName: "c-" }),
-      shape: { ...usual, requests },
-    },
-    { part: "get", name: "get, 3 KB", path: `${core}/configmaps/read`, shape: { ...usual, requests: 2 * requests } },
-    { part: "pod", name: "create a pod", path: `${core}/pods`, body: pod(), shape: { ...usual, requests } },
-    { part: "list", name: "list 3,000 pods, JSON", path: `${core}/pods?limit=3000`, shape: { ...few, requests: lists } },
-    {
-      part: "list",
-      name: "list 3,000 pods, protobuf",
-      path: `${core}/pods?limit=3000`,
-      accept: protobuf,
-      shape: { ...few, requests: lists },
-    },
-  ];
-}
-
-export function runRow(side: Side, { path, accept = "application/json", body, shape }: Omit<RequestRow, "name" | "part">): Promise<Load> {
+export function runRow(side: Side, { path, accept = "application/json", body, shape }: RequestRow): Promise<Load> {
   return measure(side, async () => {
     const folder = mkdtempSync(`${tmpdir()}/lenj-h2load-`);
     try {
@@ -73,30 +44,6 @@ export async function fillPods(side: Side, present: number, count: number): Prom
 }
 
 const settleMs = 1_500;
-const writesSeen = 15;
-
-/** Time from a write until the last watcher has it: the middle one of several. */
-export async function watchMs(side: Side, count: number): Promise<number> {
-  const watchers = await Watchers.open(side, `${core}/secrets?watch=true&resourceVersion=0`, count);
-  // Opening a connection is no part of a write.
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  const body = JSON.stringify({ metadata: { generateName: "seen-" }, stringData: { value: "x".repeat(1_000) } });
-  const write = async (): Promise<number> => {
-    const allHaveIt = watchers.expect(1);
-    const startedMs = performance.now();
-    await Promise.all([ask(side, `${core}/secrets`, { body, agent }), allHaveIt()]);
-    return performance.now() - startedMs;
-  };
-  try {
-    await write();
-    const times: number[] = [];
-    for (let n = 0; n < writesSeen; n += 1) times.push(await write());
-    return median(times);
-  } finally {
-    agent.destroy();
-    watchers.close();
-  }
-}
 
 export interface ListEffect {
   /** Of one list, alone. */

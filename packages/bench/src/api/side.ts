@@ -1,4 +1,4 @@
-// One side of the comparison: an api-server on an etcd of its own. Both sides get the same flags.
+// One side of the comparison: an api-server on a store of its own. Both sides get the same flags.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, openSync } from "node:fs";
@@ -17,8 +17,8 @@ export interface SideOptions {
   /** kube-apiserver; undefined: our own. */
   readonly program: string | undefined;
   readonly folder: string;
-  /** The program of its store. */
-  readonly etcd: string;
+  /** The program of its store; undefined: our own. */
+  readonly etcd: string | undefined;
   readonly credentials: Credentials;
 }
 
@@ -57,11 +57,15 @@ export class Side {
     return usageOf(this.pids());
   }
 
+  usageWithStore(): Usage {
+    return usageOf(this.#children.flatMap(pidsUnder));
+  }
+
   pids(): number[] {
     return pidsUnder(this.#server);
   }
 
-  /** How long the event loop stood still at most since the last time; undefined for a server that has none. */
+  /** How long the event loop stood still at most since the last call, of which the first starts the meter; undefined for a server that has none. */
   async longestPauseMs(): Promise<number | undefined> {
     if (this.options.program !== undefined) return undefined;
     const answer = once(this.#server, "message");
@@ -82,10 +86,11 @@ export class Side {
   }
 
   async #start(): Promise<void> {
-    const { folder, credentials, program } = this.options;
+    const { folder, credentials, program, etcd } = this.options;
     mkdirSync(folder, { recursive: true });
     const [client, peer] = [await freePort(), await freePort()];
-    this.#spawn(this.options.etcd, [
+    this.#spawn(etcd ?? process.execPath, [
+      ...(etcd === undefined ? [ownProgram("store")] : []),
       ...["--name=s", `--data-dir=${folder}/etcd`, `--initial-cluster=s=http://127.0.0.1:${peer}`],
       ...[`--listen-client-urls=http://127.0.0.1:${client}`, `--advertise-client-urls=http://127.0.0.1:${client}`],
       ...[`--listen-peer-urls=http://127.0.0.1:${peer}`, `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`],

@@ -1,20 +1,22 @@
-// `npm run bench:api`: our api-server and kube-apiserver in turn, each on an etcd of its own, a ratio a row.
+// `npm run bench:api`: our api-server with our store, and kube-apiserver with etcd, in turn.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
-import { intFlag, stringFlag } from "@lenj/component-base";
+import { setTimeout as sleep } from "node:timers/promises";
+import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
 import { onInterrupt } from "../interrupts.js";
 import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
 import { type Load, median } from "../store/load.js";
 import { cell } from "../store/print.js";
 import { ask } from "./ask.js";
+import { buildClientGo, clientRows, createNamespace, type Row, runJob } from "./client-go.js";
 import { createCredentials } from "./credentials.js";
 import { configMap } from "./objects.js";
-import { core, fillPods, type ListEffect, longList, requestRows, runRow, watchMs } from "./rows.js";
+import { core, fillPods, type ListEffect, longList } from "./rows.js";
 import { Side } from "./side.js";
 
-const parts = ["create", "get", "pod", "list", "watch", "long-list"];
+const parts = ["create", "get", "pod", "list", "raw-list", "watch", "long-list"];
 
 const flags = {
   only: namesFlag("Parts to run", parts),
@@ -27,17 +29,22 @@ const flags = {
   rounds: intFlag("Number of measurements of each row", 3),
   watchers: intFlag("Watches of one resource", 1_000),
   pods: intFlag("Number of pods in the large list", 20_000),
+  quick: boolFlag("Run one round, without the large list"),
+  scale: intFlag("Multiplies the numbers of requests, listed pods and watchers", 1),
 } as const;
 
 type Options = ReturnType<typeof readFlags<typeof flags>>;
 
-const listedPods = 3_000;
-const programs = { h2load: "nghttp2-client", setsid: "util-linux" } as const;
+const phases = ["cold", "warm"] as const;
+/** Lets the servers finish their startup work and see the RoleBindings. */
+const settleMs = 1_000;
+const programs = { go: "golang-go", h2load: "nghttp2-client", setsid: "util-linux" } as const;
 
 export async function benchAPI(argv: readonly string[]): Promise<void> {
-  const values = readFlags("api", flags, argv, ({ kubeApiserver }) => missing("kube-apiserver", kubeApiserver));
+  const given = readFlags("api", flags, argv, ({ kubeApiserver }) => missing("kube-apiserver", kubeApiserver));
+  const values = given.quick ? { ...given, rounds: 1, only: given.only.filter((part) => part !== "long-list") } : given;
   const upstream = values.kubeApiserver || undefined;
-  for (const [program, debianPackage] of Object.entries({ [values.etcd]: "etcd-server", ...programs }))
+  for (const [program, debianPackage] of Object.entries({ ...(upstream !== undefined && { [values.etcd]: "etcd-server" }), ...programs }))
     if (spawnSync(program, ["--version"]).error !== undefined)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
@@ -51,11 +58,15 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
   });
   try {
     const credentials = await createCredentials(folder);
-    const start = (name: Side["options"]["name"], program: string | undefined): Promise<Side> =>
-      Side.start({ name, program, etcd: values.etcd, folder: `${folder}/${name}`, credentials });
-    const sides = [await start("lenj", undefined), ...(upstream === undefined ? [] : [await start("upstream", upstream)])];
+    const start = (name: Side["options"]["name"], program?: string, etcd?: string): Promise<Side> =>
+      Side.start({ name, program, etcd, folder: mkdtempSync(`${folder}/${name}-`), credentials });
+    const startSides = async (): Promise<Side[]> => [
+      await start("lenj"),
+      ...(upstream === undefined ? [] : [await start("upstream", upstream, values.etcd)]),
+    ];
     printHead(upstream, values);
-    await run(sides, values);
+    if (values.only.some((part) => part !== "long-list")) await runClientRows(startSides, await buildClientGo(folder), values);
+    if (values.only.includes("long-list")) await runLongLists(await startSides(), values);
   } finally {
     await Side.closeAll();
     removeFolder();
@@ -63,32 +74,40 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
   }
 }
 
-function printHead(upstream: string | undefined, { rounds, requests, etcd: store }: Options): void {
+function printHead(upstream: string | undefined, { rounds, etcd: store }: Options): void {
   const version = upstream && spawnSync(upstream, ["--version"], { encoding: "utf8" }).stdout.trim();
   const etcd = /^etcd Version: (.*)$/m.exec(spawnSync(store, ["--version"], { encoding: "utf8" }).stdout)?.[1];
-  console.log(
-    `${upstream ? `Lenj's api-server and kube-apiserver (${version})` : "Lenj's api-server alone: no --kube-apiserver was given"}`,
-  );
-  console.log(`Each uses its own etcd ${etcd} and TLS, with clients on the same ${cpus().length} CPUs (${cpus()[0]?.model}).`);
-  console.log(`Each row has one warm-up run and ${rounds} alternating runs; ${requests} requests where responses are small.\n`);
+  const peer = upstream ? `and kube-apiserver (${version}) with etcd ${etcd}` : "alone: no --kube-apiserver was given";
+  console.log(`Lenj's api-server with its store, ${peer}.`);
+  console.log(`The client is client-go, as an RBAC user over TLS, on the same ${cpus().length} CPUs (${cpus()[0]?.model}).`);
+  console.log(`Each of ${rounds} rounds starts new servers and runs all rows twice: cold, then warm.\n`);
 }
 
-async function run(sides: readonly Side[], { only, requests, rounds, watchers, pods }: Options): Promise<void> {
-  for (const side of sides) await ask(side, `${core}/configmaps`, { body: configMap({ name: "read" }) });
-  let present = 0;
-  for (const row of requestRows(requests).filter(({ part }) => only.includes(part))) {
-    // Lists are of all the pods that there are.
-    if (row.path.includes("limit=") && present < listedPods) for (const side of sides) await fillPods(side, present, listedPods);
-    if (row.path.includes("limit=")) present = Math.max(present, listedPods);
-    const loads = await inTurn(sides, rounds, (side) => runRow(side, row));
-    if (row.path === `${core}/pods`) present += requests * (rounds + 1);
-    printLoads(row.name, loads);
+async function runClientRows(startSides: () => Promise<Side[]>, binary: string, options: Options): Promise<void> {
+  const { only, requests, rounds, watchers, scale } = options;
+  const needsPods = only.includes("list") || only.includes("raw-list");
+  const rows = clientRows(requests * scale, watchers * scale).filter(({ work }) => only.includes(work) || (work === "pod" && needsPods));
+  const runs = phases.flatMap((phase) => rows.map((row) => ({ phase, row, loads: [] as Load[][] })));
+  const memoryMB: number[][] = [];
+  for (let round = 0; round < rounds; round += 1) {
+    const sides = await startSides();
+    for (const side of sides) for (const phase of phases) await createNamespace(side, phase);
+    await sleep(settleMs);
+    for (const { phase, row, loads } of runs) {
+      const pair: Load[] = [];
+      for (const side of sides) pair.push(await runJob(binary, side, phase, row));
+      loads.push(pair);
+    }
+    memoryMB.push(sides.map((side) => side.usage().residentBytes / 1e6));
+    await Side.closeAll();
   }
-  if (only.includes("watch"))
-    print(`last of ${watchers} watchers has a write`, "ms", await inTurn(sides, rounds, (side) => watchMs(side, watchers)));
-  print("memory of the api-server after that", "MB", [sides.map((side) => side.usage().residentBytes / 1e6)]);
-  if (!only.includes("long-list")) return;
-  for (const side of sides) await fillPods(side, present, pods);
+  for (const { phase, row, loads } of runs) printLoads({ ...row, name: `${row.name}, ${phase}` }, loads);
+  print("memory of the api-server after that", "MB", memoryMB);
+}
+
+async function runLongLists(sides: readonly Side[], { rounds, pods }: Options): Promise<void> {
+  for (const side of sides) await ask(side, `${core}/configmaps`, { body: configMap({ name: "read" }) });
+  for (const side of sides) await fillPods(side, 0, pods);
   for (const encoding of ["json", "protobuf"] as const) {
     const effects = await inTurn(sides, rounds, (side) => longList(side, encoding));
     const name = `list of ${pods} pods, ${encoding}`;
@@ -120,18 +139,12 @@ async function inTurn<T>(sides: readonly Side[], rounds: number, measureOne: (si
   return measured;
 }
 
-function printLoads(name: string, loads: readonly Load[][]): void {
-  const figures = (read: (load: Load) => number): number[][] => loads.map((round) => round.map(read));
-  print(
-    name,
-    "per second",
-    figures(({ perSecond }) => perSecond),
-  );
-  print(
-    `${name}: server CPU time`,
-    "us each",
-    figures(({ cpuMicros }) => cpuMicros),
-  );
+function printLoads({ name, work }: Row, loads: readonly Load[][]): void {
+  const figures = (key: keyof Load): number[][] => loads.map((round) => round.map((load) => load[key]));
+  // The CPU time of a watch row is mostly that of opening the watches.
+  if (work === "watch") return print(name, "ms", figures("p50Ms"));
+  print(name, "per second", figures("perSecond"));
+  print(`${name}: server CPU time`, "us each", figures("cpuMicros"));
 }
 
 /** Medians of both, and the median of the ratios of neighbours in time: a change of the machine's speed meets both of a pair. */
@@ -140,5 +153,5 @@ function print(name: string, unit: string, rounds: readonly number[][]): void {
   const ratio = median(rounds.map(([ours = Number.NaN, theirs = Number.NaN]) => ours / theirs));
   const isAlone = rounds[0]?.length === 1;
   note(name, { ours: of(0), ...(!isAlone && { theirs: of(1), ratio }), unit });
-  console.log(`${name.padEnd(66)} ${(isAlone ? of(0).toFixed(1) : cell(of(0), of(1), ratio)).padStart(22)} ${unit}`);
+  console.log(`${name.padEnd(74)} ${(isAlone ? of(0).toFixed(1) : cell(of(0), of(1), ratio)).padStart(22)} ${unit}`);
 }
