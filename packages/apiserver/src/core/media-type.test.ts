@@ -9,7 +9,9 @@ describe("negotiate()", () => {
     ["application/json", "json object"],
     ["application/yaml", "yaml object"],
     ["application/vnd.kubernetes.protobuf", "protobuf object"],
-    ["application/vnd.kubernetes.protobuf,application/json", "json object"],
+    ["application/vnd.kubernetes.protobuf,application/json", "protobuf object"],
+    ["application/vnd.kubernetes.protobuf, */*", "protobuf object"],
+    ["application/json,application/vnd.kubernetes.protobuf", "json object"],
     ["application/json;as=Table;v=v1;g=meta.k8s.io,application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json", "json Table"],
     ["application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io,application/json;q=0.5", "json PartialObjectMetadataList"],
     [

@@ -69,28 +69,16 @@ export function parseAccept(header: string): MediaRange[] {
 const metaVersions = new Set(["v1", "v1beta1"]);
 const transformNames = new Set(["Table", "PartialObjectMetadata", "PartialObjectMetadataList"]);
 
-/**
- * The best form the client accepts, or undefined (answer 406). Where a client takes both, JSON is chosen over protobuf:
- * the caches hold JSON bytes, so it costs nothing to send.
- */
+/** The first form that the client accepts and the server offers, or undefined (answer 406). */
 export function negotiate(accept: string | undefined, offer: Offer): Representation | undefined {
   if (accept === undefined || accept.trim() === "") return jsonObject;
-  let fallback: Representation | undefined;
   for (const range of parseAccept(accept)) {
     const encoding = encodingOf(range, offer);
-    if (encoding === undefined) continue;
     const transform = transformOf(range, offer);
-    if (transform === undefined) continue;
-    if (encoding !== "protobuf") {
-      if (fallback !== undefined && fallback.transform.as !== transform.as) return fallback;
-      return { encoding, transform };
-    }
-    if (transform.as === "Table") continue;
-    // Metadata alone is in no cache; and client-go's objects differ by the form that they came in.
-    if (transform.as !== "object") return fallback ?? { encoding, transform };
-    fallback ??= { encoding, transform };
+    if (encoding === undefined || transform === undefined) continue;
+    if (encoding !== "protobuf" || transform.as !== "Table") return { encoding, transform };
   }
-  return fallback;
+  return undefined;
 }
 
 function encodingOf(range: MediaRange, offer: Offer): Encoding | undefined {

@@ -1,4 +1,4 @@
-// Watch events as bytes. The JSON frame of a live event is made once, however many watchers get it.
+// Watch events as bytes. The frame of a live event is made once, however many watchers get it.
 
 import { formatAPIVersion, type KubernetesObject, type ResourceDeclaration, type Status } from "@lenj/apimachinery";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
@@ -33,7 +33,7 @@ export function createWatchEncoder(encoding: WatchEncoding): WatchEncoder {
     contentType: "application/json",
     lengthBytes: 0,
     event: (item) => {
-      if (encoding.representation.transform.as === "object") return jsonFrame(encoding.declaration, item);
+      if (encoding.representation.transform.as === "object" && item.type !== "BOOKMARK") return jsonEvent(encoding, item);
       return frameOf(item.type, stringifyExactJSON(toDocument(item)));
     },
     error: (status) => frameOf("ERROR", JSON.stringify(status)),
@@ -46,20 +46,30 @@ function frameOf(type: string, object: string): Bytes {
 
 const frameTail = encodeUTF8("}\n");
 
-/** The last frame made: a change goes to all of its watchers one after the other. */
-let last: { readonly state: CachedObject; readonly type: string; readonly of: ResourceDeclaration; readonly frame: Uint8Array } | undefined;
+type ObjectEvent = Exclude<WatchItem, { type: "BOOKMARK" }>;
 
-function jsonFrame(declaration: ResourceDeclaration, item: WatchItem): Uint8Array {
-  if (item.type === "BOOKMARK") return frameOf("BOOKMARK", JSON.stringify(bookmarkObject(declaration, item)));
-  const { state, type } = item;
+/** Remembers the last frame: a change goes to all of its watchers one after the other. */
+function sharingLast(make: (encoding: WatchEncoding, item: ObjectEvent) => Uint8Array): typeof make {
+  let last:
+    | { readonly state: CachedObject; readonly type: string; readonly of: ResourceDeclaration; readonly frame: Uint8Array }
+    | undefined;
+  return (encoding, item) => {
+    const { state, type } = item;
+    if (last?.state !== state || last.type !== type || last.of !== encoding.declaration)
+      last = { state, type, of: encoding.declaration, frame: make(encoding, item) };
+    return last.frame;
+  };
+}
+
+const jsonEvent = sharingLast(({ declaration }, { state, type, event }) => {
   const make = (): Bytes => concatBytes([encodeUTF8(`{"type":"${type}","object":`), stateJSON(declaration, state), frameTail]);
   // Initial events are of one watcher only: keeping their frames would double the cache.
-  if (item.event === undefined) return make();
-  if (last?.state === state && last.type === type && last.of === declaration) return last.frame;
-  const frame = state.encoded(`frame/${type}/${declaration.gvk.version}/${declaration.gvk.group}`, make);
-  last = { state, type, of: declaration, frame };
-  return frame;
-}
+  return event === undefined ? make() : state.encoded(`frame/${type}/${declaration.gvk.version}/${declaration.gvk.group}`, make);
+});
+
+const protobufEvent = sharingLast(({ codec, declaration }, { state, type }) =>
+  protobufFrame(type, stateProtobuf(codec, declaration, state)),
+);
 
 export function bookmarkObject(declaration: ResourceDeclaration, item: Extract<WatchItem, { type: "BOOKMARK" }>): KubernetesObject {
   return {
@@ -106,7 +116,8 @@ function bookmarkTable(table: object, object: KubernetesObject, apiVersion: stri
 }
 
 /** Frames of a four byte length each, holding a metav1.WatchEvent. Source: serializer/protobuf, framer.NewLengthDelimitedFrameWriter. */
-function protobufEncoder({ declaration, codec, representation }: WatchEncoding): WatchEncoder {
+function protobufEncoder(encoding: WatchEncoding): WatchEncoder {
+  const { declaration, codec, representation } = encoding;
   const { transform } = representation;
   const encodeItem = (item: WatchItem): Uint8Array => {
     const object = item.type === "BOOKMARK" ? bookmarkObject(declaration, item) : item.state.object;
@@ -116,12 +127,13 @@ function protobufEncoder({ declaration, codec, representation }: WatchEncoding):
         version: transform.apiVersion.slice("meta.k8s.io/".length),
         kind: "PartialObjectMetadata",
       });
-    return item.type === "BOOKMARK" ? codec.encodeProtobuf(object, declaration.gvk) : stateProtobuf(codec, declaration, item.state);
+    return codec.encodeProtobuf(object, declaration.gvk);
   };
   return {
     contentType: "application/vnd.kubernetes.protobuf;stream=watch",
     lengthBytes: 4,
-    event: (item) => protobufFrame(item.type, encodeItem(item)),
+    event: (item) =>
+      transform.as === "object" && item.type !== "BOOKMARK" ? protobufEvent(encoding, item) : protobufFrame(item.type, encodeItem(item)),
     error: (status) =>
       protobufFrame("ERROR", codec.encodeProtobuf(status as unknown as KubernetesObject, { group: "", version: "v1", kind: "Status" })),
   };
