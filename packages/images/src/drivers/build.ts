@@ -3,12 +3,11 @@ import { spawnSync } from "node:child_process";
 import { createHash, type Hash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import type { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { encodePause } from "@lenj/syscalls";
 import { architecture as hostArchitecture } from "@lenj/syscalls/spawn";
-import { type Pack, pack } from "tar-stream";
 import { type Descriptor, type ImageStore, type Manifest, mediaTypes } from "./image-store.js";
+import { LayerArchive } from "./layer-archive.js";
 import { type ProgramFiles, readStoreProgram } from "./store-program.js";
 
 export const pauseImage = "lenj.local/pause:1";
@@ -82,33 +81,29 @@ export async function ensureBuiltInImages(store: ImageStore): Promise<string[]> 
     .update(readApplication("web/server.mjs"))
     .update(readApplication("web/wget.mjs"))
     .update(readApplication("web/nslookup.mjs"));
-  let made: Promise<Descriptor[]> | undefined;
-  const webLayers = (): Promise<Descriptor[]> => (made ??= Promise.all([layerOf(store, addBase), layerOf(store, addApplication)]));
-  return [
-    ...(await ensurePause(store)),
-    ...(await ensureWeb(store, webLayers, recipe.copy())),
-    ...(await ensureStore(store, webLayers, recipe)),
-  ];
+  let made: Descriptor[] | undefined;
+  const webLayers = (): Descriptor[] => (made ??= [layerOf(store, addBase), layerOf(store, addApplication)]);
+  return [...ensurePause(store), ...ensureWeb(store, webLayers, recipe.copy()), ...ensureStore(store, webLayers, recipe)];
 }
 
-async function ensurePause(store: ImageStore): Promise<string[]> {
+function ensurePause(store: ImageStore): string[] {
   const names = store.names();
   if (pauseAliases.every((name) => names[name] !== undefined)) return [];
   const pause = Buffer.from(encodePause(hostArchitecture()));
-  const image = await buildImage(store, [await layerOf(store, (tar) => addFile(tar, "pause", pause, 0o755))], {
+  const image = buildImage(store, [layerOf(store, (tar) => tar.addFile("pause", pause, 0o755))], {
     Entrypoint: ["/pause"],
   });
   for (const name of pauseAliases) store.setName(name, image);
   return [pauseImage];
 }
 
-async function ensureWeb(store: ImageStore, webLayers: () => Promise<Descriptor[]>, recipe: Hash): Promise<string[]> {
+function ensureWeb(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): string[] {
   const mark = `${webImage}:node-${process.version}-${recipe.digest("hex").slice(0, 8)}`;
   if (store.names()[mark] !== undefined) return [];
-  const layers = await webLayers();
+  const layers = webLayers();
   const made: string[] = [];
   for (const version of webVersions) {
-    const image = await buildImage(store, layers, {
+    const image = buildImage(store, layers, {
       Env: [searchPath, `VERSION=${version}`, "PORT=8080"],
       Cmd: ["node", "/app/server.mjs"],
       WorkingDir: "/app",
@@ -123,12 +118,12 @@ async function ensureWeb(store: ImageStore, webLayers: () => Promise<Descriptor[
 }
 
 /** The database of examples/database.yaml: the store of this Lenj on top of the web image. */
-async function ensureStore(store: ImageStore, webLayers: () => Promise<Descriptor[]>, recipe: Hash): Promise<string[]> {
+function ensureStore(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): string[] {
   const program = readStoreProgram();
   for (const content of [readApplication("store/etcdctl.mjs"), ...program.files.values()]) recipe.update(content);
   const wanted = `node-${process.version}-${recipe.digest("hex")}`;
   if (recipeOf(store, store.names()[storeImage]) === wanted) return [];
-  const image = await buildImage(store, [...(await webLayers()), await layerOf(store, (tar) => addStore(tar, program))], {
+  const image = buildImage(store, [...webLayers(), layerOf(store, (tar) => addStore(tar, program))], {
     Env: [searchPath],
     Entrypoint: ["lenj-store"],
     ExposedPorts: { "2379/tcp": {}, "2380/tcp": {} },
@@ -147,14 +142,14 @@ function recipeOf(store: ImageStore, image: Descriptor | undefined): string | un
   return found.config?.Labels?.[recipeLabel];
 }
 
-function addBase(tar: Pack): void {
+function addBase(tar: LayerArchive): void {
   const found = programs.flatMap((name) => findProgram(name) ?? []);
   // By the resolver, and by prebuilt native modules.
   const loadedLater = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2", "libpthread.so.0", "libdl.so.2", "librt.so.1"].flatMap(
     (name) => findLibrary(name) ?? [],
   );
   // Where two files want one path, Node.js's own library wins.
-  const all = [...found, ...loadedLater, ...librariesOf([...found, process.execPath]), ...externalBuiltins(), process.execPath];
+  const all = [...found, ...loadedLater, ...librariesOf(found), ...externalBuiltins(), process.execPath];
   const files = new Map(all.map((file) => [imagePath(file), file]));
   for (const directory of [
     "tmp",
@@ -171,14 +166,13 @@ function addBase(tar: Pack): void {
     "var",
     "var/run",
   ]) {
-    tar.entry({ name: `${directory}/`, type: "directory", mode: directory === "tmp" ? 0o1777 : 0o755, mtime: epoch });
+    tar.addDirectory(directory, directory === "tmp" ? 0o1777 : 0o755);
   }
-  for (const link of ["bin", "lib", "lib64", "sbin"])
-    tar.entry({ name: link, type: "symlink", linkname: link === "sbin" ? "usr/bin" : `usr/${link}`, mtime: epoch });
-  for (const [path, file] of files) addFile(tar, path, readFileSync(file), 0o755);
-  addFile(tar, "etc/passwd", Buffer.from("root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n"), 0o644);
-  addFile(tar, "etc/group", Buffer.from("root:x:0:\nnogroup:x:65534:\n"), 0o644);
-  addFile(tar, "etc/nsswitch.conf", Buffer.from("passwd: files\ngroup: files\nhosts: files dns\n"), 0o644);
+  for (const link of ["bin", "lib", "lib64", "sbin"]) tar.addSymlink(link, link === "sbin" ? "usr/bin" : `usr/${link}`);
+  for (const [path, file] of files) tar.addHostFile(path, file, 0o755);
+  tar.addFile("etc/passwd", Buffer.from("root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n"), 0o644);
+  tar.addFile("etc/group", Buffer.from("root:x:0:\nnogroup:x:65534:\n"), 0o644);
+  tar.addFile("etc/nsswitch.conf", Buffer.from("passwd: files\ngroup: files\nhosts: files dns\n"), 0o644);
 }
 
 /** Binaries all go to /usr/bin. Libraries go where the loader will look for them. */
@@ -203,20 +197,20 @@ function externalBuiltins(): string[] {
 
 const readApplication = (name: string): Buffer => readFileSync(fileURLToPath(new URL(`../../assets/${name}`, import.meta.url)));
 
-function addApplication(tar: Pack): void {
-  addFile(tar, "app/server.mjs", readApplication("web/server.mjs"), 0o644);
+function addApplication(tar: LayerArchive): void {
+  tar.addFile("app/server.mjs", readApplication("web/server.mjs"), 0o644);
   // Node tells ES modules by their ending, which a command does not carry.
   for (const name of ["wget", "nslookup"]) {
-    addFile(tar, `app/${name}.mjs`, readApplication(`web/${name}.mjs`), 0o755);
-    tar.entry({ name: `usr/local/bin/${name}`, type: "symlink", linkname: `/app/${name}.mjs`, mtime: epoch });
+    tar.addFile(`app/${name}.mjs`, readApplication(`web/${name}.mjs`), 0o755);
+    tar.addSymlink(`usr/local/bin/${name}`, `/app/${name}.mjs`);
   }
 }
 
-function addStore(tar: Pack, { main, files }: ProgramFiles): void {
-  for (const [path, content] of files) addFile(tar, `opt/lenj/${path}`, content, 0o644);
-  addFile(tar, "usr/local/bin/lenj-store", Buffer.from(`#!/bin/sh\nexec node /opt/lenj/${main} "$@"\n`), 0o755);
-  addFile(tar, "usr/local/lib/etcdctl.mjs", readApplication("store/etcdctl.mjs"), 0o755);
-  tar.entry({ name: "usr/local/bin/etcdctl", type: "symlink", linkname: "/usr/local/lib/etcdctl.mjs", mtime: epoch });
+function addStore(tar: LayerArchive, { main, files }: ProgramFiles): void {
+  for (const [path, content] of files) tar.addFile(`opt/lenj/${path}`, content, 0o644);
+  tar.addFile("usr/local/bin/lenj-store", Buffer.from(`#!/bin/sh\nexec node /opt/lenj/${main} "$@"\n`), 0o755);
+  tar.addFile("usr/local/lib/etcdctl.mjs", readApplication("store/etcdctl.mjs"), 0o755);
+  tar.addSymlink("usr/local/bin/etcdctl", "/usr/local/lib/etcdctl.mjs");
 }
 
 function findProgram(name: string): string | undefined {
@@ -237,27 +231,31 @@ function findLibrary(name: string): string | undefined {
     .find((path) => existsSync(path));
 }
 
-/** Static programs and scripts have none. One shell for all: a process is started far sooner from there than from here. */
-function librariesOf(files: readonly string[]): string[] {
-  const { stdout } = spawnSync("sh", ["-c", 'for file; do ldd "$file"; done', "sh", ...files], { encoding: "utf8" });
+/** ldd is a script that starts several processes for each file, so it runs only to find the host's dynamic loader, and where that fails. */
+function librariesOf(binaries: readonly string[]): string[] {
+  const loader = listLibraries("ldd /bin/sh", []).find((path) => basename(path).startsWith("ld-")) ?? "false";
+  // Node.js may have a loader of its own. Older loaders crash on static binaries.
+  const script = 'ulimit -c 0; loader=$1 node=$2; shift 2; for file; do "$loader" --list "$file" || ldd "$file"; done; ldd "$node"';
+  return listLibraries(script, [loader, process.execPath, ...binaries]);
+}
+
+/** The paths in the output of a shell script that prints what ldd prints. */
+function listLibraries(script: string, args: readonly string[]): string[] {
+  const { stdout } = spawnSync("sh", ["-c", script, "sh", ...args], { encoding: "utf8" });
   return [...(stdout ?? "").matchAll(/^\s*(?:(\/.+?) => )?(?:\S+ => )?(\/.+) \(0x/gm)].map(
     ([, interpreter, path = ""]) => interpreter ?? path,
   );
 }
 
-async function layerOf(store: ImageStore, fill: (tar: Pack) => void): Promise<Descriptor> {
-  const tar = pack();
-  const stored = store.putStream(tar as unknown as Readable, mediaTypes.layerTar);
-  fill(tar);
-  tar.finalize();
-  return stored;
+function layerOf(store: ImageStore, fill: (tar: LayerArchive) => void): Descriptor {
+  return store.putChunks((write) => {
+    const tar = new LayerArchive(write);
+    fill(tar);
+    tar.close();
+  }, mediaTypes.layerTar);
 }
 
-function addFile(tar: Pack, name: string, bytes: Buffer, mode: number): void {
-  tar.entry({ name, mode, mtime: epoch, size: bytes.length }, bytes);
-}
-
-async function buildImage(store: ImageStore, layers: readonly Descriptor[], config: Record<string, unknown>): Promise<Descriptor> {
+function buildImage(store: ImageStore, layers: readonly Descriptor[], config: Record<string, unknown>): Descriptor {
   // Layers are stored uncompressed, so a layer's digest is also its diff id.
   const image = {
     architecture,

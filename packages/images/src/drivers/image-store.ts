@@ -161,12 +161,31 @@ export class ImageStore {
     for (const digest of other.usedDigests([image])) await this.adoptBlob(other, digest);
   }
 
-  putBytes(bytes: Buffer, mediaType: string): Descriptor {
-    const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+  /** Stores what `produce` writes. It may reuse its buffers. */
+  putChunks(produce: (write: (bytes: Buffer) => void) => void, mediaType: string): Descriptor {
     const temporary = `${this.folder}/blobs/.${randomUUID()}`;
-    writeFileSync(temporary, bytes);
+    const hash = createHash("sha256");
+    const descriptor = openSync(temporary, "wx");
+    let size = 0;
+    try {
+      produce((bytes) => {
+        hash.update(bytes);
+        writeFileSync(descriptor, bytes);
+        size += bytes.length;
+      });
+    } catch (error) {
+      rmSync(temporary, { force: true });
+      throw error;
+    } finally {
+      closeSync(descriptor);
+    }
+    const digest = `sha256:${hash.digest("hex")}`;
     renameSync(temporary, this.blobPath(digest));
-    return { mediaType, digest, size: bytes.length };
+    return { mediaType, digest, size };
+  }
+
+  putBytes(bytes: Buffer, mediaType: string): Descriptor {
+    return this.putChunks((write) => write(bytes), mediaType);
   }
 
   putJSON(value: unknown, mediaType: string): Descriptor {
