@@ -1,8 +1,6 @@
 // The contract that every CRI runtime must meet, tested over a real socket with real containers.
 // Source: cri-api's api.proto and the cases of cri-tools' validation suite.
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, readdirSync, rmdirSync } from "node:fs";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { describeContainers } from "./contract/containers.js";
@@ -45,11 +43,9 @@ export function runCRIContract(name: string, factory: CRIContractFactory): void 
       await node.removeAll();
     }, 60_000);
     afterAll(async () => {
-      const parents = readdirSync("/sys/fs/cgroup").map((controller) => join("/sys/fs/cgroup", controller, node.place.cgroupParent));
       node.close();
       registry.stdin?.end();
       await node.place.close();
-      for (const parent of parents) if (existsSync(parent)) rmdirSync(parent);
     }, 60_000);
     describeSandboxes(() => node);
     describeContainers(() => node, factory.losesLastWords ?? false);

@@ -1,6 +1,6 @@
 // A node for tests: network, mount, uts, ipc and pid namespaces with an init of its own, in which a runtime is started and killed.
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -68,13 +68,14 @@ while :; do sleep 1000 & wait; done`;
   const initPID = await eventually("the node's init", () => childOf(namespace.pid));
   await eventually("the node's state directory", () => readFileSync(`/proc/${initPID}/mounts`, "utf8").includes("lenj-state"));
   const enter = ["nsenter", "--target", String(initPID), "--net", "--mount", "--uts", "--ipc", "--pid", "--"];
+  const cgroupParent = `/lenj-test-${process.pid}-${initPID}`;
   let runtime: ChildProcess | undefined;
   return {
     directory,
     socket,
     initPID,
     enter,
-    cgroupParent: `/lenj-test-${process.pid}-${initPID}`,
+    cgroupParent,
     startRuntime: async () => {
       rmSync(socket, { force: true });
       runtime = starter({ directory, socket, enter });
@@ -93,6 +94,10 @@ while :; do sleep 1000 & wait; done`;
       const ended = new Promise<void>((resolve) => namespace.once("exit", () => resolve()));
       process.kill(initPID, "SIGKILL");
       await ended;
+      await eventually("the node's cgroups to be removed", () => {
+        for (const hierarchy of [".", ...readdirSync("/sys/fs/cgroup")]) removeCgroup(join("/sys/fs/cgroup", hierarchy, cgroupParent));
+        return true;
+      });
       await eventually("the node's files to be removed", () => rm(directory, { recursive: true, force: true }).then(() => true));
     },
   };
@@ -102,6 +107,12 @@ const unshareFlags = [
   ...["--net", "--mount", "--uts", "--ipc", "--pid", "--fork"],
   ...["--kill-child=SIGKILL", "--mount-proc", "--propagation", "private"],
 ];
+
+function removeCgroup(path: string): void {
+  if (!existsSync(path)) return;
+  for (const entry of readdirSync(path, { withFileTypes: true })) if (entry.isDirectory()) removeCgroup(join(path, entry.name));
+  rmdirSync(path);
+}
 
 function childOf(pid: number | undefined): number | undefined {
   try {
