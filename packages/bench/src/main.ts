@@ -9,6 +9,7 @@
 //   large   how long small requests wait beside a large one
 //   lab     a whole lab: how long people wait for it, what it costs
 //   node    our node and containerd's: pods up and down
+//   images  a large image and its rebuild on a lab's nodes, and on as many instances of containerd
 //   network our proxy and kube-proxy, our DNS server and CoreDNS
 //   cluster our scheduler and controller-manager, and upstream's
 //   scale   keys, watchers, objects, nodes and Services at ten and a hundred times a usual size
@@ -20,6 +21,7 @@ import { benchAPI } from "./api/table.js";
 import { benchCluster } from "./cluster/table.js";
 import { benchCodec } from "./codec/table.js";
 import { benchFloor } from "./floor/table.js";
+import { benchImages } from "./images/table.js";
 import { benchLab } from "./lab/table.js";
 import { benchLarge } from "./large/table.js";
 import { benchNetwork } from "./network/table.js";
@@ -40,6 +42,7 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
   api: benchAPI,
   large: benchLarge,
   node: benchNode,
+  images: benchImages,
   network: benchNetwork,
   cluster: benchCluster,
   scale: benchScale,

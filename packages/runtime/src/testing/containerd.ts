@@ -4,15 +4,19 @@ import { join } from "node:path";
 import { pauseImage } from "./contract-images.js";
 import { type RuntimeStarter, spawnIn } from "./node-harness.js";
 
-export const startContainerd: RuntimeStarter = ({ directory, socket, enter }) => {
-  const baseDirectory = join(directory, "containerd");
-  mkdirSync(join(baseDirectory, "net.d"), { recursive: true });
-  writeFileSync(join(baseDirectory, "net.d", "10-lenj.conflist"), JSON.stringify(network(baseDirectory)));
-  writeFileSync(join(baseDirectory, "containerd.toml"), configuration(directory, baseDirectory, socket));
-  return spawnIn(enter, ["containerd", "--log-level=fatal", "--config", join(baseDirectory, "containerd.toml")]);
-};
+export const startContainerdWith =
+  (snapshotter: "native" | "overlayfs"): RuntimeStarter =>
+  ({ directory, socket, enter }) => {
+    const baseDirectory = join(directory, "containerd");
+    mkdirSync(join(baseDirectory, "net.d"), { recursive: true });
+    writeFileSync(join(baseDirectory, "net.d", "10-lenj.conflist"), JSON.stringify(network(baseDirectory)));
+    writeFileSync(join(baseDirectory, "containerd.toml"), configuration(directory, baseDirectory, socket, snapshotter));
+    return spawnIn(enter, ["containerd", "--log-level=fatal", "--config", join(baseDirectory, "containerd.toml")]);
+  };
 
-function configuration(directory: string, baseDirectory: string, socket: string): string {
+export const startContainerd: RuntimeStarter = startContainerdWith("native");
+
+function configuration(directory: string, baseDirectory: string, socket: string, snapshotter: string): string {
   return `version = 2
 root = "${baseDirectory}/root"
 state = "${directory}/state/containerd"
@@ -29,7 +33,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapsho
   stream_server_address = "127.0.0.1"
   stream_server_port = "0"
   [plugins."io.containerd.grpc.v1.cri".containerd]
-    snapshotter = "native"
+    snapshotter = "${snapshotter}"
   [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
     runtime_type = "io.containerd.runc.v2"
     [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]

@@ -1,5 +1,5 @@
 export { busyboxLayer } from "./busybox-image.js";
-export { startContainerd } from "./containerd.js";
+export { startContainerd, startContainerdWith } from "./containerd.js";
 export { type CRIClient, call, connectCRI } from "./cri-client.js";
 export { type CRIContractFactory, runCRIContract } from "./cri-contract.js";
 export { FaultyProxy } from "./faulty-proxy.js";
