@@ -1,6 +1,6 @@
 import { execFile, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, statSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@lenj/base";
 import { describeNeeding, eventually } from "@lenj/base/testing";
@@ -86,6 +86,18 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
       layers: [[{ header: { name: "usr/bin/app", mode: 0o755 }, content: "#!/bin/absent\n" }]],
       config: { Entrypoint: ["app"] },
     });
+    await registry.add({
+      name: "library/deep:latest",
+      layers: [
+        [...busyboxLayer(), { header: { name: "data/hidden" } }, { header: { name: "current", type: "symlink", linkname: "/data" } }],
+        [{ header: { name: "data/.wh..wh..opq" } }, { header: { name: "etc/passwd" }, content: "bob:x:7:7::/:/bin/sh\n" }],
+        ...Array.from({ length: 125 }, (_, at) => [
+          { header: { name: `data/${at}` } },
+          { header: { name: "top", uid: 7, mode: 0o600 }, content: `${at}\n` },
+        ]),
+      ],
+      config: { User: "bob" },
+    });
     // The node has no network of the host's: the image is pulled outside of it, into the same directories.
     node = await createTestNode((test) => startLenjRuntime(`--root=${join(test.directory, rootName)}`)(test));
     const privileges = observeNodePrivileges();
@@ -102,7 +114,8 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
       launcher,
       logger: silentLogger,
     });
-    for (const name of ["busybox", "no-interpreter"]) await images.pull(name, undefined, new AbortController().signal);
+    for (const name of ["busybox", "no-interpreter", "deep"]) await images.pull(name, undefined, new AbortController().signal);
+    launcher.close();
     await registry.close();
     await node.startRuntime();
     client = connectCRI(node.socket);
@@ -112,9 +125,30 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
     for (const { id } of (await call(client.runtime, client.runtime.listPodSandbox, { filter: undefined })).items)
       await call(client.runtime, client.runtime.removePodSandbox, { podSandboxId: id });
     client.close();
-    const parents = readdirSync("/sys/fs/cgroup").map((name) => join("/sys/fs/cgroup", name, node.cgroupParent));
     await node.close();
-    for (const parent of parents) if (existsSync(parent)) rmdirSync(parent);
+  }, 60_000);
+
+  it("stacks 127 layers as a root and as image volumes, also for a pod with its own users", async () => {
+    const image = { image: "deep" };
+    const ownIDs = [{ containerId: 0, hostId: 200_000, length: 65_536 }];
+    for (const ids of observeNodePrivileges().shiftsOwners ? [[], ownIDs] : [[]]) {
+      const usernsOptions = { mode: ids.length > 0 ? NamespaceMode.POD : NamespaceMode.NODE, uids: ids, gids: ids };
+      const linux = { cgroupParent: node.cgroupParent, securityContext: { namespaceOptions: { usernsOptions } } };
+      const sandbox = await run(PodSandboxConfig.fromPartial({ ...sandboxConfig(), linux }));
+      const mounts = Object.entries({ "/all": "", "/part": "current", "/file": "top" }).map(([containerPath, imageSubPath]) => ({
+        containerPath,
+        image,
+        imageSubPath,
+        uidMappings: ids,
+        gidMappings: ids,
+      }));
+      const script =
+        "id -u; cat /top /all/top /file; for d in /data /all/data /part; do ls $d | wc -l; done; touch /all/top 2>&- || echo ro";
+      const id = await start(sandbox, ["sh", "-c", script], { image, mounts });
+      await exited(id);
+      expect(textOf(await logOf(id)).split("\n")).toEqual(["7", "124", "124", "124", "125", "125", "125", "ro"]);
+    }
+    expect(readFileSync(`/proc/${node.initPID}/mounts`, "utf8")).not.toContain(`overlay ${node.directory}`);
   }, 60_000);
 
   it("runs a container to its end: log, exit code, environment, user", async () => {

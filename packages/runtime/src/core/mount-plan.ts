@@ -1,7 +1,7 @@
 // What is mounted in a container's file tree, in which order.
 // Upstream: containerd's default spec and CRI plugin (container_create_linux, spec_opts_linux), runc's default devices.
 import { MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_RDONLY, MS_STRICTATIME, S_IFBLK, S_IFCHR } from "@lenj/syscalls";
-import type { MountStep, Propagation } from "./launch/mount-steps.js";
+import type { MountStep, OverlayMount, Propagation } from "./launch/mount-steps.js";
 
 /** A mount that the pod asks for, its source found on the node. */
 export interface RequestedMount {
@@ -13,6 +13,7 @@ export interface RequestedMount {
   readonly recursiveReadonly: boolean;
   readonly propagation: Propagation;
   readonly shiftsOwners?: boolean;
+  readonly overlay?: OverlayMount;
 }
 
 export interface DeviceNode {

@@ -39,7 +39,16 @@ import {
   WAIT_ALL_CHILDREN,
 } from "@lenj/syscalls";
 import { type DeviceFilter, emitDeviceFilter } from "./device-filter.js";
-import { emitMountSteps, emitOpenSources, emitPivotRoot, emitRootPropagation, emitShiftedImage, type MountStep } from "./mount-steps.js";
+import {
+  emitMountSteps,
+  emitOpenOverlays,
+  emitOpenSources,
+  emitOverlay,
+  emitPivotRoot,
+  emitRootPropagation,
+  emitShiftedImage,
+  type MountStep,
+} from "./mount-steps.js";
 import { emitOutputFeeder } from "./output-feeder.js";
 import { emitAppArmor, emitProcess, type ProcessSpec } from "./process-steps.js";
 import {
@@ -97,6 +106,8 @@ export interface ContainerLaunch {
   /** Directory to mount the container's root on, and the overlay options. */
   readonly rootfs: string;
   readonly overlayOptions: string;
+  /** What relative paths in the options of overlays refer to. */
+  readonly overlayDirectory?: string;
   /** Undefined: the node's users. Else `image` is shown at `lower`, of which the overlay is made. */
   readonly users?: (UserNamespace & { readonly image: string; readonly lower: string }) | undefined;
   readonly mounts: readonly MountStep[];
@@ -237,11 +248,10 @@ function emitChild(program: Program, launch: ContainerLaunch, state: { terminalR
   const sources = emitOpenSources(program, launch.mounts, users);
   emitRootPropagation(program);
   if (launch.users !== undefined && users !== undefined) emitShiftedImage(program, launch.users.image, launch.users.lower, users);
-  program.call(
-    "mount",
-    [program.text("overlay"), program.text(launch.rootfs), program.text("overlay"), 0, program.text(launch.overlayOptions)],
-    { note: `overlay on ${launch.rootfs}` },
-  );
+  if (launch.overlayDirectory !== undefined)
+    program.call("chdir", [program.text(launch.overlayDirectory)], { note: launch.overlayDirectory });
+  emitOverlay(program, { target: launch.rootfs, options: launch.overlayOptions });
+  emitOpenOverlays(program, launch.mounts, sources);
   const input = launch.io.terminal ? undefined : emitOpenInput(program, launch.io.stdin);
   emitPivotRoot(program, launch.rootfs);
   emitMountSteps(program, launch.mounts, sources);

@@ -38,6 +38,11 @@ import { emitShiftOwners } from "./user-namespace.js";
 
 export type Propagation = "private" | "slave" | "shared";
 
+export interface OverlayMount {
+  readonly target: string;
+  readonly options: string;
+}
+
 /** One step, done in order inside the container's root; targets are absolute paths there. */
 export type MountStep =
   | {
@@ -59,6 +64,8 @@ export type MountStep =
       readonly propagation: Propagation;
       /** Files belong to the same users of the pod as they do of the node. */
       readonly shiftsOwners?: boolean;
+      /** The overlay that contains `source`. */
+      readonly overlay?: OverlayMount;
     }
   | {
       readonly type: "node";
@@ -96,12 +103,26 @@ export function emitOpenSources(program: Program, steps: readonly MountStep[], u
   const sources = new Map<MountStep, Variable>();
   for (const step of steps) {
     if (step.type === "filesystem" && revealing.has(step.filesystem)) sources.set(step, emitDetachedFilesystem(program, step));
-    if (step.type !== "bind") continue;
+    if (step.type !== "bind" || step.overlay !== undefined) continue;
     const descriptor = emitOpenTree(program, step.source);
     if (users !== undefined && step.shiftsOwners === true) emitShiftOwners(program, descriptor, users, step.source);
     sources.set(step, descriptor);
   }
   return sources;
+}
+
+/** Mounts the overlays of image volumes and adds them to `sources`. It must follow emitRootPropagation (M2). */
+export function emitOpenOverlays(program: Program, steps: readonly MountStep[], sources: Map<MountStep, Variable>): void {
+  for (const step of steps) {
+    if (step.type !== "bind" || step.overlay === undefined) continue;
+    emitOverlay(program, step.overlay);
+    sources.set(step, emitOpenTree(program, step.source));
+  }
+}
+
+export function emitOverlay(program: Program, { target, options }: OverlayMount): void {
+  const overlay = program.text("overlay");
+  program.call("mount", [overlay, program.text(target), overlay, 0, program.text(options)], { note: `overlay on ${target}` });
 }
 
 function emitOpenTree(program: Program, source: string): Variable {

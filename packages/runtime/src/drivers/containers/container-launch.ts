@@ -14,12 +14,13 @@ import { planProcess } from "../../core/process-plan.js";
 import type { ContainerRecord, SandboxRecord } from "../../core/records.js";
 import { parseSeccompProfile, type SeccompProfile } from "../../core/seccomp/bpf.js";
 import type { Environment } from "../environment.js";
-import { resolveInRoot } from "../host/rooted-path.js";
 import { accountsOf, linkedDirectory, realPathOf } from "../images/image-facts.js";
 import type { StoredImage } from "../images/image-store.js";
+import { LayerStack } from "../images/layer-stack.js";
 import { provideSandboxFiles, readHostname } from "../sandboxes/sandbox-files.js";
 import { userNamespaceOf } from "../sandboxes/user-namespaces.js";
 import { exitDraft, pidFile, pipe, runDirectory, sharedMemory, shimName } from "../state/layout.js";
+import { ContainerOverlays } from "./container-overlays.js";
 
 const seccompLocalhost = 2;
 const propagations: Readonly<Record<number, Propagation>> = {
@@ -84,19 +85,14 @@ export function describeLaunch(
   const context = config.linux?.securityContext;
   const privileged = context?.privileged ?? false;
   const directory = environment.containerRecords.directoryOf(id);
-  const rootfs = `${runDirectory(layout, id)}/rootfs`;
-  mkdirSync(rootfs, { recursive: true });
+  const overlays = new ContainerOverlays(runDirectory(layout, id), privileges.needsUserXattr === true);
   for (const name of ["upper", "work"]) mkdirSync(`${directory}/${name}`, { recursive: true, mode: 0o755 });
   const users = userNamespaceOf(environment, sandbox.id, sandbox.config);
-  const lower = users === undefined ? image.rootfs : join(runDirectory(layout, id), "image");
-  if (users !== undefined) {
-    mkdirSync(lower, { recursive: true });
-    // The tree's own root is that of the upper layer.
-    chownSync(join(directory, "upper"), hostIDOf(users.uids, 0), hostIDOf(users.uids, 0));
-  }
+  // The tree's own root is that of the upper layer.
+  if (users !== undefined) chownSync(join(directory, "upper"), hostIDOf(users.uids, 0), hostIDOf(users.uids, 0));
   const namespaces = planNamespaces(sandbox, context, targetPID);
   const ownsIPC = sandbox.config.linux?.securityContext?.namespaceOptions?.ipc !== NamespaceMode.NODE;
-  const requested = config.mounts.map((mount) => observeMount(environment, mount));
+  const requested = config.mounts.map((mount) => observeMount(environment, mount, overlays, users !== undefined));
   const sandboxFiles = provideSandboxFiles(environment.sandboxRecords.directoryOf(sandbox.id), config.mounts);
   const writablePaths = context?.readonlyRootfs === true ? Object.keys(image.config.Volumes ?? {}) : [];
   const targets = [...requested, ...sandboxFiles, ...writablePaths.map((containerPath) => ({ containerPath, isDirectory: true }))];
@@ -118,6 +114,8 @@ export function describeLaunch(
   const points = planMountPoints(mounts).map((point) => ({ ...point, containerPath: realPathOf(image, point.containerPath) }));
   // A shared layer's files would belong to none of the pod's own users.
   const below = users === undefined ? layerWith(points) : undefined;
+  const layers = overlays.layersOf(image, users !== undefined);
+  const root = overlays.root(below === undefined ? layers : [below, ...layers], directory);
   return {
     architecture: privileges.architecture,
     shimName,
@@ -135,20 +133,14 @@ export function describeLaunch(
     newCgroupNamespace: !privileged && cgroups.kind !== "none",
     cgroupProcs: cgroups.procsFiles(record.cgroupPath),
     oomScoreAdj: Number(config.linux?.resources?.oomScoreAdj ?? 0n),
-    rootfs,
-    users: users && { ...users, image: image.rootfs, lower },
-    overlayOptions:
-      formatOverlayOptions(below === undefined ? [lower] : [lower, below], directory) + (privileges.needsUserXattr ? ",userxattr" : ""),
+    rootfs: root.target,
+    users: users && { ...users, ...overlays.shifted(image) },
+    overlayOptions: root.options,
+    overlayDirectory: overlays.directory,
     mounts,
     readonlyRootfs: context?.readonlyRootfs ?? false,
     process: describeProcess(environment, config, sandbox, image),
   };
-}
-
-/** overlayfs splits options at commas and lower layers at colons. A backslash escapes both, and itself. */
-function formatOverlayOptions(lowers: readonly string[], directory: string): string {
-  const quote = (path: string): string => path.replace(/[\\,:]/g, "\\$&");
-  return `lowerdir=${lowers.map(quote).join(":")},upperdir=${quote(directory)}/upper,workdir=${quote(directory)}/work`;
 }
 
 function planNamespaces(
@@ -176,41 +168,41 @@ function planNamespaces(
   return { joinNamespaces: join_, newPidNamespace: pid === NamespaceMode.CONTAINER };
 }
 
-function observeMount(environment: Environment, mount: Mount): RequestedMount {
-  let source: string;
-  if (mount.image !== undefined && mount.image.image !== "") {
-    const image = environment.images.find(mount.image.image);
-    if (image === undefined) throw new RuntimeError("NOT_FOUND", `failed to mount image volume: image "${mount.image.image}" not found`);
-    // An image's symlinks resolve inside the image, and nothing may be created in it.
-    source = resolveInRoot(image.rootfs, mount.imageSubPath);
-    if (!existsSync(source))
-      throw new RuntimeError(
-        "NOT_FOUND",
-        `failed to mount image volume: no ${JSON.stringify(mount.imageSubPath)} in image "${mount.image.image}"`,
-      );
-  } else {
-    source = mount.hostPath;
-  }
-  let isDirectory: boolean;
-  try {
-    source = realpathSync.native(source);
-    isDirectory = statSync(source).isDirectory();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT")
-      throw new RuntimeError("UNKNOWN", `failed to stat "${source}": ${(error as Error).message}`);
-    // Upstream's CRI plugin makes missing sources as directories.
-    mkdirSync(source, { recursive: true, mode: 0o755 });
-    isDirectory = true;
-  }
-  return {
+function observeMount(environment: Environment, mount: Mount, overlays: ContainerOverlays, hasOwnUsers: boolean): RequestedMount {
+  const shiftsOwners = hasOwnUsers && mount.uidMappings.length > 0;
+  const common = {
     containerPath: mount.containerPath,
-    source,
-    isDirectory,
     readonly: mount.readonly || mount.image !== undefined,
     recursiveReadonly: mount.recursiveReadOnly,
     propagation: propagations[mount.propagation] ?? "private",
-    shiftsOwners: mount.uidMappings.length > 0,
   };
+  const name = mount.image?.image ?? "";
+  if (name === "") return { ...common, ...observeHostPath(mount.hostPath), shiftsOwners };
+  const image = environment.images.find(name);
+  if (image === undefined) throw new RuntimeError("NOT_FOUND", `failed to mount image volume: image "${name}" not found`);
+  // An image's symlinks resolve inside the image, and nothing may be created in it.
+  const stack = new LayerStack(image.layers);
+  const path = stack.resolve(mount.imageSubPath);
+  const file = stack.find(path);
+  if (file === undefined)
+    throw new RuntimeError("NOT_FOUND", `failed to mount image volume: no ${JSON.stringify(mount.imageSubPath)} in image "${name}"`);
+  // A file, or a directory that only one layer contributes to.
+  if (file.layers.length < 2) return { ...common, source: file.hostPath.toString(), isDirectory: file.stats.isDirectory(), shiftsOwners };
+  const overlay = overlays.volume(overlays.layersOf(image, shiftsOwners));
+  return { ...common, source: join(overlay.target, path), isDirectory: true, overlay };
+}
+
+function observeHostPath(path: string): { source: string; isDirectory: boolean } {
+  try {
+    const source = realpathSync.native(path);
+    return { source, isDirectory: statSync(source).isDirectory() };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT")
+      throw new RuntimeError("UNKNOWN", `failed to stat "${path}": ${(error as Error).message}`);
+    // Upstream's CRI plugin makes missing sources as directories.
+    mkdirSync(path, { recursive: true, mode: 0o755 });
+    return { source: path, isDirectory: true };
+  }
 }
 
 function walkDevices(hostPath: string, containerPath: string, permissions: string): (DeviceNode & { permissions: string })[] {

@@ -184,7 +184,7 @@ export class Containers {
       this.#follow(started, shim);
       this.#emit("started", record.id, record.sandboxID);
     } catch (error) {
-      const message = describeStartError(error, spec, image.rootfs);
+      const message = describeStartError(error, spec, image.layers);
       this.#save(containerStartFailed(record, nowNanoseconds(environment), message));
       await this.#cleanUp(record);
       this.#emit("stopped", record.id, record.sandboxID);

@@ -1,21 +1,22 @@
 // Messages for processes that could not be started. The phrases that people and tools search for are those of runc and Go's os/exec.
-import { lstatSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ProcessSpec } from "../../core/launch/process-steps.js";
-import { resolveInRoot } from "../host/rooted-path.js";
+import { LayerStack } from "../images/layer-stack.js";
 import { LaunchError } from "../launcher/launcher.js";
 
 const enoent = 2;
 const enoexec = 8;
 
-/** `spec` is undefined if the start failed before the process was planned. `rootfs` is the unpacked image. */
-export function describeStartError(error: unknown, spec: ProcessSpec | undefined, rootfs: string): string {
+/** `spec` is undefined if the start failed before the process was planned. `layers` are those of the image. */
+export function describeStartError(error: unknown, spec: ProcessSpec | undefined, layers: readonly string[]): string {
   if (!(error instanceof LaunchError)) return (error as Error).message;
   const prefix = "unable to start container process";
   if (spec === undefined || !error.call.startsWith("execve")) return `${prefix}: error during container init: ${error.message}`;
   // The kernel reports a missing interpreter like a missing executable.
   const existing =
-    error.errno === enoent ? spec.executables.find((path) => isExecutableIn(rootfs, resolve(spec.workingDirectory, path))) : undefined;
+    error.errno === enoent
+      ? spec.executables.find((path) => isExecutableIn(new LayerStack(layers), resolve(spec.workingDirectory, path)))
+      : undefined;
   if (existing === undefined) return `${prefix}: ${describeExecError(spec.argv[0] ?? "", error)}`;
   return `${prefix}: exec ${existing}: no such file or directory (the file exists, but its interpreter or dynamic loader is not in the image)`;
 }
@@ -27,10 +28,10 @@ export function describeExecError(command: string, error: LaunchError): string {
   return error.errno === enoexec ? `exec ${command}: ${reason}` : `exec: ${JSON.stringify(command)}: stat ${command}: ${reason}`;
 }
 
-function isExecutableIn(rootfs: string, path: string): boolean {
+function isExecutableIn(image: LayerStack, path: string): boolean {
   try {
-    const info = lstatSync(resolveInRoot(rootfs, path));
-    return info.isFile() && (info.mode & 0o111) !== 0;
+    const info = image.find(image.resolve(path))?.stats;
+    return info?.isFile() === true && (info.mode & 0o111) !== 0;
   } catch {
     return false;
   }

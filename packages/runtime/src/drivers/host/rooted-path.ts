@@ -1,19 +1,14 @@
 // Paths inside a directory that is some other system's root: symbolic links there must not lead out.
-import { lstatSync, readFileSync, readlinkSync } from "node:fs";
+import { lstatSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 
 const linksMax = 40;
 
 /**
- * The node path of `path` as a process with root `root` would find it. Missing parts are taken literally.
- * `followLast: false` leaves a link in the last part alone. With `encoding: "latin1"`, each character of a path is one byte.
- * Throws Error ELOOP for more than 40 links.
+ * The clean, absolute path that `path` leads to for a process in that root. Missing parts are taken literally.
+ * `readLink` returns the target of a symbolic link, and undefined for anything else. Throws Error ELOOP for more than 40 links.
  */
-export function resolveInRoot(
-  root: string,
-  path: string,
-  options: { followLast: boolean; encoding?: "latin1" } = { followLast: true },
-): string {
+export function resolveLinks(path: string, readLink: (path: string) => string | undefined): string {
   const done: string[] = [];
   const pending = path.split("/").reverse();
   for (let links = 0; pending.length > 0; ) {
@@ -23,8 +18,7 @@ export function resolveInRoot(
       done.pop();
       continue;
     }
-    const isLast = pending.every((rest) => rest === "" || rest === ".");
-    const target = isLast && !options.followLast ? undefined : readLink(join(root, ...done, part), options.encoding);
+    const target = readLink(`/${[...done, part].join("/")}`);
     if (target === undefined) {
       done.push(part);
       continue;
@@ -34,24 +28,17 @@ export function resolveInRoot(
     if (target.startsWith("/")) done.length = 0;
     pending.push(...target.split("/").reverse());
   }
-  return join(root, ...done);
+  return `/${done.join("/")}`;
 }
 
-/** Text of a file inside a root, or empty when there is none. */
-export function readTextInRoot(root: string, path: string): string {
-  try {
-    const file = resolveInRoot(root, path);
-    // An image may have a pipe or a device there, which would never end.
-    return lstatSync(file, { throwIfNoEntry: false })?.isFile() === true ? readFileSync(file, "utf8") : "";
-  } catch {
-    return "";
-  }
+/** The node path of `path` as a process with root `root` would find it. */
+export function resolveInRoot(root: string, path: string): string {
+  return join(root, resolveLinks(path, (part) => readHostLink(join(root, part))).slice(1));
 }
 
-function readLink(text: string, encoding: BufferEncoding = "utf8"): string | undefined {
-  const path = Buffer.from(text, encoding);
+function readHostLink(path: string): string | undefined {
   try {
-    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path, encoding) : undefined;
+    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : undefined;
   } catch {
     return undefined;
   }

@@ -2,8 +2,8 @@
 import { dirname } from "node:path";
 import type { AccountFiles } from "../../core/accounts.js";
 import { cleanPath } from "../../core/mount-plan.js";
-import { readTextInRoot, resolveInRoot } from "../host/rooted-path.js";
 import type { StoredImage } from "./image-store.js";
+import { LayerStack } from "./layer-stack.js";
 
 /** Of one image; past that all are forgotten. */
 const pathsMax = 1_000;
@@ -11,8 +11,9 @@ const pathsMax = 1_000;
 const accounts = new WeakMap<StoredImage["config"], AccountFiles>();
 const resolved = new WeakMap<StoredImage["config"], Map<string, string>>();
 
-export function accountsOf({ config, rootfs }: StoredImage): AccountFiles {
-  const files = accounts.get(config) ?? { passwd: readTextInRoot(rootfs, "/etc/passwd"), group: readTextInRoot(rootfs, "/etc/group") };
+export function accountsOf({ config, layers }: StoredImage): AccountFiles {
+  const read = (path: string): string => new LayerStack(layers).readText(path);
+  const files = accounts.get(config) ?? { passwd: read("/etc/passwd"), group: read("/etc/group") };
   accounts.set(config, files);
   return files;
 }
@@ -28,11 +29,11 @@ export function linkedDirectory(
 }
 
 /** Where the image's links lead a clean `path`. */
-export function realPathOf({ config, rootfs }: StoredImage, path: string): string {
+export function realPathOf({ config, layers }: StoredImage, path: string): string {
   const paths = resolved.get(config) ?? new Map<string, string>();
   resolved.set(config, paths);
   if (paths.size >= pathsMax) paths.clear();
-  const real = paths.get(path) ?? cleanPath(resolveInRoot(rootfs, path).slice(rootfs.length));
+  const real = paths.get(path) ?? new LayerStack(layers).resolve(path);
   paths.set(path, real);
   return real;
 }

@@ -11,29 +11,41 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { silentLogger } from "@lenj/base";
-import { TestRegistry } from "../../testing/test-registry.js";
+import { describeNeeding } from "@lenj/base/testing";
+import { type TestFile, TestRegistry } from "../../testing/test-registry.js";
 import { observeNodePrivileges } from "../host/node-facts.js";
 import { Launcher } from "../launcher/launcher.js";
 import { ImageStore } from "./image-store.js";
+import { LayerStack } from "./layer-stack.js";
 
 describe("ImageStore", () => {
   let directory: string;
   let registry: TestRegistry;
+  const launchers: Launcher[] = [];
   const open = (mirror: string, node = "."): ImageStore => {
     const privileges = observeNodePrivileges();
+    const launcher = new Launcher(join(directory, node, "bin"), privileges.architecture);
+    launchers.push(launcher);
     return new ImageStore({
       indexDirectory: join(directory, node),
       storeDirectory: join(directory, "images"),
       userName: `node${node}`,
       mirrors: [mirror],
       privileges,
-      launcher: new Launcher(join(directory, node, "bin"), privileges.architecture),
+      launcher,
       logger: silentLogger,
     });
   };
   const signal = new AbortController().signal;
+  const trees = (): string[] => readdirSync(join(directory, "images/rootfs")).map((key) => join(directory, "images/rootfs", key));
+  const filesOf = (store: ImageStore, name: string): LayerStack => new LayerStack(store.find(name)?.layers ?? []);
+  const layerOf = (...names: string[]): TestFile[] => names.map((name) => ({ header: { name }, content: name }));
+  const downloadsOf = (name: string): number[] =>
+    (JSON.parse(registry.manifest(`library/${name}`)) as { layers: { digest: string }[] }).layers.map(
+      ({ digest }) => registry.requests.filter((request) => request.includes(`blobs/${digest}`)).length,
+    );
 
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), "lenj-images-"));
@@ -41,11 +53,12 @@ describe("ImageStore", () => {
     await registry.listen();
   });
   afterEach(async () => {
+    for (const launcher of launchers.splice(0)) launcher.close();
     await registry.close();
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it("flattens layers: whiteouts, opaque directories, hard links, setuid, links that lead out", async () => {
+  it("flattens an image with a hard link across layers: whiteouts, opaque directories, setuid, links that lead out", async () => {
     const long = `${"d".repeat(90)}/${"f".repeat(90)}`;
     await registry.add({
       name: "library/layers:1",
@@ -74,7 +87,8 @@ describe("ImageStore", () => {
     const id = await store.pull("layers:1", undefined, signal);
     const image = store.find("docker.io/library/layers:1");
     expect(image?.id).toBe(id);
-    const root = image?.rootfs ?? "";
+    const root = image?.layers[0] ?? "";
+    expect(trees()).toEqual([root]);
     expect(existsSync(join(root, "gone"))).toBe(false);
     expect(readdirSync(join(root, "b"))).toEqual(["new"]);
     expect(statSync(join(root, "a/hard")).ino).toBe(statSync(join(root, "a/old")).ino);
@@ -120,11 +134,63 @@ describe("ImageStore", () => {
     const files = [{ header: { name: "f" }, content: "x" }];
     const id = await registry.add({ name: "library/shared:1", layers: [files] });
     const stores = ["a", "b", "c"].map((node) => open(registry.url, node));
-    writeFileSync(join(directory, "images", "drafts", `${id.slice("sha256:".length)}.work`), "");
+    await stores[0]?.pull("shared:1", undefined, signal);
+    const key = basename(trees()[0] ?? "");
+    stores[0]?.remove(id);
+    registry.requests.length = 0;
+    writeFileSync(join(directory, "images", "drafts", `${key}.work`), "");
     expect(await Promise.all(stores.map((store) => store.pull("shared:1", undefined, signal)))).toEqual([id, id, id]);
-    const { layers } = JSON.parse(registry.manifest("library/shared:1")) as { layers: { digest: string }[] };
-    expect(registry.requests.filter((request) => request.includes(`blobs/${layers[0]?.digest}`))).toHaveLength(1);
-    for (const store of stores) expect(readFileSync(join(store.find("shared:1")?.rootfs ?? "", "f"), "utf8")).toBe("x");
+    expect(downloadsOf("shared:1")).toEqual([1]);
+    for (const store of stores) expect(filesOf(store, "shared:1").readText("f")).toBe("x");
     expect(readdirSync(join(directory, "images", "drafts"))).toEqual([]);
+  }, 30_000);
+
+  it("opens a store in which an earlier release has flattened an image", async () => {
+    const id = await registry.add({ name: "library/old:1", layers: [layerOf("a"), layerOf("b")] });
+    const key = id.slice("sha256:".length);
+    for (const file of [`rootfs/${key}/a`, `rootfs/${key}/b`, `users/${key}/node.`].map((path) => join(directory, "images", path))) {
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, "");
+    }
+    const entry = { id, config: {}, sizeBytes: 1, repoTags: ["docker.io/library/old:1"], repoDigests: [] };
+    writeFileSync(join(directory, "images.json"), JSON.stringify([entry]));
+    const [store, other] = [open(registry.url), open(registry.url, "other")];
+    expect(filesOf(store, "old:1").namesIn("/").sort()).toEqual(["a", "b"]);
+    for (const node of [store, other]) await node.pull("old:1", undefined, signal);
+    expect(downloadsOf("old:1")).toEqual([0, 0]);
+    for (const node of [store, other]) node.remove("old:1");
+    expect(trees()).toEqual([]);
+  });
+
+  // Like containers, these need a temporary directory that supports whiteouts.
+  describeNeeding(["root"], "with layers", () => {
+    it("shares them between images and nodes, until the last image is removed and unused", async () => {
+      for (const tag of ["1", "2"])
+        await registry.add({ name: `library/app:${tag}`, layers: [layerOf("base", "gone"), layerOf(".wh.gone", tag)] });
+      const [a, b] = [open(registry.url, "a"), open(registry.url, "b")];
+      await a.pull("app:1", undefined, signal);
+      for (const node of [b, a]) await node.pull("app:2", undefined, signal);
+      expect([downloadsOf("app:2"), trees().length]).toEqual([[1, 1], 3]);
+      b.remove("app:2");
+      a.remove("app:1");
+      expect([filesOf(open(registry.url, "a"), "app:2").namesIn("/"), trees().length]).toEqual([["2", "base"], 2]);
+      a.isInUse = () => true;
+      a.remove("app:2");
+      expect(trees()).toHaveLength(2);
+      a.isInUse = () => false;
+      a.collect();
+      expect([trees(), readdirSync(join(directory, "images/users"))]).toEqual([[], []]);
+    });
+
+    it("keeps those of a failed pull across a restart, until an image is removed", async () => {
+      await registry.add({ name: "library/broken:1", layers: [layerOf("base"), layerOf("base/below-a-file")] });
+      await registry.add({ name: "library/empty:1", layers: [] });
+      for (const _ of ["first", "second"])
+        await expect(open(registry.url).pull("broken:1", undefined, signal)).rejects.toThrow("not a directory");
+      expect(downloadsOf("broken:1")).toEqual([1, 2]);
+      const store = open(registry.url);
+      store.remove(await store.pull("empty:1", undefined, signal));
+      expect([trees(), readdirSync(join(directory, "images/users"))]).toEqual([[], []]);
+    });
   });
 });

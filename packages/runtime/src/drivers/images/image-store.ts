@@ -1,36 +1,21 @@
-// Images of a node: names, and one directory a image with all layers flattened into it.
+// Images of a node: their names, and the trees that they consist of (tree-store.ts).
 //
-// Owns:  <images>/rootfs/<id> (complete trees only), <images>/blobs (downloads), <images>/users (who needs a tree), the node's index file.
-// I1. A tree appears by rename when it is complete and every digest was right; what a killed pull left is not used.
-// I2. Downloads resume: a blob's part file is continued, and counts only when its digest is right.
-// I3. A tree that containers stand on stays, without name, until the last of them is removed.
-// I4. The tree store may be shared by nodes of one host: `users` names each node that needs a tree, and one of them makes it.
-import { randomBytes } from "node:crypto";
-import {
-  createReadStream,
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmdirSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+// Owns:  the node's index file, and its claims on trees.
+// I1. An image enters the index when all of its trees are complete and every digest was right.
+// I2. Every pull requests the manifest with its own credentials, even if another node has unpacked all layers.
+// I3. An image that containers use stays, without a name, until the last of them is removed.
+// I4. The complete layers of a failed or killed pull stay for the next attempt, until the node removes any image.
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { KeyedLock, type Logger } from "@lenj/base";
 import { RuntimeError } from "../../core/errors.js";
-import type { Descriptor } from "../../core/image-manifest.js";
 import { formatImageReference, formatRepository, type ImageReference, isImageID, parseImageReference } from "../../core/image-reference.js";
-import { assembleFixups } from "../../core/launch/file-fixups.js";
 import type { ImageConfig, NodePrivileges } from "../../core/process-plan.js";
 import type { Launcher } from "../launcher/launcher.js";
-import { LayerTree } from "./layer-apply.js";
-import { applyLayer } from "./layer-stream.js";
+import { hexOf, type ImagePull, ImageUnpacker, layerKeysOf } from "./image-unpacker.js";
 import { RegistryClient, type RegistryCredentials, type RegistrySettings, resolveRemoteImage } from "./registry-client.js";
-import { shareWork } from "./shared-work.js";
+import { TreeStore } from "./tree-store.js";
 
 export interface StoredImage {
   /** "sha256:…": digest of the image's configuration */
@@ -40,8 +25,8 @@ export interface StoredImage {
   /** Compressed size of configuration and layers, as the manifest says. */
   readonly sizeBytes: number;
   readonly config: ImageConfig;
-  /** Directory of its tree. */
-  readonly rootfs: string;
+  /** The directories whose overlay is its file tree, lowest first. There is at least one, and all have the same parent. */
+  readonly layers: readonly string[];
 }
 
 interface IndexEntry {
@@ -50,6 +35,8 @@ interface IndexEntry {
   repoDigests: string[];
   sizeBytes: number;
   config: ImageConfig;
+  /** Keys in the tree store, lowest first. */
+  trees: readonly string[];
 }
 
 export interface ImageStoreOptions extends RegistrySettings {
@@ -64,23 +51,20 @@ export interface ImageStoreOptions extends RegistrySettings {
   readonly logger: Logger;
 }
 
-const draftAgeMsMax = 3_600_000;
-/** What this store creates in its drafts directory. Nothing else is removed from there. */
-const draftName = /^[0-9a-f]{64}(\.work|-(trash-)?[0-9a-f]{12})$/;
-
 export class ImageStore {
   readonly #images = new Map<string, IndexEntry>();
   readonly #locks = new KeyedLock();
+  readonly #trees: TreeStore;
+  readonly #unpacker: ImageUnpacker;
+  /** The keys that each running pull may need. */
+  readonly #pulling = new Set<readonly string[]>();
   /** Set by the runtime: whether any container stands on this image. */
   isInUse: (imageID: string) => boolean = () => false;
 
   constructor(private readonly options: ImageStoreOptions) {
-    for (const directory of [
-      options.indexDirectory,
-      ...["rootfs", "blobs", "drafts", "users"].map((name) => join(options.storeDirectory, name)),
-    ])
-      mkdirSync(directory, { recursive: true, mode: 0o711 });
-    this.#sweepDrafts();
+    mkdirSync(options.indexDirectory, { recursive: true, mode: 0o711 });
+    this.#trees = new TreeStore(options.storeDirectory, options.userName);
+    this.#unpacker = new ImageUnpacker(this.#trees, options);
     this.#load();
   }
 
@@ -136,69 +120,29 @@ export class ImageStore {
     const { digest: id } = configDescriptor;
     const configText = (await buffer(client.stream(configDescriptor, signal))).toString("utf8");
     const config = JSON.parse(configText) as { config?: ImageConfig; rootfs?: { diff_ids?: string[] } };
-    await this.#locks.run(id, () => this.#ensureTree(client, id, { layers, diffIDs: config.rootfs?.diff_ids ?? [], signal }));
-    const known = this.#images.get(id);
-    const entry: IndexEntry = {
-      id,
-      config: config.config ?? {},
-      sizeBytes: layers.reduce((total, layer) => total + layer.size, configDescriptor.size),
-      repoTags: known?.repoTags ?? [],
-      repoDigests: known?.repoDigests ?? [],
-    };
-    this.#name(entry, reference, top.digest);
+    const diffIDs = config.rootfs?.diff_ids ?? [];
+    if (diffIDs.length !== layers.length)
+      throw new RuntimeError("UNKNOWN", `image config names ${diffIDs.length} layers, its manifest ${layers.length}`);
+    const pull: ImagePull = { id, client, signal, layers: layers.map((layer, at) => ({ ...layer, diffID: diffIDs[at] as string })) };
+    const sizeBytes = layers.reduce((total, layer) => total + layer.size, configDescriptor.size);
+    const keys = [hexOf(id), ...layerKeysOf(pull.layers)];
+    this.#pulling.add(keys);
+    try {
+      await this.#locks.run(id, async () => {
+        const present = this.#images.get(id)?.trees;
+        const trees = present?.every((key) => this.#trees.has(key)) === true ? present : await this.#unpacker.unpack(pull);
+        const { repoTags = [], repoDigests = [] } = this.#images.get(id) ?? {};
+        this.#name({ id, config: config.config ?? {}, sizeBytes, repoTags, repoDigests, trees }, reference, top.digest);
+      });
+    } finally {
+      this.#pulling.delete(keys);
+    }
+    // An image that had to be flattened does not need the layers that were unpacked before that was known.
+    this.#releaseUnused(keys);
     return id;
   }
 
-  /** I1, I4 */
-  async #ensureTree(
-    client: RegistryClient,
-    id: string,
-    source: { layers: readonly Descriptor[]; diffIDs: readonly string[]; signal: AbortSignal },
-  ): Promise<void> {
-    this.#addUser(id);
-    const { layers, diffIDs, signal } = source;
-    if (diffIDs.length !== layers.length)
-      throw new RuntimeError("UNKNOWN", `image config names ${diffIDs.length} layers, its manifest ${layers.length}`);
-    await shareWork(join(this.options.storeDirectory, "drafts", `${hexOf(id)}.work`), {
-      isDone: () => existsSync(this.#treeOf(id)),
-      signal,
-      work: () => this.#makeTree(client, id, source),
-    });
-  }
-
-  async #makeTree(
-    client: RegistryClient,
-    id: string,
-    { layers, diffIDs, signal }: { layers: readonly Descriptor[]; diffIDs: readonly string[]; signal: AbortSignal },
-  ): Promise<void> {
-    const { privileges, launcher, storeDirectory } = this.options;
-    const draft = join(storeDirectory, "drafts", `${hexOf(id)}-${randomBytes(6).toString("hex")}`);
-    try {
-      const tree = new LayerTree(draft, {
-        setsOwner: privileges.manyIDs && process.geteuid?.() === 0,
-        runFixups: (fixups) => launcher.runToEnd(assembleFixups(privileges.architecture, fixups)),
-        signal,
-      });
-      for (const [position, layer] of layers.entries()) {
-        // Layers from a mirror are unpacked as they arrive. Others are kept until the tree is complete (I2).
-        const file = this.#blobFile(id, layer.digest);
-        if (!client.isNear) await client.download(layer, file, signal);
-        const source = client.isNear ? client.stream(layer, signal) : createReadStream(file, { highWaterMark: 256 * 1024 });
-        await applyLayer(tree, source, diffIDs[position] as string);
-      }
-      try {
-        renameSync(draft, this.#treeOf(id));
-      } catch (error) {
-        // Another node of the host was faster; its tree is the same.
-        if (!existsSync(this.#treeOf(id))) throw error;
-      }
-      for (const layer of layers) rmSync(this.#blobFile(id, layer.digest), { force: true });
-    } finally {
-      rmSync(draft, { recursive: true, force: true });
-    }
-  }
-
-  /** Removes names, or with an ID the image. The tree goes when no container stands on it. Idempotent. */
+  /** Removes names, or with an ID the image. Its files stay while a container uses them. Idempotent. */
   remove(text: string): void {
     const entry = this.#lookup(text);
     if (entry === undefined) return;
@@ -208,46 +152,24 @@ export class ImageStore {
     this.collect();
   }
 
-  /** Lets go of trees without name and without container (I3). */
+  /** Removes the images that have neither a name nor a container (I3, I4). */
   collect(): void {
     for (const entry of [...this.#images.values()]) {
       if (entry.repoTags.length + entry.repoDigests.length > 0 || this.isInUse(entry.id)) continue;
       this.#images.delete(entry.id);
       this.#save();
-      this.#dropTree(entry.id);
+      this.#releaseUnused(this.#trees.keys());
     }
   }
 
   /** Bytes and inodes that trees and downloads take. Walks the store; callers cache. */
   usage(): { directory: string; usedBytes: number; usedInodes: number } {
-    let usedBytes = 0;
-    let usedInodes = 0;
-    // Names in images need not be UTF-8, and other nodes may remove files meanwhile.
-    const walk = (directory: Buffer): void => {
-      for (const name of readdirIfPresent(directory)) {
-        const path = Buffer.concat([directory, Buffer.from("/"), name]);
-        const info = lstatSync(path, { throwIfNoEntry: false });
-        usedInodes += 1;
-        if (info?.isDirectory() === true) walk(path);
-        else if (info?.isFile() === true) usedBytes += info.blocks * 512;
-      }
-    };
-    walk(Buffer.from(this.options.storeDirectory));
-    return { directory: this.options.storeDirectory, usedBytes, usedInodes };
+    return this.#trees.usage();
   }
 
-  #dropTree(id: string): void {
-    const tree = this.#treeOf(id);
-    const trash = join(this.options.storeDirectory, "drafts", `${hexOf(id)}-trash-${randomBytes(6).toString("hex")}`);
-    rmSync(join(this.#usersOf(id), this.options.userName), { force: true });
-    try {
-      rmdirSync(this.#usersOf(id));
-    } catch {
-      return; // Another node needs it.
-    }
-    if (!existsSync(tree)) return;
-    renameSync(tree, trash);
-    rmSync(trash, { recursive: true, force: true });
+  #releaseUnused(keys: readonly string[]): void {
+    const used = new Set([...this.#pulling, ...[...this.#images.values()].map(({ trees }) => trees)].flat());
+    for (const key of keys) if (!used.has(key)) this.#trees.release(key);
   }
 
   #lookup(text: string): IndexEntry | undefined {
@@ -284,32 +206,16 @@ export class ImageStore {
   }
 
   #present(entry: IndexEntry): StoredImage {
-    return { ...entry, rootfs: this.#treeOf(entry.id) };
-  }
-
-  #addUser(id: string): void {
-    mkdirSync(this.#usersOf(id), { recursive: true });
-    writeFileSync(join(this.#usersOf(id), this.options.userName), "");
-  }
-
-  #treeOf(id: string): string {
-    return join(this.options.storeDirectory, "rootfs", hexOf(id));
-  }
-
-  #usersOf(id: string): string {
-    return join(this.options.storeDirectory, "users", hexOf(id));
-  }
-
-  /** Of one image: two with a common layer may be pulled at once. */
-  #blobFile(imageID: string, digest: string): string {
-    return join(this.options.storeDirectory, "blobs", `${hexOf(digest)}-${hexOf(imageID)}`);
+    return { ...entry, layers: entry.trees.map((key) => this.#trees.pathOf(key)) };
   }
 
   #load(): void {
     const file = join(this.options.indexDirectory, "images.json");
     if (!existsSync(file)) return;
     for (const entry of JSON.parse(readFileSync(file, "utf8")) as IndexEntry[]) {
-      if (existsSync(this.#treeOf(entry.id))) this.#images.set(entry.id, entry);
+      // Earlier releases flattened every image.
+      entry.trees ??= [hexOf(entry.id)];
+      if (entry.trees.every((key) => this.#trees.has(key))) this.#images.set(entry.id, entry);
       else
         this.options.logger.warn("Removed an image from the index because its files are missing", { image: entry.repoTags[0] ?? entry.id });
     }
@@ -320,16 +226,6 @@ export class ImageStore {
     writeFileSync(`${file}.draft`, JSON.stringify([...this.#images.values()]), { mode: 0o600 });
     renameSync(`${file}.draft`, file);
   }
-
-  /** Old enough that no living pull of any node is at it. */
-  #sweepDrafts(): void {
-    const directory = join(this.options.storeDirectory, "drafts");
-    for (const name of readdirSync(directory).filter((entry) => draftName.test(entry))) {
-      const path = join(directory, name);
-      const info = lstatSync(path, { throwIfNoEntry: false });
-      if (info !== undefined && Date.now() - info.mtimeMs > draftAgeMsMax) rmSync(path, { recursive: true, force: true });
-    }
-  }
 }
 
 function parse(text: string): ImageReference {
@@ -338,17 +234,4 @@ function parse(text: string): ImageReference {
   } catch (error) {
     throw new RuntimeError("INVALID_ARGUMENT", (error as Error).message, { cause: error });
   }
-}
-
-function readdirIfPresent(directory: Buffer): Buffer[] {
-  try {
-    return readdirSync(directory, "buffer");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
-    throw error;
-  }
-}
-
-function hexOf(digest: string): string {
-  return digest.slice("sha256:".length);
 }

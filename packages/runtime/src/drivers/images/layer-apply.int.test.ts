@@ -11,7 +11,8 @@ import { type RawEntry, rawTar } from "../../testing/raw-tar.js";
 import { packFiles } from "../../testing/test-registry.js";
 import { observeNodePrivileges } from "../host/node-facts.js";
 import { Launcher } from "../launcher/launcher.js";
-import { LayerTree } from "./layer-apply.js";
+import { LayerTree, UnstackableError } from "./layer-apply.js";
+import { LayerStack } from "./layer-stack.js";
 
 jest.setTimeout(120_000);
 
@@ -40,10 +41,10 @@ describeNeeding(["root", "ip", "containerd", "python"], "layers", () => {
     execFileSync(node.enter[0] as string, [...node.enter.slice(1), ...command], { encoding: "utf8", stdio: "pipe" });
   const list = (root: string): string[] => inNode("/usr/bin/python3", "-c", listTree, root).trimEnd().split("\n");
 
-  const unpack = async (layers: readonly Buffer[]): Promise<string> => {
+  const unpack = async (layers: readonly Buffer[], lowers?: readonly string[]): Promise<string> => {
     const root = `${node.directory}/träd-${++count}`;
     const runFixups = (fixups: Parameters<typeof assembleFixups>[1]) => launcher.runToEnd(assembleFixups(launcher.architecture, fixups));
-    const tree = new LayerTree(root, { setsOwner: true, runFixups });
+    const tree = new LayerTree(root, { setsOwner: true, runFixups, lowers });
     // Chunks that split headers and records.
     for (const layer of layers)
       await tree.apply(
@@ -54,6 +55,18 @@ describeNeeding(["root", "ip", "containerd", "python"], "layers", () => {
             ?.map((part) => Buffer.from(part, "latin1")) ?? [],
         ),
       );
+    return root;
+  };
+
+  /** Mounts an overlay of the layers, in which LayerStack must find the same names as the kernel. */
+  const stack = async (layers: readonly Buffer[]): Promise<string> => {
+    const [root, lowers] = [await unpack([]), [await unpack([])]];
+    for (const layer of layers) lowers.push(await unpack([layer], [...lowers]));
+    inNode("mount", "-t", "overlay", "-o", `lowerdir=${[...lowers].reverse().join(":")}`, "lenj-test", root);
+    const view = new LayerStack(lowers, "latin1");
+    const walk = (path: string): string[] => view.namesIn(path || "/").flatMap((name) => [`${path}/${name}`, ...walk(`${path}/${name}`)]);
+    const names = walk("").map((path) => Buffer.from(path, "latin1").toString());
+    expect(names.sort()).toEqual(inNode("find", root, "-mindepth", "1", "-printf", "/%P\\n").trimEnd().split("\n").sort());
     return root;
   };
 
@@ -77,6 +90,7 @@ describeNeeding(["root", "ip", "containerd", "python"], "layers", () => {
   const expectSameTree = async (...layers: Buffer[]): Promise<string> => {
     const own = list(await unpack(layers));
     expect(own).toEqual(list(await unpackWithContainerd(layers)));
+    expect(list(await stack(layers))).toEqual(own);
     return own.join("\n");
   };
 
@@ -113,7 +127,7 @@ describeNeeding(["root", "ip", "containerd", "python"], "layers", () => {
         { name: "short", pax: { path: `${"long/".repeat(40)}name` } },
         { name: "././@LongLink", type: "L", content: `${"gnu".repeat(60)}\0` },
         { name: "cut" },
-        { ...directory("trusted"), pax: { "SCHILY.xattr.trusted.overlay.opaque": "y", "SCHILY.xattr.user.kept": "1" } },
+        { ...directory("trusted"), pax: { "SCHILY.xattr.trusted.overlay.opaque": "y" } },
         { name: "fifo", type: "6", mode: 0o640, owner: 5 },
         { name: "fifo-link", type: "1", link: "fifo", mode: 0o640, owner: 5 },
         { name: "null", type: "3", device: [1, 3], mode: 0o666 },
@@ -150,6 +164,55 @@ describeNeeding(["root", "ip", "containerd", "python"], "layers", () => {
     expect(tree).not.toContain("old");
   });
 
+  it("keep the owner and mode of a parent directory that only a lower layer lists", async () => {
+    const tree = await expectSameTree(
+      rawTar([{ ...directory("home"), mode: 0o2750, owner: 7 }, { name: "home/old" }]),
+      rawTar([{ name: "other" }]),
+      rawTar([{ name: "home/new/file" }]),
+    );
+    expect(tree).toContain("b'home' drwxr-s--- 7 7");
+  });
+
+  it("give the same tree stacked and flattened, with linked parents and entries that replace each other", async () => {
+    const link = (name: string, to: string): RawEntry => ({ name, type: "2", link: to });
+    const files = (...names: string[]): RawEntry[] => names.map((name) => ({ name }));
+    const layers = [
+      rawTar([
+        ...files("real/old", "real/gone", "a/sub/old", "b/old", "c/old", "d/old", "e/old"),
+        link("lib", "/real"),
+        link("was-link", "real"),
+      ]),
+      rawTar([
+        ...files(
+          "lib/new",
+          "lib/.wh.gone",
+          ".wh.a",
+          "a/sub/new",
+          "b",
+          "c/new",
+          ".wh.c",
+          "d/.wh.old",
+          "e",
+          "was-link/one",
+          "fresh/.wh.none",
+        ),
+        ...[directory("b"), link("d", "real"), directory("was-link"), ...files("was-link/two")],
+      ]),
+      rawTar([directory("e"), ...files(".wh.lib", "lib/own")]),
+    ];
+    const tree = list(await stack(layers));
+    expect(tree).toEqual(list(await unpack(layers)));
+    expect(tree.map((line) => line.split("'")[1]).join(" ")).toBe(
+      "a a/sub a/sub/new b c c/new d e fresh lib lib/own real real/new real/old real/one was-link was-link/two",
+    );
+  });
+
+  it("must be flattened to keep the attributes of a directory", async () => {
+    const layers = [rawTar([{ ...directory("d"), pax: { "SCHILY.xattr.user.kept": "1" } }])];
+    await expect(stack(layers)).rejects.toThrow(UnstackableError);
+    expect(list(await unpack(layers))).toEqual(list(await unpackWithContainerd(layers)));
+  });
+
   it("keep a capability on a hard link whose first name is removed", async () => {
     const lower = rawTar([
       { name: "first", pax: capability },
@@ -160,6 +223,7 @@ describeNeeding(["root", "ip", "containerd", "python"], "layers", () => {
     const withoutCount = (root: string): string[] => list(root).map((line) => line.replace(/ \d+$/, ""));
     const own = withoutCount(await unpack(layers));
     expect(own).toEqual(withoutCount(await unpackWithContainerd(layers)));
+    expect(withoutCount(await stack(layers))).toEqual(own);
     expect(own).toEqual([expect.stringMatching(/^b'second' .*security.capability/)]);
   });
 

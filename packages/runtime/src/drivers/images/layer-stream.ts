@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { RuntimeError } from "../../core/errors.js";
 import { decompress } from "./decompress.js";
-import type { LayerTree } from "./layer-apply.js";
+import { type LayerTree, UnstackableError } from "./layer-apply.js";
 
 /** Throws RuntimeError if the layer cannot be unpacked or its digest is not `diffID`. The tree is unusable then. */
 export async function applyLayer(tree: LayerTree, source: AsyncIterable<Buffer>, diffID: string): Promise<void> {
@@ -17,7 +17,7 @@ export async function applyLayer(tree: LayerTree, source: AsyncIterable<Buffer>,
   try {
     await tree.apply(archive);
   } catch (error) {
-    if (error instanceof RuntimeError) throw error;
+    if (error instanceof RuntimeError || error instanceof UnstackableError) throw error;
     throw new RuntimeError("UNKNOWN", `failed to extract layer ${diffID}: ${(error as Error).message}`, { cause: error });
   } finally {
     await archive.return(undefined);

@@ -11,6 +11,7 @@ import { TestRegistry } from "../../testing/test-registry.js";
 import { observeNodePrivileges } from "../host/node-facts.js";
 import { Launcher } from "../launcher/launcher.js";
 import { ImageStore } from "./image-store.js";
+import { LayerStack } from "./layer-stack.js";
 import { hostsFor, RegistryClient } from "./registry-client.js";
 
 const login = { username: "robot", password: "secret", token: "t0ken" };
@@ -21,10 +22,13 @@ const signal = new AbortController().signal;
 describeNeeding(["openssl"], "a registry over HTTPS", () => {
   let directory: string;
   let registry: TestRegistry;
+  const launchers: Launcher[] = [];
   let certificates: ReturnType<typeof makeCertificates>;
   const name = (image: string): string => `${registry.host}/${image}`;
   const open = (insecureRegistries: readonly string[] = []): ImageStore => {
     const privileges = observeNodePrivileges();
+    const launcher = new Launcher(join(directory, "bin"), privileges.architecture);
+    launchers.push(launcher);
     return new ImageStore({
       indexDirectory: directory,
       storeDirectory: join(directory, "images"),
@@ -33,7 +37,7 @@ describeNeeding(["openssl"], "a registry over HTTPS", () => {
       insecureRegistries,
       certificatesDirectory: join(directory, "certs"),
       privileges,
-      launcher: new Launcher(join(directory, "bin"), privileges.architecture),
+      launcher,
       logger: silentLogger,
     });
   };
@@ -65,6 +69,7 @@ describeNeeding(["openssl"], "a registry over HTTPS", () => {
     ]);
   });
   afterEach(async () => {
+    for (const launcher of launchers.splice(0)) launcher.close();
     await registry.close();
     rmSync(directory, { recursive: true, force: true });
   });
@@ -74,7 +79,7 @@ describeNeeding(["openssl"], "a registry over HTTPS", () => {
     const store = open();
     await store.pull(name("team/web:1"), credentials, signal);
     const image = store.find(name("team/web:1"));
-    expect(readdirSync(image?.rootfs ?? "").sort()).toEqual(["a", "b"]);
+    expect(new LayerStack(image?.layers ?? []).namesIn("/").sort()).toEqual(["a", "b"]);
     expect(image?.repoDigests).toEqual([`${registry.host}/team/web@${registry.digest("team/web:1")}`]);
     // One challenge, one token, and everything else with it.
     expect(registry.requests.filter((request) => request.includes("/token?"))).toEqual([
