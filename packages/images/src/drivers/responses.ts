@@ -1,8 +1,10 @@
 // The responses that the lab's mirror and its local registry have in common.
-import { createReadStream, statSync } from "node:fs";
+import { statSync } from "node:fs";
+import { open } from "node:fs/promises";
 import type { ServerResponse } from "node:http";
-import { pipeline } from "node:stream";
 import { DistributionError } from "../local-registry/protocol.js";
+
+const chunkBytesMax = 1024 * 1024;
 
 /** Sends a blob or a manifest, or the single range that the request asks for. */
 export function sendBlob(response: ServerResponse, file: string, digest: string, mediaType = "application/octet-stream"): void {
@@ -20,7 +22,26 @@ export function sendBlob(response: ServerResponse, file: string, digest: string,
     ...(range === undefined ? {} : { "content-range": `bytes ${range.start}-${range.end}/${size}` }),
   });
   if (response.req.method === "HEAD") response.end();
-  else pipeline(createReadStream(file, { ...range, highWaterMark: 1024 * 1024 }), response, () => {});
+  else sendFile(response, file, range ?? { start: 0, end: size - 1 }).catch(() => response.destroy());
+}
+
+/** Reuses one buffer. A read stream allocates each chunk, which costs more than sending it. */
+async function sendFile(response: ServerResponse, file: string, { start, end }: { start: number; end: number }): Promise<void> {
+  const buffer = Buffer.allocUnsafe(Math.min(chunkBytesMax, end + 1 - start));
+  // A write to a closed connection does not always call back.
+  const closed = new Promise((resolve) => response.once("close", resolve));
+  const handle = await open(file);
+  try {
+    for (let position = start; position <= end && !response.destroyed; ) {
+      const { bytesRead } = await handle.read(buffer, 0, Math.min(buffer.length, end + 1 - position), position);
+      if (bytesRead === 0) throw new Error(`${file} was truncated`);
+      await Promise.race([closed, new Promise((resolve) => response.write(buffer.subarray(0, bytesRead), resolve))]);
+      position += bytesRead;
+    }
+    response.end();
+  } finally {
+    await handle.close();
+  }
 }
 
 /** RFC 9110, 14.1.2. Several ranges get the whole blob, which it allows. */
