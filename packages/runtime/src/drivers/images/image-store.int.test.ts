@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import {
   existsSync,
   lstatSync,
@@ -10,6 +11,8 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { silentLogger } from "@lenj/base";
@@ -143,6 +146,25 @@ describe("ImageStore", () => {
     expect(downloadsOf("shared:1")).toEqual([1]);
     for (const store of stores) expect(filesOf(store, "shared:1").readText("f")).toBe("x");
     expect(readdirSync(join(directory, "images", "drafts"))).toEqual([]);
+  }, 30_000);
+
+  it("lets a node take a layer over from one whose download has stalled", async () => {
+    const id = await registry.add({ name: "library/stalled:1", layers: [layerOf("f")] });
+    const mirror = createServer(({ url = "" }, response) => {
+      if (url.includes("/blobs/") && !url.includes(id)) mirror.emit("stalled");
+      else response.writeHead(307, { location: registry.url + url }).end();
+    });
+    await once(mirror.listen(0, "127.0.0.1"), "listening");
+    const stop = new AbortController();
+    const stalled = open(`http://127.0.0.1:${(mirror.address() as AddressInfo).port}`, "a").pull("stalled:1", undefined, stop.signal);
+    try {
+      await once(mirror, "stalled");
+      expect(await open(registry.url, "b").pull("stalled:1", undefined, signal)).toBe(id);
+    } finally {
+      stop.abort();
+      mirror.close();
+      await expect(stalled).rejects.toMatchObject({ name: "AbortError" });
+    }
   }, 30_000);
 
   it("opens a store in which an earlier release has flattened an image", async () => {

@@ -3,6 +3,7 @@
 // U1. A layer's key covers the layers below it, because its whiteouts and parent directories depend on them.
 // U2. An image that cannot be an overlay of its layers is flattened into one tree, whose key is the image's ID.
 // U3. Downloads resume: a blob's part file is continued, and counts only when its digest is right.
+// U4. A node whose connection to the mirror stalls does not block the nodes that wait for the same layer.
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -30,6 +31,8 @@ export interface ImagePull {
 
 /** An image with more layers is flattened. Docker builds at most 127, and overlayfs stacks at most 500. */
 const layersMax = 255;
+/** Receiving this much counts as progress (U4). */
+const progressBytes = 1024 * 1024;
 
 export const hexOf = (digest: string): string => digest.slice("sha256:".length);
 
@@ -86,11 +89,12 @@ export class ImageUnpacker {
   }
 
   async #provide(pull: ImagePull, key: string, layers: readonly RemoteLayer[], lowers: readonly string[] | undefined): Promise<string> {
-    const { signal } = pull;
+    const { client, signal } = pull;
+    const progress = new Progress();
     const setsOwner = this.options.privileges.manyIDs && process.geteuid?.() === 0;
-    await this.trees.provide(key, signal, async (draft) => {
+    await this.trees.provide(key, { signal, hasProgressed: () => !client.isNear || progress.take() }, async (draft) => {
       const tree = new LayerTree(draft, { setsOwner, runFixups: (fixups) => this.#runFixups(fixups), signal, lowers });
-      for (const layer of layers) await applyLayer(tree, await this.#open(pull, layer), layer.diffID);
+      for (const layer of layers) await applyLayer(tree, progress.count(await this.#open(pull, layer)), layer);
     });
     return key;
   }
@@ -110,5 +114,23 @@ export class ImageUnpacker {
   /** Of one image: two with a common layer may be pulled at once. */
   #blobFile({ id }: ImagePull, { digest }: Descriptor): string {
     return join(this.trees.directory, "blobs", `${hexOf(digest)}-${hexOf(id)}`);
+  }
+}
+
+class Progress {
+  #bytes = 0;
+
+  async *count(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const chunk of source) {
+      this.#bytes += chunk.length;
+      yield chunk;
+    }
+  }
+
+  /** Whether there was progress since this last returned true. */
+  take(): boolean {
+    if (this.#bytes < progressBytes) return false;
+    this.#bytes = 0;
+    return true;
   }
 }

@@ -4,8 +4,17 @@ import { RuntimeError } from "../../core/errors.js";
 import { decompress } from "./decompress.js";
 import { type LayerTree, UnstackableError } from "./layer-apply.js";
 
-/** Throws RuntimeError if the layer cannot be unpacked or its digest is not `diffID`. The tree is unusable then. */
-export async function applyLayer(tree: LayerTree, source: AsyncIterable<Buffer>, diffID: string): Promise<void> {
+/**
+ * `source` must fail unless its bytes have `digest`.
+ * Throws RuntimeError if the layer cannot be unpacked or its uncompressed digest is not `diffID`. The tree is unusable then.
+ */
+export async function applyLayer(
+  tree: LayerTree,
+  source: AsyncGenerator<Buffer>,
+  { digest, diffID }: { readonly digest: string; readonly diffID: string },
+): Promise<void> {
+  // Such a layer is the archive itself, so a second hash would prove nothing more.
+  const isUncompressed = digest === diffID;
   const hash = createHash("sha256");
   async function* hashed(): AsyncGenerator<Buffer> {
     for await (const chunk of decompress(source)) {
@@ -13,7 +22,7 @@ export async function applyLayer(tree: LayerTree, source: AsyncIterable<Buffer>,
       yield chunk;
     }
   }
-  const archive = hashed();
+  const archive = isUncompressed ? source : hashed();
   try {
     await tree.apply(archive);
   } catch (error) {
@@ -22,7 +31,7 @@ export async function applyLayer(tree: LayerTree, source: AsyncIterable<Buffer>,
   } finally {
     await archive.return(undefined);
   }
-  const actual = `sha256:${hash.digest("hex")}`;
+  const actual = isUncompressed ? digest : `sha256:${hash.digest("hex")}`;
   if (actual !== diffID)
     throw new RuntimeError("FAILED_PRECONDITION", `failed to extract layer ${diffID}: wrong diff id calculated on extraction "${actual}"`);
 }

@@ -8,18 +8,23 @@ const touchMs = 500;
 const silentMsMax = 3_000;
 const rescanMs = 20;
 
+export interface SharedWork {
+  readonly isDone: () => boolean;
+  readonly work: () => Promise<void>;
+  /** Polled during the work. If it stays false, a waiting process takes over. */
+  readonly hasProgressed?: () => boolean;
+  readonly signal: AbortSignal;
+}
+
 /** `file` exists while a process does the work, and that process keeps updating its modification time. */
-export async function shareWork(
-  file: string,
-  { isDone, work, signal }: { readonly isDone: () => boolean; readonly work: () => Promise<void>; readonly signal: AbortSignal },
-): Promise<void> {
+export async function shareWork(file: string, { isDone, work, hasProgressed = () => true, signal }: SharedWork): Promise<void> {
   // Clocks of nodes may differ: what counts is how long nothing has changed.
   let seen = { mark: 0, atMs: performance.now() };
   while (!isDone()) {
     signal.throwIfAborted();
     const mark = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
     if (mark === undefined) {
-      if (take(file)) return keepTouched(file, work);
+      if (take(file)) return keepTouched(file, work, hasProgressed);
       continue;
     }
     if (mark !== seen.mark) seen = { mark, atMs: performance.now() };
@@ -39,10 +44,10 @@ function take(file: string): boolean {
   }
 }
 
-async function keepTouched(file: string, work: () => Promise<void>): Promise<void> {
+async function keepTouched(file: string, work: () => Promise<void>, hasProgressed: () => boolean): Promise<void> {
   const timer = setInterval(() => {
     try {
-      utimesSync(file, new Date(), new Date());
+      if (hasProgressed()) utimesSync(file, new Date(), new Date());
     } catch {
       // Another process took over.
     }

@@ -6,7 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { shareWork } from "./shared-work.js";
+import { type SharedWork, shareWork } from "./shared-work.js";
 
 const draftAgeMsMax = 3_600_000;
 /** What this store creates in its drafts directory. Nothing else is removed from there. */
@@ -36,7 +36,7 @@ export class TreeStore {
   }
 
   /** Claims a tree. Unless it exists or another node is creating it, `fill` creates it at the given path. */
-  async provide(key: string, signal: AbortSignal, fill: (draft: string) => Promise<void>): Promise<void> {
+  async provide(key: string, options: Pick<SharedWork, "signal" | "hasProgressed">, fill: (draft: string) => Promise<void>): Promise<void> {
     this.#claim(key);
     const work = async (): Promise<void> => {
       const draft = this.draftOf(key);
@@ -47,7 +47,7 @@ export class TreeStore {
         rmSync(draft, { recursive: true, force: true });
       }
     };
-    await shareWork(join(this.directory, "drafts", `${key}.work`), { isDone: () => this.has(key), signal, work });
+    await shareWork(join(this.directory, "drafts", `${key}.work`), { ...options, isDone: () => this.has(key), work });
   }
 
   /** The keys of all trees and claims, of any node. */
