@@ -5,14 +5,14 @@ describe("describeAims()", () => {
     const lines = describeAims(
       new Map([
         ["lenj up, with state", { ours: 4.5, unit: "s" }],
-        ["put, 64 clients", { ours: 5_000, theirs: 2_000, ratio: 2.4, unit: "/s" }],
-        ["put, 1 client", { ours: 500, theirs: Number.NaN, unit: "/s" }],
+        ["Go client: put, 64 clients", { ours: 5_000, theirs: 2_000, ratio: 2.4, unit: "/s" }],
+        ["Go client: put, 1 client", { ours: 500, theirs: Number.NaN, unit: "/s" }],
         ["of no interest", { ours: 1, unit: "s" }],
       ]),
     );
     expect(lines.slice(1).map((line) => line.split(/\s{2,}/))).toEqual([
-      ["put, 1 client", "500 /s", ">= 1.4 times", "no peer"],
-      ["put, 64 clients", "5000 /s", "2000", "2.40", ">= 2 times", "met"],
+      ["Go client: put, 1 client", "500 /s", ">= 1.1 times", "no peer"],
+      ["Go client: put, 64 clients", "5000 /s", "2000", "2.40", ">= 1.5 times", "met"],
       ["lenj up, with state", "4.50 s", "<= 4 s", "missed"],
     ]);
   });

@@ -3,6 +3,7 @@ import { checkLoads, checkPerf } from "./check-perf.js";
 import type { BenchCluster } from "./cluster.js";
 import { deletionFigures } from "./deletion.js";
 import type { Figure } from "./figures.js";
+import { goClientWorks } from "./go-client.js";
 import { growthFigures, memoryFigures } from "./growth.js";
 import { leaseWorks } from "./leases.js";
 import type { Load } from "./load.js";
@@ -25,12 +26,17 @@ export interface Settings {
   readonly keys: number;
   /** Keys that one request deletes. */
   readonly deletedKeys: number;
+  /** Multiplies the keys and requests of the Go client's rows. */
+  readonly scale: number;
 }
 
 export interface Contest {
   readonly lenj: BenchCluster;
   readonly etcd: BenchCluster;
   readonly settings: Settings;
+  /** A temporary directory. */
+  readonly folder: string;
+  readonly signal: AbortSignal;
 }
 
 export interface Part {
@@ -56,6 +62,7 @@ const figures =
     );
 
 export const parts = {
+  "go-client": { isAlone: true, run: runGoClient },
   range: { run: rows(rangeWorks) },
   list: { run: rows(listWorks) },
   put: { run: rows(putWorks) },
@@ -74,13 +81,27 @@ export const parts = {
 
 export type PartName = keyof typeof parts;
 
-/** Ours first and last in turn: whatever the machine does meanwhile meets both. */
-async function compareWork({ lenj, etcd, settings }: Contest, work: Work): Promise<void> {
-  const pairs: Pair[] = [];
+/** The first pass over the rows runs on new processes, and is the warm-up of the second. */
+async function runGoClient(contest: Contest): Promise<void> {
+  const { settings, folder, signal } = contest;
+  const works = await goClientWorks(folder, settings.scale, signal);
+  for (const work of works) await compareRounds(contest, { ...work, name: `${work.name}, cold` }, 1);
+  if (settings.rounds > 0) for (const work of works) await compareRounds(contest, work, settings.rounds);
+  await figures((cluster) => Promise.resolve(memoryFigures(cluster, "after the Go client")))(contest);
+}
+
+async function compareWork(contest: Contest, work: Work): Promise<void> {
+  const { lenj, etcd, settings } = contest;
   const warmUp = work.warmUp ?? Math.max(settings.warmUp, work.operations);
   for (const cluster of [lenj, etcd]) await work.measure(cluster, warmUp);
+  await compareRounds(contest, work, settings.rounds);
+}
+
+/** Ours first and last in turn: whatever the machine does meanwhile meets both. */
+async function compareRounds({ lenj, etcd }: Contest, work: Work, rounds: number): Promise<void> {
+  const pairs: Pair[] = [];
   const measure = (cluster: BenchCluster): Promise<Load> => work.measure(cluster, work.operations);
-  for (let round = 0; round < settings.rounds; round += 1) {
+  for (let round = 0; round < rounds; round += 1) {
     if (round % 2 === 0) {
       const ours = await measure(lenj);
       pairs.push({ ours, theirs: await measure(etcd) });

@@ -3,7 +3,7 @@ import { note, noteRounds } from "../aims.js";
 import type { Figure } from "./figures.js";
 import { type Load, median } from "./load.js";
 
-const nameWidth = 44;
+const nameWidth = 48;
 const cellWidth = 22;
 const figureNameWidth = 66;
 

@@ -18,6 +18,8 @@ const extras = names.filter((name) => part(name).isExtra === true);
 
 const flags = {
   only: namesFlag(`Parts to run (default: all except ${extras.join(", ")})`, names, []),
+  quick: boolFlag("Run only the go-client part, with one warm round"),
+  scale: intFlag("Multiplies the keys and requests of the go-client part", 1),
   tls: boolFlag("TLS towards clients and between members, with the same certificates on both sides"),
   requests: intFlag("Requests per measurement for rows with 64 clients", 6_000),
   "warm-up": intFlag("Minimum number of warm-up operations of each row", 5_000),
@@ -36,18 +38,21 @@ const debianPackages = { etcdctl: "etcd-client", h2load: "nghttp2-client", setsi
 
 export async function benchStore(argv: readonly string[]): Promise<void> {
   const values = readFlags("store", flags, argv);
-  const wanted = wantedParts(values.only, values.checkPerf);
+  const wanted = wantedParts(values.quick ? ["go-client"] : values.only, values.checkPerf);
   for (const [program, debianPackage] of Object.entries({
     [values.etcd]: "etcd-server",
     ...debianPackages,
+    ...(wanted.includes("go-client") && { go: "golang-go" }),
     ...(values.fsyncDelay > 0 && { strace: "strace" }),
   }))
     if (spawnSync(program, ["--version"]).error !== undefined)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
-  const settings: Settings = { ...values, keys: values.million ? million : values.keys };
+  const settings: Settings = { ...values, ...(values.quick && { rounds: 1 }), keys: values.million ? million : values.keys };
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
+  const interrupted = new AbortController();
   const stopListening = onInterrupt(() => {
+    interrupted.abort();
     // Its failure leaves nothing to be done but to go.
     void BenchCluster.closeAll().finally(() => {
       removeFolder();
@@ -60,7 +65,7 @@ export async function benchStore(argv: readonly string[]): Promise<void> {
     const run = async (these: readonly string[], isFilled: boolean): Promise<void> => {
       if (these.length > 0)
         await withClusters({ folder, etcd: values.etcd, certificates, isFilled, fsyncDelayMs: values.fsyncDelay }, (both) =>
-          runParts(these, { ...both, settings }),
+          runParts(these, { ...both, settings, folder, signal: interrupted.signal }),
         );
     };
     const isAlone = (name: string): boolean => part(name as PartName).isAlone === true;
@@ -87,7 +92,8 @@ function about({ requests, warmUp, rounds }: Settings, { tls, etcd }: { readonly
   return [
     `Three members each of Lenj's store and of etcd ${version}, ${tls ? "TLS towards clients and between members" : "plain HTTP/2"}, fsync on, one host.`,
     `Requests are spread over all three members, followers included; a single client uses them round-robin.`,
-    `Each row: at least ${warmUp} warm-up operations (fewer with watchers), then ${rounds} alternating runs; ${requests} requests at 64 clients.`,
+    `Go client rows: one cold pass on new clusters, then ${rounds} alternating runs of each row.`,
+    `Other rows: at least ${warmUp} warm-up operations (fewer with watchers), then ${rounds} alternating runs; ${requests} requests at 64 clients.`,
   ];
 }
 
