@@ -9,6 +9,7 @@
 import type { Duplex } from "node:stream";
 import type { Clock, Logger, Timer } from "@lenj/base";
 import type { KeepAliveOptions, RpcPeer } from "../../port.js";
+import { BandwidthProbe } from "./bandwidth-probe.js";
 import { ControlFrames } from "./control-frames.js";
 import { Deadlines } from "./deadlines.js";
 import { FloodGuard } from "./flood-guard.js";
@@ -43,6 +44,7 @@ export class Connection implements StreamHost, FrameSink {
   readonly room: ReceiveRoom;
   readonly #output: Output;
   readonly #control: ControlFrames;
+  readonly #probe: BandwidthProbe;
   readonly #frames = new FrameReader("client");
   readonly #streams = new Map<number, ServerStream>();
   readonly #heads: HeadCache<Opening>;
@@ -77,6 +79,7 @@ export class Connection implements StreamHost, FrameSink {
     this.#output = new Output(socket);
     this.sender = new Sender(this.#output);
     this.#control = new ControlFrames(this.#output, () => this.onOutput());
+    this.#probe = new BandwidthProbe(clock, this.#control, this.sender);
     this.room = new ReceiveRoom(this.#control);
     this.#heads = new HeadCache(resolve);
     this.#guard = new FloodGuard(clock);
@@ -356,7 +359,7 @@ export class Connection implements StreamHost, FrameSink {
       if (this.#isDraining && bytes.subarray(start, end).equals(drainPing)) this.#onDrained();
       return;
     }
-    this.#control.ping(flag.ack, bytes.subarray(start, end));
+    this.#probe.onPing(bytes.subarray(start, end));
     const hasAnswered = this.sender.hasAnswered;
     this.sender.hasAnswered = false;
     if (!hasAnswered) this.#guard.onIdleFrame();
@@ -460,6 +463,7 @@ export class Connection implements StreamHost, FrameSink {
 
   #flush(): void {
     if (this.#isEnding) return;
+    this.#probe.onFlush();
     this.#output.flush();
     if (this.#isReadPaused || !this.sender.isSocketBehind) return;
     // The client does not read what we answer: neither do we read what it asks, until it does.
@@ -507,6 +511,7 @@ export class Connection implements StreamHost, FrameSink {
   #closeTimers(): void {
     for (const timer of [this.#prefaceTimer, this.#drainTimer]) timer?.cancel();
     this.#keepAlive.close();
+    this.#probe.close();
     this.#deadlines.close();
   }
 

@@ -75,3 +75,9 @@ export const lingerMs = 1_000;
 
 /** How long a client has to answer the PING that goes with the first GOAWAY of a drain. Upstream: grpc-go's minute. */
 export const drainPingTimeoutMs = 60_000;
+
+/** Longest delay of the acknowledgement of grpc-go's bandwidth probe. */
+export const probeHoldMsMax = 250;
+
+/** DATA bytes after which a probe is acknowledged at once. grpc-go enlarges its windows from two thirds of 64 KiB on. */
+export const probeBytesMax = 16 * 1_024;

@@ -43,6 +43,8 @@ export class Sender {
   hasAnswered = false;
   /** Over all streams. */
   waitingBytes = 0;
+  /** Of all DATA frames so far. */
+  sentBytes = 0;
   #window = initialWindow;
   #initialStreamWindow = initialWindow;
   #frameBytesMax = dataFrameBytesMax;
@@ -104,6 +106,7 @@ export class Sender {
   #frame(side: SendSide, length: number, flags: number): void {
     side.sendWindow -= length;
     this.#window -= length;
+    this.sentBytes += length;
     this.hasAnswered = true;
     // A client pays by the frame, and a hundred watches may share one stream.
     if (flags === flag.none && this.output.lengthenData(side.id, length, this.#frameBytesMax)) return;
