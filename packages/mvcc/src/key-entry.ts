@@ -6,7 +6,6 @@
 // Source: etcd's keyIndex and its generations, flattened: what a generation says is in the stored KeyValue.
 
 import type { Key } from "./key-range.js";
-import type { EncodedKeyValue } from "./key-value.js";
 
 export interface KeyEntry {
   readonly key: Key;
@@ -14,14 +13,23 @@ export interface KeyEntry {
   createRevision: number;
   version: number;
   lease: bigint;
-  /** The newest value while it is cached, and the slot that stands for it; see ValueCache. */
-  latest: EncodedKeyValue | undefined;
-  cacheSlot: number;
+  /** Where the newest value is while it is cached; see ValueCache. */
+  cacheSlab: ValueSlab | undefined;
+  cacheStart: number;
+  cacheEnd: number;
+}
+
+export interface ValueSlab {
+  readonly bytes: Uint8Array;
+  /** Entries that have or had a value here. */
+  readonly entries: KeyEntry[];
+  usedBytes: number;
+  liveBytes: number;
 }
 
 /** With its first change: a list that begins empty would keep room for sixteen numbers. */
 export function createKeyEntry(key: Key, main: number, sub: number): KeyEntry {
-  return { key, history: [main, sub], createRevision: 0, version: 0, lease: 0n, latest: undefined, cacheSlot: -1 };
+  return { key, history: [main, sub], createRevision: 0, version: 0, lease: 0n, cacheSlab: undefined, cacheStart: 0, cacheEnd: 0 };
 }
 
 /** Position in `history` of the newest change at or below `revision`; -1 when there is none. A deletion counts as a change. */

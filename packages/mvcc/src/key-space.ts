@@ -200,7 +200,8 @@ export class KeySpace {
   /** The value of a change that is not a deletion. */
   valueAt(entry: KeyEntry, position: number): EncodedKeyValue {
     const isNewest = position === entry.history.length - 2;
-    if (isNewest && entry.latest !== undefined) return entry.latest;
+    const cached = isNewest ? this.cache.get(entry) : undefined;
+    if (cached !== undefined) return cached;
     const main = entry.history[position] as number;
     const row = this.backend.get("key", encodeRevision(main, subAt(entry, position)));
     invariant(row !== undefined, () => `revision ${main} is in the index but not in the backend`);

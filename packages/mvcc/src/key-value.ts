@@ -1,6 +1,7 @@
 // mvccpb.KeyValue in its protobuf encoding. Kept encoded on disk, in memory and on the wire, so that a read copies bytes instead of
 // decoding and encoding them, and so that hashes over the data equal etcd's.
 
+import { allocUninitialized } from "@lenj/base/bytes";
 import { sizeOfVarint, writeVarint } from "@lenj/base/wire";
 import { type Key, keyFromBytes } from "./key-range.js";
 
@@ -30,7 +31,7 @@ export function encodeKeyValue(kv: KeyValue): EncodedKeyValue {
     sizeOfNumber(kv.version) +
     sizeOfBytes(kv.value) +
     sizeOfBig(lease);
-  const bytes = new Uint8Array(size);
+  const bytes = allocUninitialized(size);
   let offset = writeBytes(bytes, 0, tag.key, kv.key);
   offset = writeNumber(bytes, offset, tag.createRevision, kv.createRevision);
   offset = writeNumber(bytes, offset, tag.modRevision, kv.modRevision);

@@ -49,7 +49,7 @@ export class WriteTransaction {
 
   /** Revision that a response given inside the transaction carries: the new one once something changed. */
   get revision(): number {
-    return this.#hasChanges ? this.#main : this.#main - 1;
+    return this.#hasChanges() ? this.#main : this.#main - 1;
   }
 
   range(range: KeyRange, options: RangeOptions): RangeResult {
@@ -68,7 +68,7 @@ export class WriteTransaction {
     if (lease !== 0n && leases.get(lease) === undefined) throw new MvccError("LEASE_NOT_FOUND");
     // Reading it may cost a look at the disk.
     const isWanted = input.prevKv || input.ignoreValue;
-    const previous = exists ? (isWanted ? this.#newestValue(before) : before.latest) : undefined;
+    const previous = exists ? (isWanted ? this.#newestValue(before) : cache.get(before)) : undefined;
     const value = input.ignoreValue && previous !== undefined ? decodeKeyValue(previous).value : input.value;
     const createRevision = exists ? before.createRevision : this.#main;
     const version = exists ? before.version + 1 : 1;
@@ -116,11 +116,11 @@ export class WriteTransaction {
 
   /** Makes the changes current. Call exactly once. */
   commit(): Commit {
-    if (this.#hasChanges) this.space.commitRevision(this.#main, this.#bytesAdded);
+    if (this.#hasChanges()) this.space.commitRevision(this.#main, this.#bytesAdded);
     return { revision: this.space.currentRevision, events: this.#events };
   }
 
-  get #hasChanges(): boolean {
+  #hasChanges(): boolean {
     return this.#events.length > 0 || this.#deferred.length > 0;
   }
 
@@ -143,7 +143,7 @@ export class WriteTransaction {
 
   #delete(entry: KeyEntry): void {
     const { index, leases, cache, backend } = this.space;
-    const previous = entry.latest;
+    const previous = cache.get(entry);
     const previousAt = newestChange(entry);
     const sub = this.#nextSub();
     const keyBytes = keyToBytes(entry.key);

@@ -1,5 +1,6 @@
 import { invariant } from "@lenj/base";
 import type { ConfState, Entry, HardState, LogIndex, RaftStorage, Snapshot, Term } from "../types.js";
+import { PackedEntries } from "./packed-entries.js";
 
 const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 const initialSnapshot: Snapshot = { metadata: { index: 0, term: 0, confState: emptyConfState }, data: new Uint8Array(0) };
@@ -28,7 +29,7 @@ export class MemoryLog implements RaftStorage {
   #snapshot: Snapshot;
   #previousIndex: LogIndex;
   #previousTerm: Term;
-  #entries: Entry[];
+  readonly #entries = new PackedEntries();
 
   constructor(state: MemoryLogState = {}) {
     this.#snapshot = state.snapshot ?? initialSnapshot;
@@ -36,7 +37,6 @@ export class MemoryLog implements RaftStorage {
     this.#confState = state.confState ?? this.#snapshot.metadata.confState;
     this.#previousIndex = state.previous?.index ?? this.#snapshot.metadata.index;
     this.#previousTerm = state.previous?.term ?? this.#snapshot.metadata.term;
-    this.#entries = [];
     this.append(state.entries ?? []);
   }
 
@@ -54,7 +54,7 @@ export class MemoryLog implements RaftStorage {
 
   term(index: LogIndex): Term | undefined {
     if (index === this.#previousIndex) return this.#previousTerm;
-    return this.#entries[index - this.#previousIndex - 1]?.term;
+    return this.#entries.termAt(index - this.#previousIndex - 1);
   }
 
   entries(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] {
@@ -62,16 +62,15 @@ export class MemoryLog implements RaftStorage {
       low > this.#previousIndex && high <= this.lastIndex() + 1,
       () => `entries [${low}, ${high}) outside [${this.firstIndex()}, ${this.lastIndex()}]`,
     );
-    const start = low - this.#previousIndex - 1;
-    const limit = high - this.#previousIndex - 1;
+    const entries: Entry[] = [];
     let bytes = 0;
-    let end = start;
-    while (end < limit) {
-      bytes += (this.#entries[end] as Entry).data.length;
-      if (bytes > maxBytes && end > start) break;
-      end += 1;
+    for (let index = low; index < high; index += 1) {
+      const entry = this.#entries.at(index - this.#previousIndex - 1, index);
+      bytes += entry.data.length;
+      if (bytes > maxBytes && index > low) break;
+      entries.push(entry);
     }
-    return this.#entries.slice(start, end);
+    return entries;
   }
 
   snapshot(): Snapshot | undefined {
@@ -88,7 +87,7 @@ export class MemoryLog implements RaftStorage {
     if (skip >= entries.length) return;
     const offset = (entries[skip] as Entry).index - this.#previousIndex - 1;
     invariant(offset <= this.#entries.length, () => `append at ${entries[skip]?.index} leaves a gap after ${this.lastIndex()}`);
-    this.#entries.length = offset;
+    this.#entries.remove(offset);
     for (let i = skip; i < entries.length; i += 1) this.#entries.push(entries[i] as Entry);
   }
 
@@ -109,7 +108,7 @@ export class MemoryLog implements RaftStorage {
     this.#confState = snapshot.metadata.confState;
     this.#previousIndex = snapshot.metadata.index;
     this.#previousTerm = snapshot.metadata.term;
-    this.#entries = [];
+    this.#entries.remove(0);
   }
 
   /** Drops entries through `index`. Call only for indexes that the newest snapshot covers. */
@@ -119,8 +118,8 @@ export class MemoryLog implements RaftStorage {
       index <= this.#snapshot.metadata.index,
       () => `compaction to ${index} passes the snapshot at ${this.#snapshot.metadata.index}`,
     );
-    this.#previousTerm = (this.#entries[index - this.#previousIndex - 1] as Entry).term;
-    this.#entries = this.#entries.slice(index - this.#previousIndex);
+    this.#previousTerm = this.term(index) as Term;
+    this.#entries.remove(0, index - this.#previousIndex);
     this.#previousIndex = index;
   }
 }

@@ -3,7 +3,7 @@
 // Layout: version (1 byte), member (8), request number (6), then an etcdserverpb.InternalRaftRequest. Member and number together are
 // unique per request, so that the member that asked finds who waits for the answer; others only apply.
 
-import { allocUninitialized, asBytes, type Bytes, writeBigUint64, writeUint48 } from "@lenj/base/bytes";
+import { allocUninitialized, type Bytes, writeBigUint64, writeUint48 } from "@lenj/base/bytes";
 import { sizeOfField, writeField } from "@lenj/base/wire";
 import { readUint64, writeUint64 } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
@@ -100,7 +100,7 @@ export function decodeCommandHeader(bytes: Uint8Array): CommandHeader {
 }
 
 export function decodeCommandBody(bytes: Uint8Array): Command {
-  return etcdserverpb.InternalRaftRequest.decode(asBytes(bytes).subarray(headerBytes));
+  return etcdserverpb.InternalRaftRequest.decode(bytes.subarray(headerBytes));
 }
 
 /** Applied index and its term, as stored with the data. */

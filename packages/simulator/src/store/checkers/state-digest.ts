@@ -15,7 +15,8 @@ export function digestState(state: StateMachine): string {
     const main = entry.history[position] as number;
     const row = space.backend.get("key", encodeRevision(main, entry.history[position + 1] as number));
     const value = row === undefined ? "missing" : decodeLatin1(row);
-    const cached = entry.latest === undefined ? value : decodeLatin1(entry.latest);
+    const latest = space.cache.get(entry);
+    const cached = latest === undefined ? value : decodeLatin1(latest);
     const visible = entry.history.filter((_, at) => (entry.history[at - (at % 2)] as number) > space.compactRevision);
     lines.push(
       `${entry.key} ${main} ${entry.createRevision} ${entry.version} ${entry.lease} ${String(visible)} ${value} ${cached === value}`,
