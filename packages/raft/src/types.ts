@@ -82,7 +82,7 @@ export interface ConfChange {
 interface Envelope {
   readonly from: MemberID;
   readonly to: MemberID;
-  /** Sender's term; 0 on "readIndex", which is not bound to one. */
+  /** Sender's term; 0 on the "readIndex" of older releases. */
   readonly term: Term;
 }
 

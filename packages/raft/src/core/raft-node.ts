@@ -110,7 +110,7 @@ export class RaftNode {
     const core = this.#core;
     if (core.role.name === "leader") return onReadRequest(core, core.role, { from: core.id, context });
     if (core.role.name !== "follower" || core.role.leaderID === noMember) return "noLeader";
-    core.send({ type: "readIndex", from: core.id, to: core.role.leaderID, term: 0, context });
+    core.send({ type: "readIndex", from: core.id, to: core.role.leaderID, term: core.term, context });
     return "accepted";
   }
 

@@ -1,5 +1,5 @@
 import { quorumReached } from "../quorum/joint.js";
-import { type LogIndex, noMember, type ReadIndexOutcome } from "../types.js";
+import { type LogIndex, noMember, type ReadIndexMessage, type ReadIndexOutcome } from "../types.js";
 import { hasLeaderLease } from "./leader-lease.js";
 import type { RaftCore } from "./raft-core.js";
 import type { PendingRead } from "./read-queue.js";
@@ -11,6 +11,16 @@ export function onReadRequest(core: RaftCore, role: LeaderRole, read: PendingRea
   if (hasCommittedInTerm(core)) admitRead(core, role, read);
   else role.reads.addEarly(read);
   return "accepted";
+}
+
+/**
+ * A request of this term shows that its sender was still in the term after the read began, as a heartbeat response would. If the sender and
+ * the leader are a quorum, no later leader had been elected by then, and the round of heartbeats is unnecessary.
+ */
+export function onForwardedRead(core: RaftCore, role: LeaderRole, message: ReadIndexMessage): void {
+  const isQuorum = quorumReached(core.membership, (id) => Number(id === core.id || id === message.from)) === 1;
+  if (isQuorum && message.term === core.term && hasCommittedInTerm(core)) answerRead(core, message, core.log.committed);
+  else onReadRequest(core, role, message);
 }
 
 /** The leader committed in its term: reads that came before may take its commit index. */

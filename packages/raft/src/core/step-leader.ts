@@ -5,7 +5,7 @@ import type { Progress } from "../tracker/progress.js";
 import { type AppRespMessage, type Entry, type MemberID, type Message, noMember, type PropMessage, type ProposeOutcome } from "../types.js";
 import { admitConfChange } from "./membership.js";
 import type { RaftCore } from "./raft-core.js";
-import { onReadRequest, releaseConfirmedReads } from "./read-index.js";
+import { onForwardedRead, releaseConfirmedReads } from "./read-index.js";
 import { appendAsLeader, maybeCommit, maybeSendAppend, sendAppends } from "./replication.js";
 import type { LeaderRole } from "./role.js";
 
@@ -18,7 +18,7 @@ export function stepLeader(core: RaftCore, role: LeaderRole, message: Message): 
       else onForwardedProposal(core, role, message);
       break;
     case "readIndex":
-      onReadRequest(core, role, message);
+      onForwardedRead(core, role, message);
       break;
     case "transferLeader":
       startTransfer(core, role, message.transferee);

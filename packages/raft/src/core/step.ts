@@ -13,7 +13,7 @@ export function step(core: RaftCore, message: Message): void {
   if (message.type === "vote" || message.type === "preVote" || message.type === "voteResp" || message.type === "preVoteResp") {
     maybeCommitByVote(core, message);
   }
-  // Read requests are not bound to a term.
+  // Read requests of older releases have no term.
   if (message.term > 0) {
     if (message.term > core.term && !onHigherTerm(core, message)) return;
     if (message.term < core.term) {
