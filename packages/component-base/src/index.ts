@@ -15,6 +15,7 @@ export {
   type HealthServerOptions,
   serveHealth,
 } from "./drivers/health.js";
+export { limitHeapGrowth } from "./drivers/heap-growth.js";
 export { optimiseLate } from "./drivers/late-optimising.js";
 export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";

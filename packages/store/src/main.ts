@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // The store: one member of a replicated key-value store with etcd's API.
 import { readFileSync } from "node:fs";
-import { type ComponentContext, parseFlags, type RunningComponent, runComponent, stringFlag } from "@lenj/component-base";
+import { type ComponentContext, limitHeapGrowth, parseFlags, type RunningComponent, runComponent, stringFlag } from "@lenj/component-base";
 import { createConfig, type StoreConfig, type TLSFiles } from "./config.js";
 import { AutoCompactor, historyOf } from "./drivers/auto-compactor.js";
 import { isStoreCommand, runStoreCommand } from "./drivers/commands/program.js";
@@ -27,6 +27,7 @@ async function start(options: StoreOptions, context: ComponentContext): Promise<
   const closeMetrics = await Promise.all(config.metricsURLs.map((url) => serveMetrics(url, config.clientTLS, member.metricsHTTP)));
   const compactor = new AutoCompactor(historyOf(member), config.autoCompaction, clock, logger);
   compactor.start();
+  limitHeapGrowth();
   logger.info("Serving", {
     name: config.name,
     member: member.identity.memberID,

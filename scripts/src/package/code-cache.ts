@@ -67,7 +67,7 @@ function keepLater(script: Script, cache: string): void {
   let isMine = false;
   const keep = (): void => {
     process.off("exit", onExit);
-    // A program that has changed V8's flags takes that back for a moment (@lenj/component-base, late-optimising.ts).
+    // A program that has changed V8's flags takes that back for a moment (@lenj/component-base, v8-flags.ts).
     if (!(process as EventEmitter).emit("lenj:usual-v8-flags", write)) write();
   };
   const write = (): void => {
