@@ -21,5 +21,13 @@ export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, 
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
 export { removeFile, removeTree } from "./drivers/remove-files.js";
 export { requestURL } from "./drivers/request-url.js";
-export { readTLSFiles, serverIdentity, type TLSFiles, type TLSMaterial, validateTLSFiles, watchTLSFiles } from "./drivers/tls-files.js";
+export {
+  createTLSFilesCheck,
+  readTLSFiles,
+  serverIdentity,
+  type TLSFiles,
+  type TLSMaterial,
+  validateTLSFiles,
+  watchTLSFiles,
+} from "./drivers/tls-files.js";
 export * from "./portable.js";

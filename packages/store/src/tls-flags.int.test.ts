@@ -105,6 +105,17 @@ describe("flags about TLS", () => {
     expect(curl("--cacert", pathOf("ca.crt"), metrics.replace("https", "http")).stdout).toBe("");
   });
 
+  it("serves a renewed certificate from the next connection on, and the old one while its files are incomplete", async () => {
+    const metrics = `https://127.0.0.1:${await freePort()}`;
+    await start([...server, `--listen-metrics-urls=${metrics}`]);
+    const served = (): unknown[] =>
+      [url, metrics].map((at) => /subject=CN ?= ?(\w+)/.exec(run("openssl", ["s_client", "-connect", new URL(at).host]).stdout)?.[1]);
+    writeFileSync(pathOf("server.crt"), readFileSync(pathOf("alice.crt")));
+    expect(served()).toEqual(["server", "server"]);
+    writeFileSync(pathOf("server.key"), readFileSync(pathOf("alice.key")));
+    expect(served()).toEqual(["alice", "alice"]);
+  });
+
   it("narrows cipher suites and versions", async () => {
     await start([...server, "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"]);
     const old = (cipher: string): Outcome => curl("--cacert", pathOf("ca.crt"), "--tls-max", "1.2", "--ciphers", cipher, `${url}/version`);

@@ -34,8 +34,15 @@ export function validateTLSFiles(files: TLSFiles, flagPrefix: { cert: string; ke
  * A file that is unreadable or half-written is looked at again next time. Returns the function that stops looking.
  */
 export function watchTLSFiles(files: TLSFiles, onChange: (material: TLSMaterial) => void, intervalMs = 60_000): () => void {
+  const timer = setInterval(createTLSFilesCheck(files, onChange), intervalMs);
+  timer.unref();
+  return () => clearInterval(timer);
+}
+
+/** Like `watchTLSFiles`, but checks the files whenever the returned function is called. */
+export function createTLSFilesCheck(files: TLSFiles, onChange: (material: TLSMaterial) => void): () => void {
   let seen = fingerprint(files);
-  const timer = setInterval(() => {
+  return () => {
     const now = fingerprint(files);
     if (now === seen || now === undefined) return;
     try {
@@ -44,9 +51,7 @@ export function watchTLSFiles(files: TLSFiles, onChange: (material: TLSMaterial)
     } catch {
       // Half-written: the next look finds the whole file.
     }
-  }, intervalMs);
-  timer.unref();
-  return () => clearInterval(timer);
+  };
 }
 
 function fingerprint(files: TLSFiles): string | undefined {

@@ -50,6 +50,8 @@ export interface ListenerOptions {
   readonly port: number;
   readonly tls?: ListenerTLS;
   readonly tlsLimits?: ListenerTLSLimits;
+  /** Called before each TLS handshake, which uses what this passes to `renewTLS`. */
+  readonly beforeHandshake?: () => void;
   readonly rpc: RpcDriver;
   /** What is asked over HTTP/1.1; without, such connections are ended. */
   readonly onHttp1?: RequestListener;
@@ -74,6 +76,7 @@ export class Listener {
         rejectUnauthorized: tls.requireClientCert,
       });
       server.on("connection", (socket: Socket) => socket.setNoDelay(true));
+      server.prependListener("connection", () => options.beforeHandshake?.());
       server.on("secureConnection", (socket) => this.#onSecure(socket));
       // A client that gives up during the handshake is no event of ours.
       server.on("tlsClientError", () => {});

@@ -3,7 +3,7 @@
 // Owns:  both, and the look at renewed certificate files.
 import type { RequestListener } from "node:http";
 import type { Clock, Logger } from "@lenj/base";
-import { readTLSFiles, watchTLSFiles } from "@lenj/component-base";
+import { createTLSFilesCheck, readTLSFiles } from "@lenj/component-base";
 import { createServerDriver, Listener, type ListenerTLS, type ListenerTLSLimits, type RpcDriver, type RpcDriverOptions } from "@lenj/grpc";
 import type { TLSFiles } from "../config.js";
 import { refusalOf } from "./tls/admission.js";
@@ -11,7 +11,6 @@ import { cipherList } from "./tls/cipher-suites.js";
 
 /** Requests under way get this long when the face shuts down. */
 const drainMs = 2_000;
-export const renewalLookMs = 1_000;
 
 export interface FaceOptions
   extends Pick<RpcDriverOptions, "receiveBytesMax" | "toStatus" | "onCall" | "onDone" | "keepAlive" | "concurrentStreamsMax"> {
@@ -25,7 +24,6 @@ export interface FaceOptions
 export class Face {
   readonly driver: RpcDriver;
   readonly #listeners: Listener[] = [];
-  #stopLooking = (): void => {};
 
   constructor(readonly options: FaceOptions) {
     this.driver = createServerDriver(options);
@@ -34,6 +32,10 @@ export class Face {
   /** Rejects with the address that could not be listened at; what was opened stays for close(). */
   async listen(): Promise<void> {
     const { urls, tls, onHttp1, logger } = this.options;
+    const beforeHandshake = createTLSFilesCheck(tls, () => {
+      for (const listener of this.#listeners) if (listener.options.tls !== undefined) listener.renewTLS(materialOf(tls));
+      logger.info("Renewed certificates", { certFile: tls.certFile });
+    });
     for (const url of urls) {
       const { protocol, hostname, port } = new URL(url);
       this.#listeners.push(
@@ -41,21 +43,11 @@ export class Face {
           host: hostname.replace(/^\[|\]$/g, ""),
           port: Number(port),
           rpc: this.driver,
-          ...(protocol === "https:" ? { tls: materialOf(tls), tlsLimits: this.#limitsOf(tls) } : {}),
+          ...(protocol === "https:" ? { tls: materialOf(tls), tlsLimits: this.#limitsOf(tls), beforeHandshake } : {}),
           ...(onHttp1 === undefined ? {} : { onHttp1 }),
         }),
       );
     }
-    const secure = this.#listeners.filter((listener) => listener.options.tls !== undefined);
-    if (secure.length === 0) return;
-    this.#stopLooking = watchTLSFiles(
-      tls,
-      () => {
-        for (const listener of secure) listener.renewTLS(materialOf(tls));
-        logger.info("Renewed certificates", { certFile: tls.certFile });
-      },
-      renewalLookMs,
-    );
   }
 
   #limitsOf(files: TLSFiles): ListenerTLSLimits {
@@ -83,7 +75,6 @@ export class Face {
   }
 
   async close(): Promise<void> {
-    this.#stopLooking();
     await this.driver.close();
     await Promise.all(this.#listeners.map((listener) => listener.close()));
   }
