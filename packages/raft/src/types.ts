@@ -269,6 +269,11 @@ export interface RaftConfig {
   readonly electionTicks?: number;
   /** Ticks between heartbeats. Default 1. */
   readonly heartbeatTicks?: number;
+  /**
+   * While every follower is up to date and responds, a heartbeat is sent only after this many ticks without other traffic. Must be less than
+   * half of `electionTicks`. Default 0: every heartbeat is sent, as it always is with "leaseBased" reads.
+   */
+  readonly idleHeartbeatTicks?: number;
   /** Ask whether an election could be won before raising the term (thesis §9.6). Default true. */
   readonly preVote?: boolean;
   /** A leader that hears from no quorum for an election timeout steps down, and members with a live leader refuse votes. Default true. */

@@ -13,6 +13,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
     logger: silentLogger,
     onElectionEvent: () => {},
     heartbeatTicks: 1,
+    idleHeartbeatTicks: 0,
     preVote: true,
     checkQuorum: true,
     maxSizePerMessageBytes: mebibyte,
@@ -33,10 +34,11 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
   for (const name of ["heartbeatTicks", "maxInflightMessages", "maxInflightBytes", "maxApplyingEntriesBytes", "maxPendingReads"] as const) {
     if (!(resolved[name] > 0)) problems.push(`${name} must be greater than 0`);
   }
-  for (const name of ["maxSizePerMessageBytes", "maxUncommittedEntriesBytes", "persistStallTicks"] as const) {
+  for (const name of ["maxSizePerMessageBytes", "maxUncommittedEntriesBytes", "persistStallTicks", "idleHeartbeatTicks"] as const) {
     if (!(resolved[name] >= 0)) problems.push(`${name} must not be negative`);
   }
   if (!(electionTicks > resolved.heartbeatTicks)) problems.push("electionTicks must be greater than heartbeatTicks");
+  if (2 * resolved.idleHeartbeatTicks >= electionTicks) problems.push("idleHeartbeatTicks must be less than half of electionTicks");
   if (resolved.readOnly === "leaseBased" && !resolved.checkQuorum) problems.push("checkQuorum must be on when readOnly is leaseBased");
   if (problems.length > 0) throw new RaftError("CONFIG_INVALID", `Cannot use raft config: ${problems.join("; ")}`);
   return resolved;

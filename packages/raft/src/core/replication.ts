@@ -46,6 +46,7 @@ export function maybeSendAppend(core: RaftCore, progress: Progress, sendIfEmpty:
   if (entries.length === 0 && !sendIfEmpty) return false;
   const { committed: commit } = log;
   core.send({ type: "app", from: core.id, to: progress.id, term: core.term, index, logTerm, entries, commit });
+  progress.sentTick = core.ticks;
   progress.onSent(entries.length, entriesBytes(entries));
   progress.sentCommit = Math.max(progress.sentCommit, Math.min(commit, index + entries.length));
   return true;
@@ -73,6 +74,7 @@ export function sendHeartbeats(core: RaftCore, role: LeaderRole): void {
     const commit = Math.min(progress.match, core.log.committed);
     const message: HeartbeatMessage = { type: "heartbeat", from: core.id, to: progress.id, term: core.term, commit, round };
     core.send(message);
+    progress.sentTick = core.ticks;
   }
 }
 

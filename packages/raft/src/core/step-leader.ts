@@ -28,6 +28,7 @@ export function stepLeader(core: RaftCore, role: LeaderRole, message: Message): 
       const progress = role.progress.get(message.from);
       if (progress === undefined) break;
       progress.recentActive = true;
+      progress.heardTick = core.ticks;
       if (message.type === "appResp") onAppendAnswer(core, role, progress, message);
       else onHeartbeatAnswer(core, role, progress, message.round);
       break;

@@ -31,10 +31,23 @@ function tickLeader(core: RaftCore, role: LeaderRole, oldestWriteTicks: number):
   if (!checkDisk(core, role, oldestWriteTicks)) return;
   takeHeldProposals(core, role);
   maybeLeaveJoint(core, role);
-  if (role.heartbeatElapsedTicks >= core.config.heartbeatTicks) {
+  if (role.heartbeatElapsedTicks >= core.config.heartbeatTicks && !maySkipHeartbeat(core, role)) {
     role.heartbeatElapsedTicks = 0;
     sendHeartbeats(core, role);
   }
+}
+
+/**
+ * A heartbeat repeats what was lost, and shows each side that the other is alive. With nothing outstanding, any recent exchange has done both.
+ * A response alone is not enough, because over a slow link it says little about when the follower last heard its leader.
+ */
+function maySkipHeartbeat({ config, log, ticks }: RaftCore, role: LeaderRole): boolean {
+  if (config.readOnly === "leaseBased" || role.reads.size > 0) return false;
+  for (const { state, match, sentTick, heardTick } of role.progress.values()) {
+    if (ticks - Math.min(sentTick, heardTick) >= config.idleHeartbeatTicks) return false;
+    if (state !== "replicate" || match < log.lastIndex()) return false;
+  }
+  return true;
 }
 
 /** Thesis §6.2: a leader that has not heard from a quorum for an election timeout stops leading. */

@@ -22,6 +22,9 @@ export class Progress {
   sentCommit: LogIndex = 0;
   /** Heard from since the last check of the quorum. */
   recentActive: boolean;
+  /** The leader's tick count when it last sent the member an append or a heartbeat, and when it last got a response. */
+  sentTick = 0;
+  heardTick = 0;
   isFlowPaused = false;
   /** Last read-confirming heartbeat round it answered. */
   ackedRound = 0;
