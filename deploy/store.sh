@@ -14,7 +14,7 @@ exec node packages/store/dist/main.js \
   --initial-cluster="${LENJ_STORE_MEMBERS:-store-1=https://10.200.0.11:2380,store-2=https://10.200.0.12:2380,store-3=https://10.200.0.13:2380}" \
   --initial-cluster-token=lenj-compose \
   --initial-cluster-state=new \
-  --heartbeat-interval=200 \
+  --heartbeat-interval=200 --idle-heartbeat-interval=400 --backend-batch-interval=5s \
   --listen-metrics-urls="http://$address:2381" \
   --cert-file="$pki/$name.crt" --key-file="$pki/$name.key" --trusted-ca-file="$pki/ca.crt" --client-cert-auth \
   --peer-cert-file="$pki/$name.crt" --peer-key-file="$pki/$name.key" --peer-trusted-ca-file="$pki/ca.crt" --peer-client-cert-auth

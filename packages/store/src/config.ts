@@ -56,6 +56,9 @@ export interface StoreConfig {
   readonly learnersMax: number;
   readonly heartbeatMs: number;
   readonly electionTicks: number;
+  readonly idleHeartbeatTicks: number;
+  /** Longest wait before applied changes are written to the state database; 0 for the default. */
+  readonly batchIntervalMs: number;
   /** A write of the raft log that takes longer is a stall. */
   readonly diskStallMs: number;
   readonly snapshotCount: number;
@@ -107,6 +110,8 @@ export function createConfig(options: StoreOptions): StoreConfig {
     learnersMax: options.experimentalMaxLearners || options.maxLearners,
     heartbeatMs: options.heartbeatInterval,
     electionTicks: Math.max(2, Math.round(options.electionTimeout / options.heartbeatInterval)),
+    idleHeartbeatTicks: Math.floor(Math.min(options.idleHeartbeatInterval, 0.4 * options.electionTimeout) / options.heartbeatInterval),
+    batchIntervalMs: options.backendBatchInterval,
     diskStallMs: options.diskStallTimeout === 0 ? options.electionTimeout : options.diskStallTimeout,
     snapshotCount: options.snapshotCount,
     maxRequestBytes: options.maxRequestBytes,

@@ -75,6 +75,7 @@ async function open(parts: MemberParts, identity: Identity, initialPeers: readon
   const { state, backend, log, memoryLog, applied } = await openData(levelFolder(memberFolder(config)), clock, firstMembers(config));
   try {
     if (archive !== undefined) catchUpArchive(archive, memoryLog, applied.index);
+    if (config.batchIntervalMs > 0) backend.batchIntervalMs = config.batchIntervalMs;
     state.tokens.ttlMs = config.auth.tokenTTLMs;
     const transport = new GrpcPeerTransport({
       clusterID: identity.clusterID,
@@ -94,6 +95,7 @@ async function open(parts: MemberParts, identity: Identity, initialPeers: readon
         ...identity,
         heartbeatMs: config.heartbeatMs,
         electionTicks: config.electionTicks,
+        idleHeartbeatTicks: config.idleHeartbeatTicks,
         diskStallMs: config.diskStallMs,
         snapshotCount: config.snapshotCount,
         catchUpEntries,

@@ -49,11 +49,16 @@ export const storeFlags = {
   cors: listFlag("Origins allowed by CORS; * allows all", ["*"]),
   "host-whitelist": listFlag("Host names accepted in HTTP requests without TLS; * allows all", ["*"]),
   "heartbeat-interval": countFlag("Time between heartbeats in milliseconds", 100),
+  "idle-heartbeat-interval": countFlag(
+    "Time between heartbeats of an idle cluster in milliseconds, capped at 40% of the election timeout; 0 means --heartbeat-interval",
+    0,
+  ),
   "election-timeout": countFlag("Time without heartbeats before an election in milliseconds", 1_000),
   "disk-stall-timeout": timeFlag(
     "A leader transfers leadership if a Raft log write takes longer than this; 0 means one election timeout",
     0,
   ),
+  "backend-batch-interval": timeFlag("Maximum time before applied changes are written to the state database; 0 means 100ms", 0),
   "snapshot-count": countFlag("Committed entries between log truncations", 10_000),
   "max-request-bytes": countFlag("Maximum request size in bytes", 1_572_864),
   "max-txn-ops": countFlag("Maximum number of operations in a transaction", 128),

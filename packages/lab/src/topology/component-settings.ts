@@ -19,14 +19,14 @@ export const overrideArgs = (args: readonly string[], added: readonly string[]):
 const withoutFlags = (args: readonly string[], flags: readonly string[]): string[] => args.filter((arg) => !flags.includes(flagOf(arg)));
 
 interface UpstreamFlags {
-  /** Flags that only Lenj's component has. */
+  /** Flags that only Lenj's component has, or whose values only suit it. */
   readonly without: readonly string[];
   /** Where upstream's defaults differ, or would change the host. `directory` belongs to the process's host. */
   readonly added: (directory: string) => readonly string[];
 }
 
 const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
-  store: { without: [], added: () => [] },
+  store: { without: ["idle-heartbeat-interval", "backend-batch-interval"], added: () => [] },
   apiserver: {
     without: ["component-health-urls", "grpc-port"],
     // Its host has no proxy, so it must call the endpoints of webhooks directly.

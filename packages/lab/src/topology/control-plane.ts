@@ -49,6 +49,9 @@ export function storeProcess(ordinal: number, config: LabConfig, paths: LabPaths
       "--initial-cluster-state=new",
       // An idle lab consists of little but heartbeats; five in an election timeout are as few as a store takes.
       "--heartbeat-interval=200",
+      "--idle-heartbeat-interval=400",
+      // Lease renewals are durable in the Raft log, and need not each cause a second fsync.
+      "--backend-batch-interval=5s",
       `--listen-metrics-urls=http://${address}:${storePorts.metrics}`,
       `--cert-file=${pki}/${name}.crt`,
       `--key-file=${pki}/${name}.key`,

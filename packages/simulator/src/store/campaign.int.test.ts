@@ -17,3 +17,11 @@ describe("whole stores", () => {
     120_000,
   );
 });
+
+it("stores with a lab's idle settings keep every guarantee under a light load", async () => {
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const idle = { replica: { heartbeatMs: 200, electionTicks: 5, idleHeartbeatTicks: 2 }, batchIntervalMs: 5_000, thinkMs: 1_000 };
+    const { violation, linearizability } = await runStoreSimulation({ ...deriveStoreOptions(seed), ...idle });
+    expect({ seed, violation, linearizability }).toEqual({ seed, violation: undefined, linearizability: "linearizable" });
+  }
+}, 120_000);

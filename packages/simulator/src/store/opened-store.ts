@@ -30,7 +30,10 @@ export const maxRequestBytes = 1_572_864;
 
 export interface MemberServices {
   readonly network: Network;
-  readonly options: Pick<StoreOptions, "snapshotCount" | "catchUpEntries" | "leaseCheckpointEverySeconds" | "corruptCheckMs">;
+  readonly options: Pick<
+    StoreOptions,
+    "snapshotCount" | "catchUpEntries" | "leaseCheckpointEverySeconds" | "corruptCheckMs" | "batchIntervalMs"
+  >;
   /** In place of the simulator's settings. */
   readonly replica?: Partial<ReplicaConfig>;
   readonly observer: StoreObserver | undefined;
@@ -78,6 +81,7 @@ export async function openStore(member: Owner, process: SimulatedProcess, clock:
     logBegin: () => data.memoryLog.firstIndex() - 1,
     onSent: (message) => observer?.onMessageSent(member, message),
   });
+  if (options.batchIntervalMs !== undefined) data.backend.batchIntervalMs = options.batchIntervalMs;
   const replica = new Replica(
     {
       memberID: member.id,

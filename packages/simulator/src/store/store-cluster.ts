@@ -86,6 +86,7 @@ export class StoreCluster {
     const services = {
       network,
       options,
+      replica: options.replica ?? {},
       observer,
       hooks,
       logger: coverage.logger((line) => loop.trace(`member ${id} ${line}`)),

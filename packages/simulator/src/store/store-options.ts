@@ -1,4 +1,5 @@
 import { SeededRandom } from "@lenj/base";
+import type { ReplicaConfig } from "@lenj/store/testing";
 import type { CommonFault } from "../kernel/consensus/common-faults.js";
 import type { RunOptions } from "../kernel/consensus/run-options.js";
 import type { ModelFault } from "../kernel/fault-schedule.js";
@@ -17,6 +18,9 @@ export interface StoreOptions extends RunOptions {
   /** Between comparisons of the members' data; 0: never. */
   readonly corruptCheckMs: number;
   readonly faults: readonly StoreFault[];
+  /** Not drawn from the seed: the settings with which a lab saves CPU while it is idle. */
+  readonly replica?: Partial<ReplicaConfig>;
+  readonly batchIntervalMs?: number;
 }
 
 export type StoreFault =

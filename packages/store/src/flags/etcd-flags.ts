@@ -23,7 +23,6 @@ const refusedText = stringFlag("Not supported");
 const refusedSwitch = switchFlag("Not supported");
 
 const oneLog = "there are no snapshot or WAL files: --snapshot-count controls the truncation of the raft log";
-const grouped = "pending writes are batched without a time or count limit";
 const noBolt = "data is kept in LevelDB";
 const noProxy = "it concerns the v2 proxy, which etcd has removed";
 const noV2 = "the v2 API is not served";
@@ -37,8 +36,7 @@ export const unservedFlags: Readonly<Record<string, Unserved>> = {
   "max-snapshots": accept(count, oneLog),
   "max-wals": accept(count, oneLog),
   "wal-dir": refuse(refusedText, "the raft log must be in the data directory: put --data-dir on the fast disk"),
-  "backend-batch-interval": accept(time, grouped),
-  "backend-batch-limit": accept(count, grouped),
+  "backend-batch-limit": accept(count, "pending writes are batched by time and size, not by count"),
   "backend-bbolt-freelist-type": accept(
     choiceFlag("Accepted for etcd compatibility and ignored; the log says why", "map", ["array", "map"]),
     noBolt,

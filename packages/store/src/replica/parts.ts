@@ -11,6 +11,8 @@ export interface ReplicaConfig {
   readonly clusterID: bigint;
   readonly heartbeatMs: number;
   readonly electionTicks: number;
+  /** See RaftConfig. */
+  readonly idleHeartbeatTicks?: number;
   /** A write of the log that takes longer makes a leader hand over, and a member with peers refuse requests; an election timeout unless given. */
   readonly diskStallMs?: number;
   /** Applied entries between log truncations. */

@@ -151,6 +151,7 @@ export class Replica {
       applied: applied.index,
       electionTicks: config.electionTicks,
       heartbeatTicks: 1,
+      idleHeartbeatTicks: config.idleHeartbeatTicks ?? 0,
       onElectionEvent: (event) => this.journal.append(event),
     });
     const { memberID, initialPeers = [] } = config;

@@ -26,6 +26,8 @@ import { isPageKey, loadPage, pageListPrefix, RevisionTable, revisionPrefix, row
 
 /** A group is written this long after its first change, or at once when it has grown to `groupBytesMax`. Upstream: backend commit interval. */
 const flushIntervalMs = 100;
+/** A smaller group of keys and leases waits for `batchIntervalMs` instead. */
+const smallGroupBytes = 64 * 1024;
 const groupBytesMax = 4 * 1024 * 1024;
 /** Unwritten bytes past which the owner should apply no more until a flush has ended. */
 const congestedBytes = 64 * 1024 * 1024;
@@ -52,6 +54,10 @@ export class LevelBackend implements Backend {
   #applied: { readonly index: number; readonly term: number } | undefined;
   #durableIndex = 0;
   #timer: Timer | undefined;
+  /** `#timer` waits for longer than `flushIntervalMs`. */
+  #isDeferred = false;
+  /** The pending group changes more than keys and leases. A member that restarts without a quorum should know its peers and users. */
+  #isUrgent = false;
   #flush: Promise<void> | undefined;
   #closed = false;
   #held: { readonly released: Promise<void>; readonly release: () => void } | undefined;
@@ -63,6 +69,8 @@ export class LevelBackend implements Backend {
     private readonly revisions: RevisionTable,
   ) {}
 
+  /** The longest that a group waits. The Raft log already holds its changes, so this only bounds what a restart replays. */
+  batchIntervalMs: number = flushIntervalMs;
   /** Called when a write failed; the backend takes no more writes to disk then. */
   onFailure: (error: Error) => void = () => {};
   /** Called with the time each write of a group took. */
@@ -224,12 +232,18 @@ export class LevelBackend implements Backend {
     } else if (value === undefined) this.revisions.pending.drop(key);
     else this.revisions.pending.put(key, value);
     this.#pendingBytes += key.length + (value?.length ?? 0);
+    if (table !== "key" && table !== "lease") this.#isUrgent = true;
     this.#schedule();
   }
 
   #schedule(): void {
-    if (this.#timer !== undefined || this.#closed || this.#held !== undefined) return;
-    this.#timer = this.clock.after(this.#pendingBytes >= groupBytesMax ? 0 : flushIntervalMs, () => {
+    if (this.#closed || this.#held !== undefined) return;
+    const mayWait = !this.#isUrgent && this.#pendingBytes < smallGroupBytes;
+    if (this.#timer !== undefined && (mayWait || !this.#isDeferred)) return;
+    const waitMs = mayWait ? this.batchIntervalMs : Math.min(this.batchIntervalMs, flushIntervalMs);
+    this.#isDeferred = waitMs > flushIntervalMs;
+    this.#timer?.cancel();
+    this.#timer = this.clock.after(this.#pendingBytes >= groupBytesMax ? 0 : waitMs, () => {
       this.#timer = undefined;
       if (this.#flush === undefined && this.#held === undefined) this.#startFlush();
     });
@@ -239,6 +253,7 @@ export class LevelBackend implements Backend {
     const group = this.#pending;
     const applied = this.#applied;
     if (!this.#hasPending) return;
+    this.#isUrgent = false;
     this.#writing = group;
     this.#writingBytes = this.#pendingBytes;
     this.#pending = new Map();
