@@ -1,7 +1,8 @@
 // Brings a checkout from whatever state to built: dependencies, generated files, compiled packages. Quick when nothing changed.
 // Plain JavaScript, because it runs before a compiler is installed.
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, posix } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -71,8 +72,11 @@ export async function setUpToRun() {
 
 export async function translateAll() {
   await translate("scripts");
-  step(process.execPath, [`${root}scripts/dist/generate.js`]);
-  await Promise.all(packageFolders().map(translate));
+  const generator = spawn(process.execPath, [`${root}scripts/dist/generate.js`], { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
+  const generated = "packages/proto";
+  const [[code]] = await Promise.all([once(generator, "exit"), translate(...packageFolders().filter((folder) => folder !== generated))]);
+  if (code !== 0) process.exit(code ?? 1);
+  await translate(generated);
 }
 
 const isCompiled = () => existsSync(`${root}packages/base/dist/.tsbuildinfo`);
@@ -88,8 +92,11 @@ function stateOfSources() {
     .digest("hex");
 }
 
+/** esbuild is a Go program, which by default spends much of a large build on garbage collection. */
+const esbuildEnvironment = { GOGC: "off", GOMEMLIMIT: "800MiB" };
+
 function makePrograms() {
-  step(process.execPath, [`${root}scripts/dist/bundle-programs.js`]);
+  step(process.execPath, [`${root}scripts/dist/bundle-programs.js`], { env: { ...esbuildEnvironment, ...process.env } });
   step(process.execPath, [`${root}scripts/dist/bundle-pages.js`]);
   linkPrograms();
 }
@@ -103,10 +110,18 @@ function install(extent) {
     const isFirst = !existsSync(`${root}node_modules/.package-lock.json`);
     say(`installing dependencies${isFirst ? " with npm ci" : ""}`);
     const part = extent === "all" || existsSync(`${root}node_modules/jest`) ? "--include=dev" : "--omit=dev";
-    npm([...(isFirst ? ["ci"] : ["install", "--no-save"]), part, "--prefer-offline", "--no-audit", "--no-fund", "--loglevel=error"]);
+    const options = [part, "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund", "--loglevel=error"];
+    npm([...(isFirst ? ["ci"] : ["install", "--no-save"]), ...options]);
+    // Install scripts take seconds, and matter only on a platform for which a package has no prebuilt binary.
+    if (!hasNativeModules()) npm(["rebuild", "--loglevel=error"]);
     writeFileSync(installStamp, wanted);
   }
   linkPackages();
+}
+
+function hasNativeModules() {
+  const script = 'require("classic-level"); require("bcrypt"); require("esbuild").transform("")';
+  return spawnSync(process.execPath, ["-e", script], { cwd: root, stdio: "ignore" }).status === 0;
 }
 
 /** What npm has to install: everything in the lockfile but our own packages, which are linked. */

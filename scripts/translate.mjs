@@ -11,14 +11,15 @@ export const sourcesOf = (folder) =>
     .map((name) => `${root}${folder}/src/${name}`);
 
 /** Writes where the compiler would. */
-export async function translate(folder) {
+export async function translate(...folders) {
   const { build } = await import("esbuild");
-  await build({
-    entryPoints: sourcesOf(folder),
-    outdir: `${root}${folder}/dist`,
-    outbase: `${root}${folder}/src`,
-    format: "esm",
-    target: "node20",
-    logLevel: "error",
-  });
+  for (const folder of folders)
+    await build({
+      entryPoints: sourcesOf(folder),
+      outdir: `${root}${folder}/dist`,
+      outbase: `${root}${folder}/src`,
+      format: "esm",
+      target: "node20",
+      logLevel: "error",
+    });
 }

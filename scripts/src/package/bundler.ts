@@ -78,6 +78,8 @@ export async function bundlePrograms(mains: readonly string[], starters: readonl
   const libraries = new Set<string>();
   const inCheckout = (banner: string): string => banner.replace(baseOf, '.replace(/\\/dist\\/programs\\/.*$/,"/")');
   await buildCached(entries, programsFolder, inCheckout(cjsBanner), (building) => {
+    // Only packages need it, for their license notices.
+    building.initialOptions.metafile = false;
     separateLibraries(building, libraries);
     trimLibraries(building);
     keepPlaces(building, placeOf, (path, text) => (mains.includes(placeOf(path)) ? inFunction(text) : text));
