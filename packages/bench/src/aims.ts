@@ -52,13 +52,13 @@ const aims: readonly Aim[] = [
   { row: /^all Services work after a start$/, of: "ratio", atMost: 1 },
   { row: /^a changed endpoint is in the kernel$/, of: "figure", atMost: 20 },
   { row: /^DNS responses per second$/, of: "ratio", atLeast: 2 },
-  { row: /^lenj up, the first time/, of: "figure", atMost: 6 },
-  { row: /^lenj up, with state/, of: "figure", atMost: 4 },
+  { row: /^lenj up, the first time, in starts/, of: "figure", atMost: 100 },
+  { row: /^lenj up, with state, in starts/, of: "figure", atMost: 70 },
   { row: /^idle: share of one CPU/, of: "figure", atMost: 2 },
   { row: /^idle: memory of its \d+ processes/, of: "figure", atMost: 350 },
   { row: /^idle: memory of an in-process cluster/, of: "figure", atMost: 150 },
   { row: /^examples\/deployment.yaml created until/, of: "figure", atMost: 2 },
-  { row: /^npm install and build/, of: "figure", atMost: 12 },
+  { row: /^npm start, from a fresh clone/, of: "figure", atMost: 25 },
 ];
 
 let outcomes = new Map<string, Outcome>();

@@ -28,6 +28,8 @@ const flags = {
 const availableMsMax = 120_000;
 /** What starting has left to do is not the idle lab's. */
 const settleMs = 40_000;
+/** V8 compacts the heap of each process a few times in its first two minutes. */
+const steadyMs = 130_000;
 
 export async function benchLab(argv: readonly string[]): Promise<void> {
   const values = readFlags("lab", flags, argv);
@@ -47,12 +49,21 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
 
 function measureInstall(clone: string): void {
   run("git", ["clone", "--quiet", root, clone]);
-  print(
-    "npm install and build from a fresh clone, as npm start does",
-    secondsOf(() => run(process.execPath, [`${clone}/scripts/setup.mjs`, "--to-run"])),
-    "s",
-  );
+  const state = ["--state", `${clone}/.lenj`];
+  try {
+    print(
+      "npm start, from a fresh clone to a Ready lab",
+      secondsOf(() => run("npm", ["--prefix", clone, "start", "--", ...state])),
+      "s",
+    );
+  } finally {
+    run(process.execPath, [program, ...state, "down", "--purge"]);
+  }
 }
+
+/** Without NODE_EXTRA_CA_CERTS, which would triple it. */
+const emptyStartSeconds = (): number =>
+  median(Array.from({ length: 15 }, () => secondsOf(() => spawnSync(process.execPath, ["-e", ""], { env: {} }))));
 
 async function measureLab(
   state: string,
@@ -62,13 +73,24 @@ async function measureLab(
   const row = (name: string, value: number, unit: string): void => print(`${name}${isCompact ? ", compact" : ""}`, value, unit);
   const lenj = (...args: string[]): void => run(process.execPath, [program, "--state", state, ...args]);
   const up = (): number => secondsOf(() => lenj("up", "--nodes", String(nodes), "--no-pull-through", ...(isCompact ? ["--compact"] : [])));
+  const emptySeconds = emptyStartSeconds();
+  const startRows = (name: string, seconds: number): void => {
+    row(name, seconds, "s");
+    row(`${name}, in starts of an empty Node.js`, seconds / emptySeconds, "starts");
+  };
   try {
-    row("lenj up, the first time", up(), "s");
+    startRows("lenj up, the first time", up());
+    const steady = sleep(steadyMs);
     await sleep(settleMs);
     const family = [...familyOf(Number(readFileSync(`${state}/world.pid`, "utf8"))), ...startedWith(`host-helper.js\0${state}\0`)];
-    const before = usageOf(family).cpuSeconds;
-    await sleep(idle * 1_000);
-    row("idle: share of one CPU", ((usageOf(family).cpuSeconds - before) / idle) * 100, "%");
+    const idlePercent = async (): Promise<number> => {
+      const before = usageOf(family).cpuSeconds;
+      await sleep(idle * 1_000);
+      return ((usageOf(family).cpuSeconds - before) / idle) * 100;
+    };
+    row(`idle: share of one CPU, after ${settleMs / 1_000} s`, await idlePercent(), "%");
+    await steady;
+    row(`idle: share of one CPU, after ${steadyMs / 1_000} s`, await idlePercent(), "%");
     row(`idle: memory of its ${family.length} processes (PSS)`, memoryOf(family) / 1e6, "MB");
     const available = "examples/deployment.yaml created until its 3 replicas are available";
     row(`${available}, with pulls`, await deploy(`${state}/kubeconfig`), "s");
@@ -80,7 +102,7 @@ async function measureLab(
       lenj("down");
       again.push(up());
     }
-    row("lenj up, with state", median(again), "s");
+    startRows("lenj up, with state", median(again));
   } finally {
     lenj("down", "--purge");
   }
