@@ -24,14 +24,21 @@ export function decodeMessage(schema: StructSchema, bytes: Bytes, embedded?: Emb
   return readWire(bytes, (reader) => new MessagePass(reader, embedded).struct(schema));
 }
 
-const numberTables = new WeakMap<StructSchema, readonly (WireField | undefined)[]>();
+/** A wire field with the position of its value in the `fields` of its struct; for an inlined message, that of its first field. */
+interface Slot {
+  readonly entry: WireField;
+  readonly position: number;
+}
+
+const numberTables = new WeakMap<StructSchema, readonly (Slot | undefined)[]>();
 
 /** Wire fields by number; numbers are small, so an array serves. */
-function byNumber(schema: StructSchema): readonly (WireField | undefined)[] {
+function byNumber(schema: StructSchema): readonly (Slot | undefined)[] {
   let table = numberTables.get(schema);
   if (table === undefined) {
-    const fresh: (WireField | undefined)[] = new Array((schema.wire.at(-1)?.number ?? 0) + 1).fill(undefined);
-    for (const entry of schema.wire) fresh[entry.number] = entry;
+    const fresh: (Slot | undefined)[] = new Array((schema.wire.at(-1)?.number ?? 0) + 1).fill(undefined);
+    for (const entry of schema.wire)
+      fresh[entry.number] = { entry, position: schema.fields.indexOf((entry.field ?? entry.inline?.fields[0]) as FieldSchema) };
     numberTables.set(schema, fresh);
     table = fresh;
   }
@@ -48,12 +55,12 @@ class MessagePass {
 
   /** Reads to the end of the reader's current range. */
   struct(schema: StructSchema): Record<string, unknown> {
-    const found: Record<string, unknown> = {};
-    this.#fields(schema, found);
+    const found: unknown[] = new Array(schema.fields.length);
+    this.#fields(schema, found, 0);
     return normalStruct(schema, found);
   }
 
-  #fields(schema: StructSchema, found: Record<string, unknown>): void {
+  #fields(schema: StructSchema, found: unknown[], offset: number): void {
     if (!schema.hasProtobuf)
       throw new SchemaError("NO_PROTOBUF", `object ${schema.goType} does not implement the protobuf unmarshalling interface`);
     if (++this.#depth > depthMax) throw new SchemaError("TOO_DEEP", "proto: exceeded max depth");
@@ -61,37 +68,40 @@ class MessagePass {
     const { reader } = this;
     while (!reader.done) {
       const tag = reader.size();
-      const entry = table[tag >>> 3];
+      const slot = table[tag >>> 3];
       const wireType = tag & 7;
       if (tag >>> 3 === 0) throw malformed(`proto: ${schema.goName}: illegal tag 0 (wire type ${wireType})`);
-      if (entry === undefined) {
+      if (slot === undefined) {
         reader.skipField(wireType);
-      } else if (entry.inline !== undefined) {
+      } else if (slot.entry.inline !== undefined) {
         this.#expect(wireType, 2, schema, "");
         const outer = reader.enter();
-        this.#fields(entry.inline, found);
+        this.#fields(slot.entry.inline, found, offset + slot.position);
         reader.leave(outer);
       } else {
-        this.#field(schema, entry.field, wireType, found);
+        const at = offset + slot.position;
+        found[at] = this.#field(schema, slot.entry.field, wireType, found[at]);
       }
     }
     this.#depth--;
   }
 
-  #field(owner: StructSchema, field: FieldSchema, wireType: number, found: Record<string, unknown>): void {
+  /** Lists and maps add to `earlier`, the value so far. */
+  #field(owner: StructSchema, field: FieldSchema, wireType: number, earlier: unknown): unknown {
     const { schema, name } = field;
     if (schema.type === "list" && !schema.wrapped) {
-      const list = (found[name] ??= []) as unknown[];
+      const list = (earlier ?? []) as unknown[];
       this.#element(owner, field, schema, wireType, list);
-      return;
+      return list;
     }
     if (schema.type === "map") {
       this.#expect(wireType, 2, owner, name);
-      this.#entry(schema, (found[name] ??= {}) as Record<string, unknown>);
-      return;
+      const map = (earlier ?? {}) as Record<string, unknown>;
+      this.#entry(schema, map);
+      return map;
     }
     this.#expect(wireType, wireTypeOf(schema), owner, name);
-    found[name] = this.#value(schema);
+    return this.#value(schema);
   }
 
   #element(owner: StructSchema, field: FieldSchema, schema: ListSchema, wireType: number, list: unknown[]): void {
@@ -266,14 +276,15 @@ function wireTypeOf(schema: Schema): 0 | 1 | 2 {
   }
 }
 
-/** Orders the fields found and applies the zero-value rules of the JSON form. */
-function normalStruct(schema: StructSchema, found: Record<string, unknown>): Record<string, unknown> {
+/** Names the values found and applies the zero-value rules of the JSON form. */
+function normalStruct(schema: StructSchema, found: readonly unknown[]): Record<string, unknown> {
   const out: Record<string, unknown> = {};
+  let position = 0;
   for (const field of schema.fields) {
-    let value = found[field.name];
+    let value = found[position++];
     if (value === undefined) {
       if (field.presence === "always")
-        out[field.name] = field.schema.type === "struct" ? normalStruct(field.schema, {}) : zeroOf(field.schema);
+        out[field.name] = field.schema.type === "struct" ? normalStruct(field.schema, []) : zeroOf(field.schema);
       else if (field.presence === "or-null") out[field.name] = null;
       continue;
     }

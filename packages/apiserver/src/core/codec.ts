@@ -33,7 +33,7 @@ export interface ObjectCodec {
   encodeProtobuf(object: KubernetesObject, kind: GroupVersionKind): Uint8Array;
   /** The message alone, as lists hold their items. */
   encodeMessage(object: KubernetesObject, kind: GroupVersionKind): Uint8Array;
-  /** As it lies in the store; without resourceVersion. */
+  /** As it lies in the store; without resourceVersion, which is all of `object` that may change afterwards. */
   encodeStored(object: KubernetesObject, kind: GroupVersionKind): Uint8Array;
   /** Reads either form. Throws Error when the value is damaged. */
   decodeStored(bytes: Uint8Array): KubernetesObject;

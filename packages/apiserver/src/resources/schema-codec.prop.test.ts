@@ -5,6 +5,7 @@ import { cloneJSON, type GroupVersionKind, type KubernetesObject } from "@lenj/a
 import { createSchemaRegistry, type SchemaTable, type StructSchema } from "@lenj/apimachinery/schema";
 import { formatYAML } from "@lenj/apimachinery/yaml";
 import { SeededRandom } from "@lenj/base";
+import { encodeHex } from "@lenj/base/bytes";
 import { loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { randomObject } from "../testing/random-object.js";
 import { SchemaCodec } from "./schema-codec.js";
@@ -79,6 +80,23 @@ describe.each(kinds.map((schema) => [schema.name, schema] as const))("%s", (name
       same(stored, { ...defaulted, metadata }, `${context}, stored`);
     });
   });
+});
+
+describe("the message of an object that was just stored", () => {
+  it.each(builtinResources.filter(({ gvk, storage }) => storage !== undefined && plain.hasProtobuf(gvk)))(
+    "equals a new encoding: $plural",
+    ({ gvk }) => {
+      for (const seed of seeds) {
+        const { object } = plain.decode(bytesOf(randomObject(schemas.kind(gvk) as StructSchema, new SeededRandom(seed))), "json", gvk);
+        const metadata = (object.metadata ??= {});
+        if (seed === 1) metadata.selfLink = "/link";
+        else delete metadata.selfLink;
+        plain.encodeStored(object, gvk);
+        metadata.resourceVersion = "12345";
+        expect(encodeHex(plain.encodeMessage(object, gvk))).toBe(encodeHex(plain.encodeMessage(cloneJSON(object), gvk)));
+      }
+    },
+  );
 });
 
 describe("kinds", () => {

@@ -32,12 +32,14 @@ import { parseYAML, YAMLError } from "@lenj/apimachinery/yaml";
 import { asBytes, type Bytes, decodeUTF8, encodeHex, encodeUTF8 } from "@lenj/base/bytes";
 import type { DecodedObject, ObjectCodec } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
+import { StoredMessages } from "./stored-messages.js";
 
 export type StorageMediaType = "application/json" | "application/vnd.kubernetes.protobuf";
 
 export class SchemaCodec implements ObjectCodec {
   readonly #schemas: SchemaRegistry;
   readonly #storageMediaType: StorageMediaType;
+  readonly #stored = new StoredMessages();
   /** Imperative defaults of a kind, run after the declared ones. */
   readonly #defaultsOf: (kind: GroupVersionKind) => ((object: KubernetesObject) => void) | undefined;
 
@@ -97,7 +99,7 @@ export class SchemaCodec implements ObjectCodec {
   }
 
   encodeMessage(object: KubernetesObject, kind: GroupVersionKind): Uint8Array {
-    return encodeMessage(this.#schemaOf(kind), object as unknown as Record<string, unknown>);
+    return this.#stored.take(object) ?? encodeMessage(this.#schemaOf(kind), object as unknown as Record<string, unknown>);
   }
 
   encodeStored(object: KubernetesObject, kind: GroupVersionKind): Uint8Array {
@@ -109,7 +111,9 @@ export class SchemaCodec implements ObjectCodec {
       metadata,
     };
     if (this.#storageMediaType === "application/json" || !this.hasProtobuf(kind)) return encodeUTF8(stringifyExactJSON(named));
-    return this.encodeProtobuf(named, kind);
+    const value = this.encodeProtobuf(named, kind);
+    this.#stored.add(object, value);
+    return value;
   }
 
   decodeStored(bytes: Uint8Array): KubernetesObject {
