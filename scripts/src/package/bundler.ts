@@ -9,6 +9,7 @@ import { type BuildOptions, build, type Metafile, type PluginBuild } from "esbui
 import { wrapped } from "./code-cache.js";
 import { separateLibraries, topPlaceholder, trimLibraries } from "./libraries.js";
 import { noticesFile, noticesOf } from "./notices.js";
+import { withStableSpreads } from "./spreads.js";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -38,18 +39,17 @@ const cjsBanner = `const{fileURLToPath:__pathOf,pathToFileURL:__urlOf}=require("
 
 /** Writes the bundle of `entries` (paths in the checkout) and its licence notices below `folder`; resolves with the packages that it leaves outside. */
 export async function bundle(entries: readonly string[], folder: string): Promise<string[]> {
-  return finishPackage(
-    folder,
-    await build({
-      ...small,
-      format: "esm",
-      splitting: true,
-      chunkNames: "packages/chunks/[name]-[hash]",
-      banner: { js: esmBanner },
-      ...optionsOf(entries, folder),
-      plugins: [{ name: "places", setup: (building) => keepPlaces(building, vendored) }],
-    }),
-  );
+  const built = await build({
+    ...small,
+    format: "esm",
+    splitting: true,
+    chunkNames: "packages/chunks/[name]-[hash]",
+    banner: { js: esmBanner },
+    ...optionsOf(entries, folder),
+    plugins: [{ name: "places", setup: (building) => keepPlaces(building, vendored) }],
+  });
+  for (const file of Object.keys(built.metafile.outputs)) writeFileSync(file, withStableSpreads(readFileSync(file, "utf8")));
+  return finishPackage(folder, built);
 }
 
 /** As `bundle`, for doors that stand open to `import` and `require` alike: one file behind both, which is compiled once for many runs. */
@@ -133,7 +133,7 @@ async function buildCached(
   });
   for (const entry of entries) {
     const file = `${folder}/${entry.replace(/\.c?js$/, ".code.cjs")}`;
-    writeFileSync(file, inASCII(readFileSync(file, "utf8")));
+    writeFileSync(file, inASCII(withStableSpreads(readFileSync(file, "utf8"))));
   }
   return built;
 }
