@@ -7,10 +7,10 @@ import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
 import { onInterrupt } from "../interrupts.js";
 import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
-import { type Load, median } from "../store/load.js";
+import { median } from "../store/load.js";
 import { cell } from "../store/print.js";
 import { ask } from "./ask.js";
-import { buildClientGo, clientRows, createNamespace, type Row, runJob } from "./client-go.js";
+import { buildClientGo, clientRows, createNamespace, type Figures, type Row, runOnSides } from "./client-go.js";
 import { createCredentials } from "./credentials.js";
 import { configMap } from "./objects.js";
 import { core, fillPods, type ListEffect, longList } from "./rows.js";
@@ -87,17 +87,13 @@ async function runClientRows(startSides: () => Promise<Side[]>, binary: string, 
   const { only, requests, rounds, watchers, scale } = options;
   const needsPods = only.includes("list") || only.includes("raw-list");
   const rows = clientRows(requests * scale, watchers * scale).filter(({ work }) => only.includes(work) || (work === "pod" && needsPods));
-  const runs = phases.flatMap((phase) => rows.map((row) => ({ phase, row, loads: [] as Load[][] })));
+  const runs = phases.flatMap((phase) => rows.map((row) => ({ phase, row, loads: [] as Figures[][] })));
   const memoryMB: number[][] = [];
   for (let round = 0; round < rounds; round += 1) {
     const sides = await startSides();
     for (const side of sides) for (const phase of phases) await createNamespace(side, phase);
     await sleep(settleMs);
-    for (const { phase, row, loads } of runs) {
-      const pair: Load[] = [];
-      for (const side of sides) pair.push(await runJob(binary, side, phase, row));
-      loads.push(pair);
-    }
+    for (const { phase, row, loads } of runs) loads.push(await runOnSides(binary, sides, phase, row));
     memoryMB.push(sides.map((side) => side.usage().residentBytes / 1e6));
     await Side.closeAll();
   }
@@ -139,8 +135,8 @@ async function inTurn<T>(sides: readonly Side[], rounds: number, measureOne: (si
   return measured;
 }
 
-function printLoads({ name, work }: Row, loads: readonly Load[][]): void {
-  const figures = (key: keyof Load): number[][] => loads.map((round) => round.map((load) => load[key]));
+function printLoads({ name, work }: Row, loads: readonly Figures[][]): void {
+  const figures = (key: keyof Figures): number[][] => loads.map((round) => round.map((load) => load[key]));
   // The CPU time of a watch row is mostly that of opening the watches.
   if (work === "watch") return print(name, "ms", figures("p50Ms"));
   print(name, "per second", figures("perSecond"));
