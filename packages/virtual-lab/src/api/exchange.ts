@@ -67,6 +67,9 @@ export class FramedExchange implements Exchange {
     this.query = new URLSearchParams(this.rawQuery);
     this.headerValues = new Map(Object.entries(request.headers ?? {}).map(([name, value]) => [name, [value].flat()]));
     this.headerValues.delete("accept-encoding");
+    // Frames are text, so a client that prefers protobuf gets JSON.
+    const accept = this.header("accept");
+    if (accept !== undefined) this.headerValues.set("accept", [accept.replaceAll("vnd.kubernetes.protobuf", "json")]);
   }
 
   /** There is no socket to take over. The server only passes this on to its relay (node-relay.ts). */
