@@ -15,7 +15,7 @@
 //   scale   keys, watchers, objects, nodes and Services at ten and a hundred times a usual size
 // Without a name: all of them, and what came out beside what is aimed at.
 import { existsSync } from "node:fs";
-import { intFlag, stringFlag } from "@lenj/component-base";
+import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
 import { describeAims } from "./aims.js";
 import { benchAPI } from "./api/table.js";
 import { benchCluster } from "./cluster/table.js";
@@ -48,9 +48,20 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
   scale: benchScale,
 };
 
+/** The parts of `--quick`, with their flags. */
+const quickParts: Readonly<Record<string, readonly string[]>> = {
+  floor: [],
+  store: ["--quick"],
+  lab: ["--only=install,lab"],
+  api: ["--quick"],
+  large: ["--quick"],
+  images: ["--quick"],
+};
+
 const names = Object.keys(parts);
 const flags = {
   parts: namesFlag("Parts to run", names),
+  quick: boolFlag("Measure only the headline rows, in about ten minutes"),
   etcd: etcdFlag,
   rounds: intFlag("Number of measurements of each row; 0 uses each benchmark's default", 0),
   upstream: stringFlag(
@@ -72,9 +83,13 @@ async function benchAll(argv: readonly string[]): Promise<void> {
     cluster: upstream === "" ? [] : [`--upstream=${upstream}`],
   };
   for (const [name, run] of Object.entries(parts).filter(([one]) => values.parts.includes(one))) {
+    const sizes = values.quick ? quickParts[name] : [];
+    if (sizes === undefined) continue;
     console.log(`\n== ${name}\n`);
     const hasRounds = rounds > 0 && !["floor", "scale", "large"].includes(name);
-    await run([...(options[name] ?? []), ...(hasRounds ? [`--rounds=${rounds}`] : [])]).catch((error: Error) => giveUp(name, error));
+    await run([...(options[name] ?? []), ...sizes, ...(hasRounds ? [`--rounds=${rounds}`] : [])]).catch((error: Error) =>
+      giveUp(name, error),
+    );
   }
   console.log(`\n== aims\n\n${describeAims().join("\n")}`);
 }
