@@ -38,7 +38,11 @@ export async function benchLarge(argv: readonly string[]): Promise<void> {
   try {
     const credentials = await createCredentials(folder);
     const run = async (name: Side["options"]["name"], program?: string): Promise<ReadonlyMap<string, number>> =>
-      measureSide(await Side.start({ name, program, etcd, folder: `${folder}/${name}`, credentials }), only, scale);
+      measureSide(
+        await Side.start({ name, program, etcd: program === undefined ? undefined : etcd, folder: `${folder}/${name}`, credentials }),
+        only,
+        scale,
+      );
     const lenj = await run("lenj");
     const upstream = quick || kubeApiserver === "" ? undefined : await run("upstream", kubeApiserver);
     for (const [name, ours] of lenj) note(`longest wait: ${name}`, { ours, theirs: upstream?.get(name) ?? Number.NaN, unit: "ms" });
