@@ -119,17 +119,22 @@ export class ImageUnpacker {
 
 class Progress {
   #bytes = 0;
+  #isUnpacking = false;
 
   async *count(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    this.#isUnpacking = false;
     for await (const chunk of source) {
       this.#bytes += chunk.length;
+      this.#isUnpacking = true;
       yield chunk;
+      this.#isUnpacking = false;
     }
+    this.#isUnpacking = true;
   }
 
-  /** Whether there was progress since this last returned true. */
+  /** Whether there was progress since this last returned true. Slow unpacking is not a stall: another node of the host would be no faster. */
   take(): boolean {
-    if (this.#bytes < progressBytes) return false;
+    if (this.#bytes < progressBytes && !this.#isUnpacking) return false;
     this.#bytes = 0;
     return true;
   }

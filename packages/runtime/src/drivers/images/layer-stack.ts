@@ -32,7 +32,11 @@ export class LayerStack {
     for (const layer of this.#layersOf(dirname(path))) {
       const hostPath = this.#hostPath(layer, path);
       const stats = lstatSync(hostPath, { throwIfNoEntry: false });
-      if (stats === undefined) continue;
+      if (stats === undefined) {
+        // Throws while another node's garbage collection has moved the layer aside, so that it does not count as empty.
+        lstatSync(layer);
+        continue;
+      }
       if (stats.isCharacterDevice() && stats.rdev === 0) break;
       found ??= { hostPath, stats, layers };
       if (!stats.isDirectory()) break;
