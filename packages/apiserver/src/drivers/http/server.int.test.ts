@@ -13,6 +13,12 @@ let http: HTTPServer;
 let session: ClientHttp2Session;
 /** Reasons for which requests to /waits ended. */
 const ends: string[] = [];
+const failures: string[] = [];
+
+function* failingPieces(): Generator<Uint8Array> {
+  yield Buffer.alloc(1_000);
+  throw new Error("cannot encode");
+}
 
 async function serve(exchange: Exchange): Promise<void> {
   exchange.beforeAnswer(() => exchange.setHeader("x-user", exchange.clientCertificate?.commonName ?? ""));
@@ -35,6 +41,11 @@ async function serve(exchange: Exchange): Promise<void> {
         Array.from({ length: 3_000 }, (_, n) => Buffer.alloc(1_000, n)),
         exchange.query.has("gzip"),
       );
+    case "/failing":
+      return exchange.sendPieces?.(200, {}, failingPieces(), true).catch((error: Error) => {
+        failures.push(error.message);
+        exchange.abort?.();
+      });
     default:
       await new Promise<void>((resolve) => exchange.signal.addEventListener("abort", () => resolve()));
       ends.push((exchange.signal.reason as Error).message);
@@ -84,6 +95,14 @@ describe.each(["lean", "grpc-js"])("HTTPServer with the %s driver", (driver) => 
     expect((await ask("/long")).bytes.length).toBe(3_000_000);
     const packed = await ask("/long?gzip");
     expect([packed.bytes.subarray(0, 2), packed.bytes.length < 100_000]).toEqual([Buffer.from([0x1f, 0x8b]), true]);
+  });
+
+  it("ends a compressed response whose pieces fail, and keeps serving", async () => {
+    const stream = session.request({ ":path": "/failing" }).on("error", () => {});
+    await new Promise((resolve) => stream.resume().once("close", resolve));
+    expect((await ask("/read")).code).toBe(200);
+    // With node:http2, the pipeline destroys the response itself.
+    if (driver === "lean") expect(failures).toEqual(["cannot encode"]);
   });
 
   it("tells a request that its client has gone", async () => {
