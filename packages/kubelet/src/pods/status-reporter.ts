@@ -149,7 +149,6 @@ export class StatusReporter implements PodStatuses {
     if (entry.writing || this.#abort.signal.aborted) return;
     entry.writing = true;
     const write = this.#drain(entry).finally(() => {
-      entry.writing = false;
       this.#writes.delete(write);
     });
     this.#writes.add(write);
@@ -163,7 +162,7 @@ export class StatusReporter implements PodStatuses {
           entry.dirty = false;
           await this.#write(entry, signal);
         } else if (this.#mayDelete(entry)) await this.#delete(entry, signal);
-        else return;
+        else break;
       } catch (error) {
         if (signal.aborted) return;
         entry.dirty = true;
@@ -175,6 +174,8 @@ export class StatusReporter implements PodStatuses {
         await delay(this.options.clock, retryMs, signal).catch(() => undefined);
       }
     }
+    // In the same tick as the last check of `dirty`: a status reported in between would never be written.
+    entry.writing = false;
   }
 
   #current(entry: Entry): corev1.Pod | undefined {
