@@ -28,7 +28,15 @@ export class TimeSlicer {
     const startMs = this.clock.monotonicMs();
     const result = work();
     const spentMs = this.clock.monotonicMs() - startMs;
-    return spentMs < sliceMs || isSmall(subject) ? result : Promise.resolve(result).finally(() => this.#pause(spentMs));
+    return spentMs < sliceMs || isSmall(subject) ? result : this.#pauseAfter(result, spentMs);
+  }
+
+  async #pauseAfter<T>(result: T | Promise<T>, spentMs: number): Promise<T> {
+    try {
+      return await result;
+    } finally {
+      await this.#pause(spentMs);
+    }
   }
 
   /** For steps over `subject` that are usually short: the first slice runs at once, and the rest is queued. */

@@ -8,7 +8,8 @@ const words = "secret volume policy target source mode selector endpoint timeout
 const word = (n: number): string => words[n % words.length] as string;
 
 function leaf(n: number): object {
-  if (n % 100 === 0) return { type: "integer", "x-kubernetes-validations": [{ rule: `self >= 0 && self < ${n}`, message: "out of range" }] };
+  if (n % 100 === 0)
+    return { type: "integer", "x-kubernetes-validations": [{ rule: `self >= 0 && self < ${n}`, message: "out of range" }] };
   if (n % 20 === 1) return { type: "string", pattern: "^(0|(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?)$" };
   if (n % 20 === 2) return { type: "string", enum: ["Always", "Never", "IfNotPresent"], default: "Always" };
   return [{ type: "string" }, { type: "integer", format: "int32" }, { type: "string" }, { type: "boolean" }][n % 4] as object;
