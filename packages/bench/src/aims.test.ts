@@ -4,7 +4,7 @@ describe("describeAims()", () => {
   it("says of each measured row with an aim whether that is met", () => {
     const lines = describeAims(
       new Map([
-        ["lenj up, with state", { ours: 4.5, unit: "s" }],
+        ["npm start, from a fresh clone", { ours: 30, unit: "s" }],
         ["Go client: put, 64 clients", { ours: 5_000, theirs: 2_000, ratio: 2.4, unit: "/s" }],
         ["Go client: put, 1 client", { ours: 500, theirs: Number.NaN, unit: "/s" }],
         ["of no interest", { ours: 1, unit: "s" }],
@@ -13,7 +13,7 @@ describe("describeAims()", () => {
     expect(lines.slice(1).map((line) => line.split(/\s{2,}/))).toEqual([
       ["Go client: put, 1 client", "500 /s", ">= 1.1 times", "no peer"],
       ["Go client: put, 64 clients", "5000 /s", "2000", "2.40", ">= 1.5 times", "met"],
-      ["lenj up, with state", "4.50 s", "<= 4 s", "missed"],
+      ["npm start, from a fresh clone", "30.0 s", "<= 25 s", "missed"],
     ]);
   });
 });
