@@ -49,15 +49,15 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
 
 function measureInstall(clone: string): void {
   run("git", ["clone", "--quiet", root, clone]);
-  const state = ["--state", `${clone}/.lenj`];
+  const environment = { LENJ_STATE: `${clone}/.lenj` };
   try {
     print(
       "npm start, from a fresh clone to a Ready lab",
-      secondsOf(() => run("npm", ["--prefix", clone, "start", "--", ...state])),
+      secondsOf(() => run("npm", ["--prefix", clone, "start"], environment)),
       "s",
     );
   } finally {
-    run(process.execPath, [program, ...state, "down", "--purge"]);
+    run(process.execPath, [program, "down", "--purge"], environment);
   }
 }
 
@@ -151,8 +151,11 @@ function secondsOf(work: () => void): number {
   return (performance.now() - startedMs) / 1_000;
 }
 
-function run(command: string, args: readonly string[]): void {
-  const { status, stderr, error } = spawnSync(command, args, { encoding: "utf8", env: { ...process.env, LENJ_PULL_THROUGH: "off" } });
+function run(command: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}): void {
+  const { status, stderr, error } = spawnSync(command, args, {
+    encoding: "utf8",
+    env: { ...process.env, ...environment, LENJ_PULL_THROUGH: "off" },
+  });
   if (status !== 0) throw new Error(`${command} ${args.join(" ")} failed: ${error?.message ?? stderr}`);
 }
 
