@@ -67,6 +67,10 @@ export class InformerFactory {
         logger: this.#logger,
         transform: (transform as ((object: KubeObject) => KubeObject) | undefined) ?? dropManagedFields,
         ...(this.#options.freeze !== undefined && { freeze: this.#options.freeze }),
+        listLive: async ({ namespace, signal }) => {
+          if (select.namespace && namespace && select.namespace !== namespace) return [];
+          return (await this.#options.client.list(resource, { ...select, ...(namespace && { namespace }), signal })).items;
+        },
       });
       entry = {
         informer,

@@ -44,7 +44,14 @@ export interface Informer<T extends KubeObject> {
   addIndex(name: string, valuesOf: IndexFunction<T>): void;
   /** Resolves once `hasSynced`; rejects with the signal's reason when aborted first. */
   whenSynced(signal: AbortSignal): Promise<void>;
+  /**
+   * Lists from the api-server what the cache should hold, with the informer's own client and selectors. The cache is not changed.
+   * `namespace` narrows the selection. The informers of an InformerFactory have this method.
+   */
+  readonly listLive?: ListLive<T> | undefined;
 }
+
+type ListLive<T> = (options: { readonly namespace: string | undefined; readonly signal: AbortSignal }) => Promise<readonly T[]>;
 
 export interface InformerSettings<T extends KubeObject> {
   readonly resource: GroupVersionResource;
@@ -53,6 +60,7 @@ export interface InformerSettings<T extends KubeObject> {
   readonly transform?: (object: T) => T;
   /** For tests: a write to a cached object throws. */
   readonly freeze?: boolean;
+  readonly listLive?: ListLive<T>;
 }
 
 /** The informers of an InformerFactory always know their revision. */
@@ -60,6 +68,7 @@ export type FactoryInformer<T extends KubeObject> = Informer<T> & { readonly rev
 
 export class SharedInformer<T extends KubeObject> implements Informer<T> {
   readonly resource: GroupVersionResource;
+  readonly listLive: ListLive<T> | undefined;
   readonly #store = new ObjectStore<T>();
   readonly #handlers = new Set<InformerHandler<T>>();
   readonly #settings: InformerSettings<T>;
@@ -70,6 +79,7 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
   constructor(settings: InformerSettings<T>) {
     this.#settings = settings;
     this.resource = settings.resource;
+    this.listLive = settings.listLive;
   }
 
   get lister(): Lister<T> {

@@ -1,6 +1,6 @@
 import { type LogFields, type Logger, SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
-import { type Informer, InformerFactory, type KubeObject, resources } from "@lenj/client";
+import { apiErrorFromBody, type Informer, InformerFactory, intercept, isWrite, type KubeObject, resources } from "@lenj/client";
 import { FakeApiClient, settle } from "@lenj/client/testing";
 import { noQueueMetrics } from "../queue/queue-metrics.js";
 import { defineController } from "./controller.js";
@@ -27,7 +27,10 @@ async function start(
   const configMaps = informers.informer(resources.configMaps);
   const loop = defineController(
     {
-      client,
+      // As with upstream's roles, only the informers may read.
+      client: intercept(client, {
+        unary: (request) => (isWrite(request) ? request.send(client) : Promise.reject(apiErrorFromBody(403, ""))),
+      }),
       clock,
       logger,
       recorder: () => ({ event: (about, type, reason, message) => events.push(`${type} ${reason} ${about.kind} ${message}`) }),
@@ -209,6 +212,22 @@ describe("defineController()", () => {
     run.client.breakWatches();
     await run.client.create(resources.services, service());
     for (let passedMs = 0; passedMs < 10_000; passedMs += 100) await run.pass(100);
+    expect(run.client.objects(resources.configMaps)).toHaveLength(1);
+    await run.close();
+  });
+
+  it.each([
+    [403, 10_000],
+    [500, 600_000],
+  ])("W4 continues after a failed write although every list fails with %d", async (code, withinMs) => {
+    const run = await start(() => ({ actions: run.configMaps.lister.list().length === 0 ? [create("a")] : [] }));
+    let creates = 0;
+    run.client.onCall = ({ verb, resource }) => {
+      if (verb === "list") throw apiErrorFromBody(code, "");
+      if (verb === "create" && resource === "configmaps" && (creates += 1) === 1) throw apiErrorFromBody(503, "");
+    };
+    await run.client.create(resources.services, service());
+    for (let step = 0; step < 100; step += 1) await run.pass(withinMs / 100);
     expect(run.client.objects(resources.configMaps)).toHaveLength(1);
     await run.close();
   });

@@ -49,17 +49,8 @@ export function defineController<Observed extends { readonly object: KubeObject 
     reconcile,
   });
 
-  /** Finds out whether writes that got no response took effect (W3). */
-  async function resolveUnconfirmed(key: string, signal: AbortSignal): Promise<void> {
-    for (const { resource, namespace } of horizon.unconfirmed(key)) {
-      const { items } = await ports.client.list(resource, { ...(namespace !== undefined && { namespace }), signal });
-      for (const item of items) horizon.onWritten(key, resource, item);
-    }
-    horizon.onResolved(key);
-  }
-
   async function reconcile(key: string, signal: AbortSignal, causes: readonly number[] = []): Promise<ReconcileResult | undefined> {
-    if (horizon.unconfirmed(key).length > 0) await resolveUnconfirmed(key, signal);
+    if (horizon.hasUnconfirmed(key)) await horizon.resolveUnconfirmed(key, ports.client, signal);
     if (!horizon.isReached(key)) return { requeueAfterMs: BEHIND_RETRY_MS, keepsCauses: true };
     const startedMs = ports.clock.monotonicMs();
     const observed = await definition.observe(key, signal);

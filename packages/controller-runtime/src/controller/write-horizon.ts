@@ -2,12 +2,24 @@
 //
 // W1. Nothing is planned for a key until the caches reflect its last writes, so a stale cache never causes duplicate work.
 // W2. Caches that stay behind for five minutes are trusted again: an event must have been lost.
-// W3. After a create or update that got no response, the controller lists the resource, and the caches must catch up with that list.
+// W3. After a create or update that got no response, the cache must catch up with a fresh list. The informer makes that list, because a
+//     controller's own role often allows only writes.
+// W4. No wait is endless. If that list keeps failing, the cache is trusted as in W2; if it is forbidden, after five seconds.
 // Resource versions increase across all resources, so one number per resource is enough. A deletion has none and is tracked by UID.
 import type { Clock } from "@lenj/base";
-import { type GroupVersionResource, type Informer, type KubeObject, objectName, qualifiedResource } from "@lenj/client";
+import {
+  type ApiClient,
+  type GroupVersionResource,
+  type Informer,
+  isForbidden,
+  type KubeObject,
+  objectName,
+  qualifiedResource,
+} from "@lenj/client";
 
 const TRUST_AFTER_MS = 300_000;
+/** A role may allow watch but not list. A working watch has delivered the write after this time. */
+const TRUST_IF_FORBIDDEN_AFTER_MS = 5_000;
 
 interface Writes {
   readonly revisions: Map<string, number>;
@@ -18,6 +30,7 @@ interface Writes {
 interface Collection {
   readonly resource: GroupVersionResource;
   readonly namespace: string | undefined;
+  readonly sinceMs: number;
 }
 
 export class WriteHorizon {
@@ -48,17 +61,27 @@ export class WriteHorizon {
   onUnconfirmed(name: string, resource: GroupVersionResource, sent: KubeObject): void {
     if (!this.#caches.has(qualifiedResource(resource))) return;
     const namespace = sent.metadata?.namespace;
-    const known = this.unconfirmed(name);
+    const known = this.#unconfirmed.get(name) ?? [];
     if (known.some((collection) => collection.resource === resource && collection.namespace === namespace)) return;
-    this.#unconfirmed.set(name, [...known, { resource, namespace }]);
+    this.#unconfirmed.set(name, [...known, { resource, namespace, sinceMs: this.#clock.monotonicMs() }]);
   }
 
-  /** Where writes without a response may have created or changed objects. */
-  unconfirmed(name: string): readonly Collection[] {
-    return this.#unconfirmed.get(name) ?? [];
+  hasUnconfirmed(name: string): boolean {
+    return this.#unconfirmed.has(name);
   }
 
-  onResolved(name: string): void {
+  /** W3 and W4. Rejects if the key must be retried. `client` lists for an informer that cannot. */
+  async resolveUnconfirmed(name: string, client: ApiClient, signal: AbortSignal): Promise<void> {
+    for (const { resource, namespace, sinceMs } of this.#unconfirmed.get(name) ?? []) {
+      try {
+        const items =
+          (await this.#caches.get(qualifiedResource(resource))?.listLive?.({ namespace, signal })) ??
+          (await client.list(resource, { ...(namespace !== undefined && { namespace }), signal })).items;
+        for (const item of items) this.onWritten(name, resource, item);
+      } catch (error) {
+        if (this.#clock.monotonicMs() - sinceMs < (isForbidden(error) ? TRUST_IF_FORBIDDEN_AFTER_MS : TRUST_AFTER_MS)) throw error;
+      }
+    }
     this.#unconfirmed.delete(name);
   }
 
