@@ -5,6 +5,7 @@
 // M1. The data folder carries the identity of member and cluster; data of another member or layout is refused.
 // M2. Faces look up what is open at every call, so that a replaced state needs no new listeners.
 import type { RequestListener } from "node:http";
+import { syncPath } from "@lenj/base/durable";
 import type { RpcCall } from "@lenj/grpc";
 import type { ClusterInfoReply } from "@lenj/proto/raft";
 import { checkAtStart } from "./check-at-start.js";
@@ -13,7 +14,6 @@ import { StoreError, toGrpcStatus } from "./core/errors.js";
 import { JWTTokens } from "./drivers/auth/jwt-tokens.js";
 import { CorruptionChecker } from "./drivers/corruption-checker.js";
 import { prepareDataDirectory } from "./drivers/data-directory.js";
-import { syncFolder } from "./drivers/durable-files.js";
 import { Face } from "./drivers/face.js";
 import { forceNewCluster } from "./drivers/force-new-cluster.js";
 import { type ClientHTTPOptions, clientHTTP } from "./drivers/http/client-http.js";
@@ -142,7 +142,7 @@ export class Member {
     const recovery = memberRecovery(parts, identity);
     const opened = await recovery.openOrRefill(signal, peers);
     // The databases' own, before this member promises anything.
-    syncFolder(folder);
+    syncPath(folder);
     const member = new Member(parts, identity, recovery, await checkAtStart(opened, parts, recovery, signal));
     try {
       member.#service.start();

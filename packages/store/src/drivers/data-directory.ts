@@ -5,6 +5,7 @@
 // D3. An import is built in `member/importing` and renamed to `member/imported` when it is complete. Its parts then move into `member`, the
 //     identity last. After a crash, the next start repeats whichever step was interrupted.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { makeDirectory, renameDurably } from "@lenj/base/durable";
 import { restoredMembers } from "../backup/etcd-wal.js";
 import type { StoreConfig } from "../config.js";
 import { StoreError } from "../core/errors.js";
@@ -13,7 +14,6 @@ import { memberFolder, type StartParts } from "../opened.js";
 import { restoreStaging, writeMember } from "./backup/restore.js";
 import { SnapshotFile } from "./backup/snapshot-file.js";
 import { isStaging, stage } from "./backup/staging.js";
-import { makeFolder, renameDurably } from "./durable-files.js";
 import { identityOf } from "./identity.js";
 
 const firstWALFile = "0000000000000000-0000000000000000.wal";
@@ -36,7 +36,7 @@ export async function prepareDataDirectory(parts: Pick<StartParts, "config" | "c
   }
   if (!hasEtcdFiles) {
     checkUnused(config);
-    makeFolder(member);
+    makeDirectory(member);
     return;
   }
   if (!isStaging(imported) || !existsSync(`${imported}/identity.json`)) await importEtcdData(parts, imported);

@@ -3,8 +3,8 @@
 // I1. Written once, when the data is made; afterwards it decides, not the flags.
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
+import { writeDurably } from "@lenj/base/durable";
 import { StoreError } from "../core/errors.js";
-import { writeDurably } from "./durable-files.js";
 
 /**
  * Of everything under the member's folder. 2: several log entries in one row. 3: several revisions in one row, too.

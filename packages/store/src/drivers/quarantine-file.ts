@@ -1,6 +1,6 @@
 // The quarantine mark as a file in the member's directory.
 import { existsSync, readFileSync, rmSync } from "node:fs";
-import { writeDurably } from "./durable-files.js";
+import { writeDurably } from "@lenj/base/durable";
 import type { QuarantineMark } from "./quarantine.js";
 
 interface StoredQuarantine {

@@ -2,10 +2,10 @@
 import { createHash, randomBytes } from "node:crypto";
 import { rmSync, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
+import { renameDurably } from "@lenj/base/durable";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { StoreError } from "../core/errors.js";
 import { SnapshotFile } from "./backup/snapshot-file.js";
-import { renameDurably } from "./durable-files.js";
 import { authenticate, channelOf, type EndpointAccess } from "./endpoint-channel.js";
 
 export interface SnapshotDownloadOptions extends EndpointAccess {

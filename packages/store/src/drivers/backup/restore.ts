@@ -10,10 +10,10 @@
 import { existsSync, readdirSync } from "node:fs";
 import { basename } from "node:path";
 import type { Clock } from "@lenj/base";
+import { renameDurably } from "@lenj/base/durable";
 import { type ReplayOptions, replayArchive } from "../../backup/replay.js";
 import { type InitialMember, parseInitialCluster, type StoreConfig } from "../../config.js";
 import { StoreError } from "../../core/errors.js";
-import { renameDurably } from "../durable-files.js";
 import { createIdentity } from "../identity.js";
 import { levelFolder } from "../level/level-folder.js";
 import { writeLog, writeState } from "./restored-data.js";

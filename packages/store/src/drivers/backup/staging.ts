@@ -2,8 +2,8 @@
 //
 // S1. A marker file proves that the store created the directory. Without the marker, nothing in it is removed.
 import { existsSync, lstatSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { makeDirectory, syncPath } from "@lenj/base/durable";
 import { StoreError } from "../../core/errors.js";
-import { makeFolder, syncFolder } from "../durable-files.js";
 
 const marker = "created-by-lenj-store";
 
@@ -18,12 +18,12 @@ export function isStaging(directory: string): boolean {
 export async function stage<T>(directory: string, build: () => Promise<T>): Promise<T> {
   if (isStaging(directory)) remove(directory);
   if (existsSync(directory)) throw new StoreError("CONFIG_INVALID", `Cannot use ${directory}: lenj-store did not create it. Move it away`);
-  makeFolder(directory);
+  makeDirectory(directory);
   try {
     writeFileSync(`${directory}/${marker}`, "");
-    syncFolder(directory);
+    syncPath(directory);
     const result = await build();
-    syncFolder(directory);
+    syncPath(directory);
     return result;
   } catch (error) {
     remove(directory);

@@ -3,8 +3,8 @@
 // I1. The folder `incoming.complete` exists only with every row on disk and its checksum right.
 // I2. Putting it in place is repeated by the next start until it is done, whenever a crash comes.
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { renameDurably } from "@lenj/base/durable";
 import type { StateName } from "@lenj/proto/raft";
-import { renameDurably } from "../durable-files.js";
 import { LevelDatabase } from "../level/level-database.js";
 import type { PartialStates } from "./incoming-state.js";
 

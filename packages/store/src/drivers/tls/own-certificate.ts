@@ -1,7 +1,7 @@
 // --auto-tls and --peer-auto-tls: a certificate that the member makes for itself, once, in its data folder.
 // Source: etcd client/pkg/transport/listener.go (SelfCert).
-import { existsSync, renameSync, writeFileSync } from "node:fs";
-import { makeFolder } from "../durable-files.js";
+import { existsSync } from "node:fs";
+import { makeDirectory, renameDurably, writeDurably } from "@lenj/base/durable";
 
 export interface OwnCertificateOptions {
   /** "<data-dir>/fixtures/client" or ".../peer". */
@@ -16,13 +16,13 @@ export interface OwnCertificateOptions {
 export async function ensureOwnCertificate({ folder, hosts, validYears, nowMs }: OwnCertificateOptions): Promise<void> {
   const { certFile, keyFile } = ownCertificateFiles(folder);
   if (existsSync(certFile) && existsSync(keyFile)) return;
-  makeFolder(folder);
+  makeDirectory(folder);
   // A certificate or key without its counterpart may be the user's, so it is kept.
-  for (const file of [certFile, keyFile]) if (existsSync(file)) renameSync(file, `${file}.${Math.round(nowMs)}.old`);
+  for (const file of [certFile, keyFile]) if (existsSync(file)) renameDurably(file, `${file}.${Math.round(nowMs)}.old`);
   const { createSelfSigned } = await import("@lenj/component-base/pki");
   const { cert, key } = await createSelfSigned({ organization: "etcd", hosts, validDays: validYears * 365, nowMs });
-  writeFileSync(certFile, cert, { mode: 0o644 });
-  writeFileSync(keyFile, key, { mode: 0o600 });
+  writeDurably(certFile, cert, { mode: 0o644 });
+  writeDurably(keyFile, key, { mode: 0o600 });
 }
 
 export const ownCertificateFiles = (folder: string): { readonly certFile: string; readonly keyFile: string } => ({
