@@ -81,5 +81,5 @@ chown -Rh nobody: "$work/home"
 cd "$work/checkout"
 setpriv --reuid nobody --regid "$(id -g nobody)" --groups $docker_group env -i HOME="$work/home" TMPDIR="$work/home/tmp" PATH="$PATH" \
   DOCKER_HOST="$DOCKER_HOST" DOCKER_BUILDKIT=0 COMPOSE_DOCKER_CLI_BUILD=0 COMPOSE_HTTP_TIMEOUT=300 LENJ_BASE_IMAGE=lenj-base:local \
-  LENJ_CONTRACT="${LENJ_CONTRACT:-}" ${LENJ_IMAGE_ARCHIVE:+LENJ_IMAGE=lenj:local} "$@" \
+  LENJ_EGRESS=off LENJ_CONTRACT="${LENJ_CONTRACT:-}" ${LENJ_IMAGE_ARCHIVE:+LENJ_IMAGE=lenj:local} "$@" \
   || { echo "--- dockerd" >&2; tail -n 10 "$work/dockerd.log" >&2; exit 1; }

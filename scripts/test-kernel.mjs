@@ -93,7 +93,7 @@ mount -t sysfs sys /new/sys; mount -t cgroup2 cgroup2 /new/sys/fs/cgroup; mount 
 mount -t tmpfs run /new/run; mount --move /dev /new/dev; mount --move /proc /new/proc
 mkdir /new/dev/pts /new/dev/shm; mount -t devpts pts /new/dev/pts; mount -t tmpfs shm /new/dev/shm; ln -s /proc/self/fd /new/dev/fd
 export PATH=${quoted(`${process.env.PATH}:/lenj-bin`)} TMPDIR=/lenj-tmp HOME=/root
-export LENJ_TEST_BUILT=1 LENJ_TEST_KERNEL=${quoted(packagesWithTests.join(" "))}
+export LENJ_EGRESS=off LENJ_TEST_BUILT=1 LENJ_TEST_KERNEL=${quoted(packagesWithTests.join(" "))}
 exec /bin/switch_root /new /bin/bash -c ${quoted(`ip link set lo up; ${inside}`)}
 `;
   writeFileSync(`${folder}/first/init`, init, { mode: 0o755 });

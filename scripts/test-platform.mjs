@@ -14,6 +14,7 @@ const [platform, ...given] = process.argv.slice(2);
 const isWindows = platform === "windows";
 const defaults = isWindows ? ["22"] : ["22", "24", "26"];
 const runMsMax = 20 * 60_000;
+process.env.LENJ_EGRESS = "off";
 
 if (isWindows && spawnSync("wine", ["--version"]).status !== 0) {
   process.stderr.write("wine is missing: apt-get install wine wine64\n");

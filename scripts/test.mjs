@@ -27,6 +27,7 @@ const say = (text) => process.stdout.write(`[test] ${text}\n`);
 const { values: options, positionals } = readArguments();
 const isQuick = !options.full && positionals.length === 0;
 let interruption;
+process.env.LENJ_EGRESS = "off";
 
 mkdirSync(reports, { recursive: true });
 if (isQuick) setUpInsideCheckout();
@@ -71,6 +72,7 @@ async function runQuick() {
       ...Object.fromEntries(unset.map((name) => [name, undefined])),
       HOME: `${directory}/home`,
       TMPDIR: `${directory}/tmp`,
+      LENJ_EGRESS: "off",
       LENJ_TEST_OFFLINE: "1",
     };
   });

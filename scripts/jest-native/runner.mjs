@@ -91,7 +91,8 @@ class Worker {
         ...process.env,
         JEST_WORKER_ID: String(id),
         NODE_V8_COVERAGE: coverageDirectory,
-        // Labs of tests never contact outside registries.
+        // Labs of tests never contact outside registries, and their pods reach nothing outside.
+        LENJ_EGRESS: "off",
         LENJ_PULL_THROUGH: "off",
       },
     });

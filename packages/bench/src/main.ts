@@ -32,6 +32,9 @@ import { benchScale } from "./scale.js";
 import { benchSlow } from "./store/slow.js";
 import { benchStore } from "./store/table.js";
 
+// The pods of a benchmark reach nothing outside their lab.
+process.env["LENJ_EGRESS"] = "off";
+
 const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>> = {
   floor: benchFloor,
   rpc: benchRpc,

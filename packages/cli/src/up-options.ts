@@ -6,6 +6,7 @@ import { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "@
 import { type ClockOptions, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
 import { formatPublishedPort, type PublishedPort } from "@lenj/lab/topology/published-port";
 import type { IPFamily } from "./arguments.js";
+import { type EgressHost, planEgress } from "./egress-options.js";
 import { mergeComponents } from "./lab-file/components.js";
 
 export type Backend = "namespaces" | "process" | "compose";
@@ -50,8 +51,7 @@ export interface UpFlags extends ClockOptions {
   readonly grpcDriver?: LabConfig["grpcDriver"];
 }
 
-export interface UpHost extends HostCapacity {
-  readonly isRoot: boolean;
+export interface UpHost extends HostCapacity, EgressHost {
   readonly hasMkfs: boolean;
   readonly nowMs: number;
 }
@@ -136,6 +136,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const nodeGroups = flags.nodeGroup ?? last?.nodeGroups ?? [];
   const realGroups = realGroupsOf(nodeGroups);
   const backend = last === undefined ? flags.backend : backendOf(last);
+  const egress = planEgress(flags.egress, last, backend ?? "namespaces", host);
   const config = withoutUndefined<PlannedConfig>({
     backend: backend === "process" ? backend : undefined,
     containers: backend === "compose" || undefined,
@@ -155,7 +156,8 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     clock: last?.clock ?? planClock(flags, host.nowMs),
     pretendNodes: unless(0, flags.fakeNodes ?? last?.pretendNodes),
     pullThrough: unless(true, flags.pullThrough ?? last?.pullThrough),
-    hasOutside: (flags.egress ?? last?.hasOutside) || undefined,
+    egress: egress.egress,
+    hasOutside: egress.hasOutside,
     nodeGroups: nodeGroups.length === 0 ? undefined : nodeGroups,
     groupNodes: realGroups.length === 0 ? undefined : keptNodes(last?.groupNodes ?? [], realGroups),
     isCompact: isCompact || undefined,
@@ -175,8 +177,6 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   if (flags.nodeDisk !== undefined && !host.isRoot) throw new Error("--node-disk needs root to mount disks. Run `lenj up` as root.");
   if (flags.nodeDisk !== undefined && !host.hasMkfs)
     throw new Error("--node-disk needs the command mkfs.ext4, which is missing. Install the Debian package e2fsprogs.");
-  if (config.hasOutside && backend !== "compose" && !host.isRoot)
-    throw new Error("--egress needs root to set up NAT. Run `lenj up` as root, or with --no-egress.");
   const problem = realGroupsProblem(realGroups, host);
   if (problem !== undefined) throw new Error(problem);
   return config;

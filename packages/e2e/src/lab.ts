@@ -40,7 +40,8 @@ export function run(program: string, args: readonly string[], options: RunOption
   return new Promise((resolve) => {
     const child = spawn(program, args, {
       stdio: ["pipe", "pipe", "pipe"],
-      env: options.env ?? process.env,
+      // Also for a test that builds its own environment.
+      env: { LENJ_EGRESS: "off", ...(options.env ?? process.env) },
       cwd: options.cwd ?? repository,
     });
     const timer = setTimeout(() => child.kill("SIGKILL"), options.timeoutMs ?? 120_000);

@@ -13,6 +13,8 @@ import { listenLocally } from "@lenj/lab/backends/namespaces/drivers/lab-namespa
 import { eventually, run } from "./lab.js";
 import { ProcessLab, processLabCases } from "./process-lab.js";
 
+process.env["LENJ_EGRESS"] = "off";
+
 async function check(name: string, body: () => Promise<void>): Promise<boolean> {
   try {
     await body();

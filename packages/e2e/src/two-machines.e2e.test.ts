@@ -86,7 +86,9 @@ describeLab("a node of another machine", () => {
       await machine.run("ip", "addr", "add", address, "dev", "eth0");
       await machine.run("ip", "link", "set", "eth0", "up");
     }
-    await home.must("up", "--nodes", "1", "--store-replicas", "1", "--ip-families", "ipv4,ipv6", "--egress");
+    const options = ["--nodes", "1", "--store-replicas", "1", "--ip-families", "ipv4,ipv6", "--egress"];
+    const up = await home.run("env", "LENJ_EGRESS=", process.execPath, lenjProgram, "--state", home.state, "up", ...options);
+    expect(up).toMatchObject({ code: 0 });
   }, 300_000);
 
   afterAll(async () => {

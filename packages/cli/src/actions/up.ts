@@ -11,6 +11,7 @@ import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory"
 import { quoteForShell } from "@lenj/lab/text/shell";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
+import { parseEgressVariable } from "../egress-options.js";
 import { launcherOf, startOnBestBackend } from "../launchers/choose.js";
 import { type Backend, backendOf, checkUnchanged, type PlannedConfig, planConfig, type UpFlags } from "../up-options.js";
 import { down } from "./down.js";
@@ -21,13 +22,14 @@ type UpOptions = UpFlags & { readonly state: string };
 /** Starts the lab and prints each step. Throws Error with what the user has to change if it cannot. */
 export async function up(options: UpOptions): Promise<void> {
   const say = startProgress();
+  const isEgressOff = parseEgressVariable(process.env["LENJ_EGRESS"], options.egress);
   const existing = findLab(options.state);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing?.config.member !== undefined)
     throw new Error(`${options.state} holds a node that joined a lab on another host. Start it with \`lenj join\`.`);
   const wasUp = existing !== undefined && (await (await launcherOf(backendOf(existing.config))).isUp(existing));
   if (wasUp) {
-    checkUnchanged(options, existing.config);
+    checkUnchanged(isEgressOff ? { ...options, egress: false } : options, existing.config);
     say("lab is already up");
   }
   const lab = wasUp ? existing : await start(options, existing, say);
@@ -51,6 +53,7 @@ async function startOn(backend: Backend, { state, ...flags }: UpOptions, existin
     say("using the process backend, whose pods run no containers; the lab keeps it until `lenj down --purge`");
   const config = planConfig({ backend, ...flags }, existing?.config, {
     isRoot: isRoot(),
+    isEgressOff: parseEgressVariable(process.env["LENJ_EGRESS"], flags.egress),
     hasMkfs: findProgram("mkfs.ext4") !== undefined,
     hasCgroups: backend === "namespaces" && probeControllers().includes("memory"),
     cpus: availableParallelism(),

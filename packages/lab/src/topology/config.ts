@@ -53,7 +53,9 @@ export interface LabConfig {
   readonly clock?: ClockSpeed;
   /** Nodes, pods and Services have IPv6 addresses, too. */
   readonly hasIPv6?: true;
-  /** Pods and nodes reach what the host reaches. */
+  /** What the user chose, where `hasOutside` does not show it: LENJ_EGRESS or the host may keep one start from having egress. */
+  readonly egress?: "on" | "default" | "off";
+  /** In this start, pods and nodes reach what the host reaches. */
   readonly hasOutside?: true;
   /** The gRPC transport of all components. Undefined: the default of each. */
   readonly grpcDriver?: "lean" | "grpc-js";
