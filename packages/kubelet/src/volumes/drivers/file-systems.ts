@@ -29,6 +29,10 @@ resize2fs "\${device:-$file}"`;
 
 /** It begins with what the directory holds. e2fsck ends with 1 when it has mended something, as in a copy of one that was in use; a copy may be too small, too. */
 const mountFile = `
+if [ -e /proc/self/uid_map ] && read -r _ _ ids < /proc/self/uid_map && [ "$ids" != 4294967295 ]; then
+  echo "a volume with a size limit needs root, and this node is rootless: start the lab as root, or use the StorageClass standard"
+  exit 1
+fi
 if [ ! -e "$file" ]; then
   rm -f "$file.new"
   (umask 077; truncate -s "$size" "$file.new")
