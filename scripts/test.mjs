@@ -2,7 +2,7 @@
 //
 //   npm test                  The quick run (test/plan.mjs). It passes for any user and leaves nothing outside the checkout.
 //   npm test e2e rollout      The named suites (unit, int, e2e, mutation), and in them the files whose paths match.
-//   npm run test:full         Everything, or the same kind of selection. It installs system packages, and a skipped test fails it.
+//   npm run test:full         Everything, or the same kind of selection. It installs system packages and kubectl, and a skipped test fails it.
 //     --yes                   Do not ask before installing.
 //     --after REPORT          Count, and do not repeat, the files that passed without a skip in a quick run's dist/test/quick.json.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
@@ -13,6 +13,8 @@ import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { setUp } from "./setup.mjs";
+import { downloadKubectls } from "./test/kubectl.mjs";
+import { endLeftovers } from "./test/leftovers.mjs";
 import { quickFiles, suiteOf } from "./test/plan.mjs";
 import { formatSummary, resultOf, totalOf } from "./test/summary.mjs";
 import { installSystemPackages } from "./test/system-packages.mjs";
@@ -28,16 +30,19 @@ const { values: options, positionals } = readArguments();
 const isQuick = !options.full && positionals.length === 0;
 let interruption;
 process.env.LENJ_EGRESS = "off";
+const leftovers = [];
 
 mkdirSync(reports, { recursive: true });
 if (isQuick) setUpInsideCheckout();
 else setUp();
 if (options.full) await installSystemPackages(options.yes);
+if (options.full) await downloadKubectls();
 const { results, leftOut = [] } = isQuick ? await runQuick() : await runSelection();
 const { passed, failed, skipped } = totalOf(results);
 if (options.full && skipped > 0) say("The full suite fails because tests were skipped.");
+for (const command of leftovers) say(`The run fails because a test left this process running, which was killed: ${command}`);
 process.stdout.write(formatSummary(results, leftOut));
-process.exitCode = failed > 0 || passed === 0 || (options.full && skipped > 0) ? 1 : 0;
+process.exitCode = failed + leftovers.length > 0 || passed === 0 || (options.full && skipped > 0) ? 1 : 0;
 
 function readArguments() {
   try {
@@ -117,6 +122,7 @@ async function runFiles(title, files, workers, environmentIn = () => ({})) {
     // The labs that the end-to-end tests of each worker share (packages/e2e/src/lab.ts).
     for (const lab of readdirSync(directory).filter((entry) => entry.startsWith("lab-")))
       spawnSync(process.execPath, [`${root}packages/cli/dist/main.js`, "--state", `${directory}/${lab}`, "down", "--purge"], { env });
+    leftovers.push(...(await endLeftovers(`LENJ_E2E_STATE=${directory}`)));
     rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
     if (interruption !== undefined) process.kill(process.pid, interruption);
   }

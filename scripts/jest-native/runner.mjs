@@ -3,8 +3,9 @@
 import { fork, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { relative } from "node:path";
+import { delimiter, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { kubectlDirectory } from "../test/kubectl.mjs";
 import { startOrderOf } from "../test/plan.mjs";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
@@ -89,6 +90,7 @@ class Worker {
       env: {
         NODE_ENV: "test",
         ...process.env,
+        PATH: `${kubectlDirectory}${delimiter}${process.env.PATH}`,
         JEST_WORKER_ID: String(id),
         NODE_V8_COVERAGE: coverageDirectory,
         // Labs of tests never contact outside registries, and their pods reach nothing outside.

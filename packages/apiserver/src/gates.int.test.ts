@@ -1,16 +1,15 @@
 // What stands between a request and the store, on a real process: policies from files, webhooks over HTTPS, kubectl in front.
+
 import { readFile, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { describeNeeding } from "@lenj/base/testing";
 import { createSelfSigned } from "@lenj/component-base/pki";
 import { createEtcdClient } from "@lenj/etcd-client";
-import { kubectl, ProcessCluster, stores, until } from "./testing/process-cluster.js";
+import { ownStore, ProcessCluster, until } from "./testing/process-cluster.js";
 
 jest.setTimeout(120_000);
-
-const ownStore = stores.find(({ name, isThere }) => name === "lenj-store" && isThere);
-const whereKubectlIs = kubectl === undefined ? describe.skip : describe;
 
 interface Review {
   readonly apiVersion: string;
@@ -64,7 +63,7 @@ resources:
     providers: [{ aescbc: { keys: [{ name: k1, secret: "${Buffer.alloc(32, 7).toString("base64")}" }] } }, { identity: {} }]
 `;
 
-whereKubectlIs("the gates of an api-server", () => {
+describeNeeding(["kubectl"], "the gates of an api-server", () => {
   let cluster: ProcessCluster;
   let listener: Server;
   const heard: { readonly auditID: string }[] = [];
@@ -75,7 +74,7 @@ whereKubectlIs("the gates of an api-server", () => {
     listener = server;
     const clusters = [{ name: "a", cluster: { server: url, "certificate-authority-data": caBundle } }];
     const kubeconfig = { clusters, contexts: [{ name: "a", context: { cluster: "a" } }], "current-context": "a" };
-    cluster = await ProcessCluster.start(ownStore as NonNullable<typeof ownStore>, async (folder) => {
+    cluster = await ProcessCluster.start(ownStore, async (folder) => {
       await writeFile(join(folder, "audit.yaml"), auditPolicy);
       await writeFile(join(folder, "encryption.yaml"), encryption);
       await writeFile(join(folder, "listener.json"), JSON.stringify(kubeconfig));

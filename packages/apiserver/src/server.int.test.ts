@@ -1,8 +1,9 @@
 import { connect as connectHTTP2 } from "node:http2";
 import { Client, credentials } from "@grpc/grpc-js";
+import { describeNeeding, itNeeding, unmetNeeds } from "@lenj/base/testing";
 import { ContentType, ResourceServiceService, type WatchEvent } from "@lenj/proto/lenj";
 import { WebSocket } from "ws";
-import { ended, kubectl, ProcessCluster, type StoreKind, stores, until } from "./testing/process-cluster.js";
+import { ended, ownStore, ProcessCluster, stores, until } from "./testing/process-cluster.js";
 
 jest.setTimeout(60_000);
 
@@ -26,8 +27,8 @@ spec: {selector: {app: web}, type: NodePort, ports: [{port: 80}]}
 /** Upstream's store as clusters have it. */
 const kinds = stores.map((kind) => (kind.name === "etcd" ? { ...kind, members: 3 } : kind));
 
-for (const kind of kinds.filter(({ isThere }) => isThere)) {
-  describe(`api-server on ${kind.name}`, () => {
+for (const kind of kinds) {
+  describeNeeding(kind.needs, `api-server on ${kind.name}`, () => {
     let cluster: ProcessCluster;
     beforeAll(async () => {
       cluster = await ProcessCluster.start(kind);
@@ -128,7 +129,8 @@ for (const kind of kinds.filter(({ isThere }) => isThere)) {
       }
     });
 
-    (kubectl === undefined ? it.skip : it)(
+    itNeeding(
+      ["kubectl"],
       "works with kubectl",
       async () => {
         expect(await cluster.kubectlWith(manifest, "apply", "-f", "-")).toContain("deployment.apps/web created");
@@ -149,7 +151,7 @@ for (const kind of kinds.filter(({ isThere }) => isThere)) {
       60_000,
     );
 
-    (kubectl === undefined ? it.skip : it)("refuses unknown fields and bad values as kubectl shows them", async () => {
+    itNeeding(["kubectl"], "refuses unknown fields and bad values as kubectl shows them", async () => {
       const bad = "{apiVersion: v1, kind: ConfigMap, metadata: {name: x}, datas: {}}";
       await expect(cluster.kubectlWith(bad, "create", "-f", "-")).rejects.toThrow('strict decoding error: unknown field "datas"');
       await expect(cluster.kubectlWith(bad.replace("datas: {}", "data: {a: 1}"), "create", "-f", "-")).rejects.toThrow(
@@ -157,7 +159,8 @@ for (const kind of kinds.filter(({ isThere }) => isThere)) {
       );
     });
 
-    (kubectl === undefined ? it.skip : it)(
+    itNeeding(
+      ["kubectl"],
       "gives kubectl the schema by which it checks lists and kinds that are not served",
       async () => {
         const list = (items: string): string => `{apiVersion: v1, kind: List, items: [${items}]}`;
@@ -295,7 +298,7 @@ for (const kind of kinds.filter(({ isThere }) => isThere)) {
 }
 
 describe("api-server whose store goes away", () => {
-  const kind = stores.find(({ isThere }) => isThere) as StoreKind;
+  const kind = stores.find(({ needs }) => unmetNeeds(needs).length === 0) ?? ownStore;
 
   it("says so, comes back with the store, and ends in order", async () => {
     await using cluster = await ProcessCluster.start(kind);

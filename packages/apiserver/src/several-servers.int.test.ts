@@ -5,11 +5,10 @@ import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { createApiClient, resources } from "@lenj/client";
 import { createEtcdClient } from "@lenj/etcd-client";
-import { ProcessCluster, stores } from "./testing/process-cluster.js";
+import { ownStore, ProcessCluster } from "./testing/process-cluster.js";
 
 jest.setTimeout(120_000);
 
-const ownStore = stores.find(({ name, isThere }) => name === "lenj-store" && isThere);
 const encryption = {
   apiVersion: "apiserver.config.k8s.io/v1",
   kind: "EncryptionConfiguration",
@@ -28,7 +27,7 @@ describe("two api-servers on one store", () => {
   let cluster: ProcessCluster;
   let other: Awaited<ReturnType<ProcessCluster["addServer"]>>;
   beforeAll(async () => {
-    cluster = await ProcessCluster.start(ownStore as NonNullable<typeof ownStore>, async (folder) => {
+    cluster = await ProcessCluster.start(ownStore, async (folder) => {
       await writeFile(join(folder, "encryption.json"), JSON.stringify(encryption));
       await writeFile(join(folder, "sa.key"), tokenKey);
       return [`--encryption-provider-config=${folder}/encryption.json`, `--service-account-signing-key-file=${folder}/sa.key`];

@@ -1,6 +1,6 @@
 // Drives a lab as a user does: by the `lenj` command and kubectl, and waits for conditions instead of time.
 import { type ChildProcess, spawn } from "node:child_process";
-import { chmodSync, existsSync, mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -61,16 +61,6 @@ export function run(program: string, args: readonly string[], options: RunOption
     });
   });
 }
-
-/** A kubectl that talks to one server and nothing else: where a dispatcher stands on the PATH, the binary behind it. */
-function findKubectl(): string {
-  const direct = ["1.33", "1.32", "1.31"]
-    .map((version) => `/usr/lib/google-cloud-sdk/bin/kubectl.${version}`)
-    .find((path) => existsSync(path));
-  return direct ?? "kubectl";
-}
-
-const kubectlProgram = findKubectl();
 
 /** What most end-to-end tests need. */
 export const e2eNeeds: readonly Need[] = ["root", ...labNeeds, "kubectl"];
@@ -157,7 +147,7 @@ export class Lab {
   }
 
   kubectl(args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-    return run(kubectlProgram, args, { ...options, env: { ...process.env, KUBECONFIG: this.kubeconfig, ...options.env } });
+    return run("kubectl", args, { ...options, env: { ...process.env, KUBECONFIG: this.kubeconfig, ...options.env } });
   }
 
   /** Standard output of a kubectl that must succeed; its words in the error otherwise. */
@@ -177,7 +167,7 @@ export class Lab {
 
   /** A kubectl that goes on running; the caller kills it. */
   spawnKubectl(args: readonly string[]): ChildProcess {
-    return spawn(kubectlProgram, args, { stdio: ["pipe", "pipe", "pipe"], env: { ...process.env, KUBECONFIG: this.kubeconfig } });
+    return spawn("kubectl", args, { stdio: ["pipe", "pipe", "pipe"], env: { ...process.env, KUBECONFIG: this.kubeconfig } });
   }
 
   /**

@@ -59,7 +59,7 @@ describeLab("the manual", () => {
       /deployment.apps\/web .*\nservice\/web /,
     );
     await reader.watch("lenj dashboard", /http:\/\/127\.0\.0\.1:\d+\/\?token=\S+\nCtrl-C stops the dashboard, not the lab/);
-    await lab.must(["rollout", "status", "deployment/web", "--timeout=90s"]);
+    await reader.type("kubectl rollout status deployment/web");
   }, 240_000);
 
   it("shows how a lab is, what happened, and why", async () => {

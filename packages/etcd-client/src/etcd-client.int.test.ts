@@ -1,4 +1,5 @@
 // The client against Debian's etcd, as a real process. (The store runs the same client in its own tests.)
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
@@ -6,33 +7,19 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { describeNeeding, freePort } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient, isEtcdError, prefixEnd, type WatchMessage } from "./index.js";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 jest.setTimeout(60_000);
-
-async function freePort(): Promise<number> {
-  for (;;) {
-    const port = 12_000 + Math.floor(Math.random() * 8_000);
-    const server = createServer();
-    const isFree = await new Promise<boolean>((resolve) => {
-      server.once("error", () => resolve(false));
-      server.listen(port, "127.0.0.1", () => resolve(true));
-    });
-    if (!isFree) continue;
-    server.close();
-    await once(server, "close");
-    return port;
-  }
-}
 
 function isStopped(pid: number | undefined): boolean {
   const tasks = `/proc/${pid}/task`;
   return readdirSync(tasks).every((task) => /^State:\s+T/m.test(readFileSync(`${tasks}/${task}/status`, "utf8")));
 }
 
-describe("createEtcdClient() against etcd", () => {
-  const folder = mkdtempSync(join(tmpdir(), "lenj-etcd-client-"));
+describeNeeding(["etcd"], "createEtcdClient() against etcd", () => {
+  let folder: string;
   let [clientURL, peerURL] = ["", ""];
   let server: ChildProcess;
   let client: EtcdClient;
@@ -59,6 +46,7 @@ describe("createEtcdClient() against etcd", () => {
   };
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), "lenj-etcd-client-"));
     [clientURL, peerURL] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
     startServer();
     // The first endpoint answers nobody: every first call moves on.

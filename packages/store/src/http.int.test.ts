@@ -1,12 +1,10 @@
 // What the client address answers over HTTP/1.1: the JSON gateway beside Debian's etcd, health, version and metrics; and gRPC on the same port.
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+
 import { credentials } from "@grpc/grpc-js";
+import { itNeeding, temporaryDirectory } from "@lenj/base/testing";
 import { healthpb } from "@lenj/proto/etcd";
-import { eventually, freePort, StoreCluster } from "./testing/index.js";
+import { EtcdProcess } from "./testing/etcd-process.js";
+import { eventually, StoreCluster } from "./testing/index.js";
 
 jest.setTimeout(120_000);
 
@@ -37,6 +35,9 @@ async function ask(url: string, path: string, body?: unknown, headers: Record<st
   return { status: response.status, type: response.headers.get("content-type"), text, json };
 }
 
+const waitUntilHealthy = (url: string): Promise<true> =>
+  eventually(async () => ((await ask(url, "/health")).json["health"] === "true" ? true : undefined));
+
 /** The first `count` lines of a stream, which is then left. */
 async function lines(url: string, path: string, body: string, count: number): Promise<unknown[]> {
   const stop = new AbortController();
@@ -56,34 +57,23 @@ async function lines(url: string, path: string, body: string, count: number): Pr
 describe("HTTP at the client address", () => {
   let cluster: StoreCluster;
   let url: string;
-  let etcd: ChildProcess;
-  let etcdURL: string;
-  let folder: string;
+  let etcd: EtcdProcess | undefined;
 
   beforeAll(async () => {
     cluster = await StoreCluster.create({ members: 1, flags: ["--bcrypt-cost", "4"] });
     cluster.startAll();
     url = cluster.endpoints[0] ?? "";
-    folder = mkdtempSync(join(tmpdir(), "lenj-etcd-"));
-    etcdURL = `http://127.0.0.1:${await freePort()}`;
-    const peerURL = `http://127.0.0.1:${await freePort()}`;
-    etcd = spawn("etcd", [
-      ...["--data-dir", folder, "--listen-client-urls", etcdURL, "--advertise-client-urls", etcdURL, "--listen-peer-urls", peerURL],
-      ...["--initial-advertise-peer-urls", peerURL, "--initial-cluster", `default=${peerURL}`],
-    ]);
-    for (const address of [url, etcdURL])
-      await eventually(async () => ((await ask(address, "/health")).json["health"] === "true" ? true : undefined));
+    await waitUntilHealthy(url);
   });
 
   afterAll(async () => {
-    const exited = once(etcd, "exit");
-    etcd.kill("SIGKILL");
-    await exited;
-    rmSync(folder, { recursive: true, force: true });
     await cluster.close();
+    await etcd?.close();
   });
 
-  it("answers JSON as etcd does", async () => {
+  itNeeding(["etcd"], "answers JSON as etcd does", async () => {
+    etcd = await EtcdProcess.start(temporaryDirectory("etcd"));
+    await waitUntilHealthy(etcd.clientURL);
     const key = base64("foo");
     const txn = {
       compare: [{ result: "EQUAL", target: "CREATE", key: base64("txn"), createRevision: "0" }],
@@ -116,7 +106,7 @@ describe("HTTP at the client address", () => {
       ["/v3beta/kv/range", { key }],
     ];
     for (const [path, body] of requests) {
-      const [ours, theirs] = [await ask(url, path, body), await ask(etcdURL, path, body)];
+      const [ours, theirs] = [await ask(url, path, body), await ask(etcd.clientURL, path, body)];
       expect({ path, ...ours.json }).toEqual({ path, ...theirs.json });
       expect([ours.status, ours.type]).toEqual([theirs.status, theirs.type]);
     }

@@ -1,9 +1,11 @@
 // The names of our metrics beside those that Debian's etcd really shows.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { describeNeeding } from "@lenj/base/testing";
 import { eventually, freePort, StoreCluster } from "./testing/index.js";
 
 jest.setTimeout(120_000);
@@ -23,7 +25,7 @@ async function namesAt(url: string): Promise<Map<string, string>> {
   return new Map([...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name = "", type = ""]) => [name, type]));
 }
 
-describe("metrics", () => {
+describeNeeding(["etcd"], "metrics", () => {
   let cluster: StoreCluster;
   let etcd: ChildProcess;
   let etcdURL: string;

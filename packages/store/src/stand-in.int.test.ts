@@ -1,10 +1,12 @@
 // As scripts and test harnesses run etcd: flags and ETCD_ variables, ready by /health, ended by SIGTERM.
+
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programOf } from "@lenj/base/programs";
+import { itNeeding } from "@lenj/base/testing";
 import { unservedFlags } from "./flags/etcd-flags.js";
 import { storeFlags } from "./options.js";
 import { eventually, freePort } from "./testing/index.js";
@@ -123,7 +125,7 @@ log-outputs: [${log}, stderr]
     expect(output()).toMatch(/^etcd Version: 3\.6\.\d+\n/);
   });
 
-  it("knows every flag of the etcd that is installed", () => {
+  itNeeding(["etcd"], "knows every flag of the etcd that is installed", () => {
     const help = spawnSync("etcd", ["--help"], { encoding: "utf8" }).stdout ?? "";
     const flags = [...help.matchAll(/^ {2}--([a-z][a-z0-9-]*)/gm)].map(([, name = ""]) => name);
     expect(flags.filter((name) => !Object.hasOwn(storeFlags, name) && !Object.hasOwn(unservedFlags, name))).toEqual([]);

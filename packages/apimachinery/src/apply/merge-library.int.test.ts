@@ -1,11 +1,13 @@
 // Random writes to a small type, by us and by the merge library that upstream's api-server uses (../../merge-library): the same objects, the
 // same owners, the same conflicts.
+
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { SeededRandom } from "@lenj/base";
+import { itNeeding } from "@lenj/base/testing";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { checkType } from "./check.js";
 import { pathsOf } from "./field-set.js";
@@ -216,8 +218,8 @@ function ours(steps: readonly Step[]): Outcome[] {
 /** What Go leaves out of its answers is empty. */
 const full = (outcome: Outcome): Outcome => (outcome.error || outcome.conflicts ? outcome : { object: {}, owners: {}, ...outcome });
 
-const hasGo = spawnSync("go", ["version"]).status === 0;
-(hasGo ? it : it.skip)(
+itNeeding(
+  ["go", "downloads"],
   "does what upstream's merge library does",
   () => {
     const folder = mkdtempSync(join(tmpdir(), "lenj-merge-library-"));

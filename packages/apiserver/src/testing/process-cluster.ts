@@ -1,26 +1,21 @@
 // The api-server as a process with a real store, certificates and kubectl, all in a temporary folder. For tests.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { existsSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { programOf } from "@lenj/base/programs";
-import { freePort } from "@lenj/base/testing";
+import { freePort, type Need } from "@lenj/base/testing";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 
 const run = promisify(execFile);
-export const kubectl = ["/usr/lib/google-cloud-sdk/bin/kubectl.1.33", "/usr/local/bin/kubectl", "/usr/bin/kubectl"].find((path) =>
-  existsSync(path),
-);
 const main = programOf("apiserver");
-const ownStore = programOf("store");
 
 export interface StoreKind {
   readonly name: string;
   readonly command: (flags: string[]) => readonly [string, string[]];
-  readonly isThere: boolean;
+  readonly needs: readonly Need[];
   /** Default: one. */
   readonly members?: number;
 }
@@ -48,18 +43,12 @@ export const storeFlags = (folder: string, all: readonly MemberPorts[], position
   ];
 };
 
-export const stores: readonly StoreKind[] = [
-  {
-    name: "etcd",
-    isThere: existsSync("/usr/bin/etcd"),
-    command: (flags) => ["/usr/bin/etcd", flags],
-  },
-  {
-    name: "lenj-store",
-    isThere: existsSync(ownStore),
-    command: (flags) => [process.execPath, [ownStore, ...flags]],
-  },
-];
+export const ownStore: StoreKind = {
+  name: "lenj-store",
+  needs: [],
+  command: (flags) => [process.execPath, [programOf("store"), ...flags]],
+};
+export const stores: readonly StoreKind[] = [{ name: "etcd", needs: ["etcd"], command: (flags) => ["etcd", flags] }, ownStore];
 
 export async function until(check: () => Promise<boolean> | boolean, what: string): Promise<void> {
   const end = Date.now() + 60_000;
@@ -163,7 +152,7 @@ export class ProcessCluster implements AsyncDisposable {
 
   /** Feeds `input` to kubectl; its errors are thrown with what it printed. */
   async kubectlWith(input: string, ...args: string[]): Promise<string> {
-    const done = run(kubectl ?? "kubectl", [`--kubeconfig=${this.folder}/kubeconfig`, `--cache-dir=${this.folder}/cache`, ...args], {
+    const done = run("kubectl", [`--kubeconfig=${this.folder}/kubeconfig`, `--cache-dir=${this.folder}/cache`, ...args], {
       env: { ...process.env, HOME: this.folder },
     });
     done.child.stdin?.end(input);

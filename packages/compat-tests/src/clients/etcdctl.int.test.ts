@@ -2,16 +2,16 @@
 //
 // Rows of one table run in order, on what the rows before left. `{name}` stands for what an earlier row kept under that name.
 // Left out: "migrate" (etcd's v2 files), "completion" and "help" (no server).
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { describeNeeding } from "@lenj/base/testing";
 import { eventually, StoreCluster } from "@lenj/store/testing";
 
 jest.setTimeout(240_000);
-
-const hasEtcdctl = spawnSync("etcdctl", ["version"], { env: { ...process.env, ETCDCTL_API: "3" } }).status === 0;
 
 interface Row {
   readonly run: string;
@@ -175,7 +175,7 @@ const members: readonly Row[] = [
   { run: "member promote 77", fails: /etcdserver: member not found/ },
 ];
 
-(hasEtcdctl ? describe : describe.skip)("etcdctl 3.4", () => {
+describeNeeding(["etcdctl"], "etcdctl 3.4", () => {
   let cluster: StoreCluster;
   let folder: string;
   const children: ChildProcess[] = [];

@@ -1,6 +1,6 @@
 // Runs shell lines in which `kubectl` is either the real binary or the built-in command.
 import { execFileSync, spawn } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Clock, SystemClock } from "@lenj/base";
@@ -13,9 +13,8 @@ import { Shell, type Streams } from "@lenj/shell/shell";
 
 export const testdata = fileURLToPath(new URL("../../src/kubectl/testdata/", import.meta.url));
 const workingDirectory = join(testdata, "files");
-/** Google's kubectl package installs one binary for each release. */
-const googleCloudBinaries = ["/usr/lib/google-cloud-sdk/bin/kubectl.1.33"];
-const binary = googleCloudBinaries.find(existsSync) ?? findProgram("kubectl");
+/** The full suite downloads the first (scripts/test/kubectl.mjs). */
+const binary = findProgram("kubectl-1.33") ?? findProgram("kubectl");
 
 /** Output differs between releases, so the comparison needs this one. */
 export const referenceKubectl: Need = {

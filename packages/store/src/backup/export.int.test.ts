@@ -1,9 +1,11 @@
 // The way out: etcdctl saves a snapshot of a running cluster, Debian's etcd goes on from it.
+
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SeededRandom } from "@lenj/base";
+import { describeNeeding } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { EtcdProcess, eventually, StoreCluster } from "../testing/index.js";
 
@@ -44,7 +46,7 @@ function hashAt(endpoint: string, revision: number): { readonly hash: number; re
 
 const leasesAt = (endpoint: string): string => etcdctl("--endpoints", new URL(endpoint).host, "lease", "list");
 
-describe("a store that etcd takes over from", () => {
+describeNeeding(["etcd", "etcdctl"], "a store that etcd takes over from", () => {
   let folder: string;
   let cluster: StoreCluster;
   let client: EtcdClient;

@@ -1,9 +1,11 @@
 // The way in: snapshots of Debian's etcd and of our own clusters, restored to clusters of several sizes.
+
 import { spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programOf } from "@lenj/base/programs";
+import { describeNeeding } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { EtcdProcess, eventually, StoreCluster } from "../testing/index.js";
 
@@ -55,7 +57,7 @@ const hashAt = (url: string, revision: number): string | undefined =>
     succeed(etcdctl("--endpoints", new URL(url).host, "endpoint", "hashkv", "--rev", String(revision), "-w", "fields")),
   )?.[1];
 
-describe("restoring", () => {
+describeNeeding(["etcd", "etcdctl"], "restoring", () => {
   let folder: string;
   const closing: (() => Promise<void>)[] = [];
 

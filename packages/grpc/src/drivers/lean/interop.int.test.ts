@@ -1,17 +1,16 @@
 // Other people's clients: Python's grpcio (the C core), nghttp2's tools, node:http2 with TLS.
+
 import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect as connectHttp2 } from "node:http2";
 import { tmpdir } from "node:os";
 import { silentLogger } from "@lenj/base";
+import { itNeeding } from "@lenj/base/testing";
 import { type TextHandlers, textService } from "../../testing/text-service.js";
 import { Listener, type ListenerTLS } from "../listener.js";
 import { createLeanDriver } from "./lean-driver.js";
 
 const python = "/usr/bin/python3";
-const hasGrpcio = spawnSync(python, ["-c", "import grpc"]).status === 0;
-const hasNghttp = spawnSync("h2load", ["--version"]).status === 0;
-const hasOpenssl = spawnSync("openssl", ["version"]).status === 0;
 
 const handlers: TextHandlers = {
   ask: (text) => (text === "fail" ? Promise.reject(new Error("nöt so %")) : text.toUpperCase()),
@@ -81,7 +80,8 @@ describe("other clients of the lean driver", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  (hasGrpcio ? it : it.skip)(
+  itNeeding(
+    ["grpcio"],
     "grpcio",
     async () => {
       writeFileSync(`${folder}/client.py`, pythonProgram);
@@ -103,7 +103,8 @@ describe("other clients of the lean driver", () => {
     60_000,
   );
 
-  (hasNghttp ? it : it.skip)(
+  itNeeding(
+    ["h2load"],
     "nghttp2's h2load and nghttp",
     async () => {
       writeFileSync(`${folder}/message`, Buffer.concat([Buffer.from([0, 0, 0, 0, 2]), Buffer.from("hi")]));
@@ -118,7 +119,7 @@ describe("other clients of the lean driver", () => {
     60_000,
   );
 
-  (hasOpenssl ? it : it.skip)("TLS: ALPN, the client's name, and answers larger than a record", async () => {
+  itNeeding(["openssl"], "TLS: ALPN, the client's name, and answers larger than a record", async () => {
     const tls = certificates(folder);
     const names: (string | undefined)[] = [];
     const secure = createLeanDriver({
