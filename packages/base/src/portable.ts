@@ -13,6 +13,7 @@ export { InvariantError, invariant, unreachable } from "./invariant.js";
 export { componentAgent, kubernetesRelease, kubernetesVersion } from "./kubernetes-version.js";
 export { type LogFields, type Logger, silentLogger } from "./logger.js";
 export { formatIP, type IPAddress, type IPFamily, type IPRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
+export type { OnceRequired } from "./once-required.js";
 export { unavailableInBrowser } from "./platform/unavailable.js";
 export { type Random, SeededRandom } from "./random/random.js";
 export { type Clock, delay, startDeadline, type Timer, timeoutReason } from "./time/clock.js";

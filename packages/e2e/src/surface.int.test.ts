@@ -1,6 +1,6 @@
 // The check of the public surface in `npm run verify` reports each kind of break, and nothing that is still there.
 import { pathToFileURL } from "node:url";
-import { repository } from "./lab.js";
+import { repository, run } from "./lab.js";
 
 it("reports released names that are gone", async () => {
   const { findBreaks } = await import(pathToFileURL(`${repository}scripts/dist/surface/compare.js`).href);
@@ -27,3 +27,13 @@ it("reports released names that are gone", async () => {
     "@lenj/gone anything",
   ]);
 }, 120_000);
+
+it.each(["21468de", "231f52e"])(
+  "compiles a program that was written for %s",
+  async (release) => {
+    const options = ["--ignoreConfig", "--noEmit", "--strict", "--module", "nodenext", "--types", "node", "--skipLibCheck"];
+    const program = `packages/e2e/testdata/programs/${release}.mts`;
+    expect(await run(`${repository}node_modules/.bin/tsc`, [...options, program])).toMatchObject({ code: 0, stdout: "" });
+  },
+  120_000,
+);

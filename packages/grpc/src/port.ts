@@ -4,7 +4,7 @@
 // P2. After a call has ended, writing to it does nothing.
 // P3. Callbacks of a stream are assigned by the handler before it returns; nothing is delivered earlier.
 import type { Duplex } from "node:stream";
-import type { Logger } from "@lenj/base";
+import type { Logger, OnceRequired } from "@lenj/base";
 
 /** One method, in the shape of the service definitions that ts-proto generates. */
 export interface RpcMethod {
@@ -18,7 +18,9 @@ export interface RpcMethod {
 
 export type RpcService = Readonly<Record<string, RpcMethod>>;
 
-export interface RpcMetadata {
+export type RpcMetadata = OnceRequired<RpcMetadataMembers, "fields">;
+
+interface RpcMetadataMembers {
   /** First value of an ASCII header. `name` in lower case. */
   get(name: string): string | undefined;
   /** All names, in lower case, and values in turn; binary values (names that end in `-bin`) in base64. */
@@ -35,7 +37,9 @@ export interface RpcPeer {
   readonly commonName: string | undefined;
 }
 
-export interface RpcCall {
+export type RpcCall = OnceRequired<RpcCallMembers, "sendHeaders">;
+
+interface RpcCallMembers {
   readonly path: string;
   readonly metadata: RpcMetadata;
   readonly peer: RpcPeer;

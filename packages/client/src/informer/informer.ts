@@ -7,7 +7,7 @@
 // I3. `hasSynced` turns true once, when the store held a complete state and every handler was notified of it.
 // I4. Cached objects are never written to; `freeze` makes the runtime enforce it.
 // Upstream: client-go tools/cache SharedIndexInformer.
-import type { Logger } from "@lenj/base";
+import type { Logger, OnceRequired } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "../api-client.js";
 import { handlingEvent } from "../cause.js";
 import { objectName, qualifiedResource } from "../resources.js";
@@ -31,7 +31,9 @@ export interface InformerHandler<T extends KubeObject> {
  * A cache of one resource, kept current by a watch. It reconnects with backoff (200 ms doubling to 10 s, plus jitter) and relists when its
  * resource version has expired. There is no periodic resync.
  */
-export interface Informer<T extends KubeObject> {
+export type Informer<T extends KubeObject> = OnceRequired<InformerMembers<T>, "revision">;
+
+interface InformerMembers<T extends KubeObject> {
   readonly resource: GroupVersionResource;
   readonly lister: Lister<T>;
   /** True once the cache has held a complete state. It stays true during later outages. */
@@ -64,7 +66,7 @@ export interface InformerSettings<T extends KubeObject> {
 }
 
 /** The informers of an InformerFactory always know their revision. */
-export type FactoryInformer<T extends KubeObject> = Informer<T> & { readonly revision: number };
+export type FactoryInformer<T extends KubeObject> = InformerMembers<T> & { readonly revision: number };
 
 export class SharedInformer<T extends KubeObject> implements Informer<T> {
   readonly resource: GroupVersionResource;

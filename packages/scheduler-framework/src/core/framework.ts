@@ -1,4 +1,5 @@
 // What a scheduler plugin is. Extension points and their meaning are kube-scheduler's.
+import type { OnceRequired } from "@lenj/base";
 import type { GroupVersionResource, ObjectKey } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { DeviceUse, NodeInfo, NodeSnapshot, PlacedPod, VolumeView } from "./node-snapshot.js";
@@ -122,7 +123,9 @@ export function normalizeScores(scores: readonly number[], normalization: Normal
   });
 }
 
-export interface PreemptionPlan {
+export type PreemptionPlan = OnceRequired<PreemptionPlanMembers, "violations">;
+
+interface PreemptionPlanMembers {
   readonly node: string;
   readonly victims: readonly corev1.Pod[];
   /** Victims that a disruption budget would have kept. */

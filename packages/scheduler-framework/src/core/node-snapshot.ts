@@ -2,12 +2,15 @@
 //
 // N1. A NodeInfo's sums are those of exactly the pods in its list.
 // N2. A snapshot never changes; taking a pod away for a what-if gives another NodeInfo.
+import type { OnceRequired } from "@lenj/base";
 import type { corev1, resourcev1, storagev1 } from "@lenj/proto/k8s";
 import { NodeStats } from "./node-stats.js";
 import { familyOf, PodFamilies } from "./pod-families.js";
 import { addResources, noResources, type PodRequests, parseResources, podRequests, type ResourceAmounts } from "./pod-resources.js";
 
-export interface PlacedPod {
+export type PlacedPod = OnceRequired<PlacedPodMembers, "family">;
+
+interface PlacedPodMembers {
   /** Replaced by newer versions as long as they do not differ in anything that scheduling depends on. */
   pod: corev1.Pod;
   readonly requests: PodRequests;

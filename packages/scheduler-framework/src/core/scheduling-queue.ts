@@ -4,7 +4,7 @@
 // Q2. Active pods leave by priority, then by the time they were first queued.
 // Q3. An event that arrives while a pod is in flight counts for it: had it come a moment later it would have woken the pod.
 // Upstream: pkg/scheduler/backend/queue.
-import type { Clock } from "@lenj/base";
+import type { Clock, OnceRequired } from "@lenj/base";
 import { eventRevision, withRevision } from "@lenj/client/cause";
 import type { corev1 } from "@lenj/proto/k8s";
 import BTreeModule from "sorted-btree";
@@ -14,7 +14,9 @@ import { priorityOf } from "./preemption.js";
 // The library is CommonJS: seen from here, its class is the `default` of the default import.
 const BTree = BTreeModule.default;
 
-export interface QueuedPod {
+export type QueuedPod = OnceRequired<QueuedPodMembers, "isPreempting">;
+
+interface QueuedPodMembers {
   readonly key: string;
   pod: corev1.Pod;
   readonly queuedAtMs: number;
