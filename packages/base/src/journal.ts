@@ -51,3 +51,22 @@ export class Journal<Stored, Entry = Stored> implements JournalReader<Entry> {
     return { entries, cursor: `${this.#epoch}${this.#count}` };
   }
 }
+
+/** An object that a controller keeps failing to reconcile. The controller manager's journal lists them. */
+export interface FailingReconcile {
+  /** The `controller` field of its log lines. */
+  readonly controller: string;
+  /** Empty if the controller has no single kind. */
+  readonly kind: string;
+  /** "namespace/name" or "name". Empty if the whole controller is affected. */
+  readonly object: string;
+  /** The last error. */
+  readonly error: string;
+  /** False if the request was refused for its content, as by a quota or a webhook, or the object lacks something that a user must add. */
+  readonly isClusterFault: boolean;
+  /** The number of consecutive failures. It is 0 while the controller only waits for its caches. */
+  readonly attempts: number;
+  readonly failingForMs: number;
+  /** The time until the next attempt, unless a watch event comes first. */
+  readonly retryInMs: number;
+}

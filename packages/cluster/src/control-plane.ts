@@ -225,7 +225,10 @@ export function assembleAPIServer(ports: ServerPorts): Promise<APIServer> {
 }
 
 /** `candidate` is its identity in the leader election. Without one, there is no election. */
-export function startControllers(ports: ControllerPorts, candidate?: string): ControlProcess {
+export function startControllers(
+  ports: ControllerPorts,
+  candidate?: string,
+): ControlProcess & Pick<ReturnType<typeof createControllerManager>, "journal"> {
   const config = { ...defaultConfig, clusterCIDRs: ["10.240.0.0/12"], loadBalancerRange: "10.200.64.0/18", ...ports.config };
   const leader = new LeadersClient(ports.client, ports.clock);
   const client = candidate === undefined ? ports.client : leader;
@@ -237,6 +240,7 @@ export function startControllers(ports: ControllerPorts, candidate?: string): Co
   );
   const election = startWork(ports, { lease: "kube-controller-manager", candidate, leader }, () => manager.start());
   return {
+    journal: manager.journal,
     failed: Promise.race([election.failed, manager.failed]),
     close: async () => {
       await manager.close();

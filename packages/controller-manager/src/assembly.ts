@@ -3,12 +3,14 @@
 // Owns:  informers, identities and controllers; close() ends them, work first.
 // Not:   the client (its maker closes it), who leads (see main.ts).
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
+import type { FailingReconcile, JournalReader } from "@lenj/base/journal";
 import { type ApiClient, type DiscoveryClient, InformerFactory } from "@lenj/client";
 import type { QueueMetrics } from "@lenj/controller-runtime";
 import type { Registry } from "prom-client";
 import type { ControllerManagerConfig } from "./config.js";
 import type { Controller, ControllerContext, Notary, VolumeFolders } from "./controller-context.js";
 import { createControllers } from "./controller-registry.js";
+import { failureJournal } from "./failure-journal.js";
 import { Identities } from "./identity/identities.js";
 import { CatalogSource } from "./observe/catalog-source.js";
 
@@ -47,7 +49,7 @@ export function createControllerManager(
   ports: ControllerManagerPorts,
   config: ControllerManagerConfig,
   selection: readonly string[] = ["*"],
-): ControllerManager {
+): ControllerManager & { readonly journal: JournalReader<FailingReconcile> } {
   const { client, clientOf, discovery, clock, random, logger, queueMetrics, metrics, volumeFolders, notary } = ports;
   const informers = new InformerFactory({ client, clock, random, logger });
   const identities = new Identities({ clock, random, logger }, client, clientOf);
@@ -68,6 +70,7 @@ export function createControllerManager(
   let controllers: readonly Controller[] = [];
   return {
     failed: Promise.race([watchdogs.failed, informers.failed]),
+    journal: failureJournal(() => controllers, clock),
     start: () => {
       controllers = createControllers((account) => ({ ...context, ...identities.of(account) }), selection);
       informers.start();

@@ -1,6 +1,7 @@
 // What every controller is given, and what it gives back.
 
 import type { Clock, Logger, Random } from "@lenj/base";
+import type { FailingReconcile } from "@lenj/base/journal";
 import type { ApiClient, EventRecorder, InformerFactory } from "@lenj/client";
 import type { SigningRequest, SigningTerms } from "@lenj/component-base/pki";
 import type { QueueMetrics } from "@lenj/controller-runtime";
@@ -33,6 +34,8 @@ export interface ControllerContext {
 export interface Controller {
   readonly name: string;
   readonly failed: Promise<Error>;
+  /** The objects that it keeps failing to reconcile. */
+  failing?(): readonly FailingReconcile[];
   start(): void;
   close(): Promise<void>;
 }
@@ -42,6 +45,7 @@ export function joinControllers(name: string, parts: readonly Controller[]): Con
   return {
     name,
     failed: Promise.race(parts.map(({ failed }) => failed)),
+    failing: () => parts.flatMap((part) => part.failing?.() ?? []),
     start: () => parts.forEach((part) => part.start()),
     close: async () => void (await Promise.all(parts.map((part) => part.close()))),
   };

@@ -1,4 +1,4 @@
-import { type Reconcile, ReconcileLoop } from "@lenj/controller-runtime";
+import { ExponentialRateLimiter, ReconcileLoop, type ReconcileLoopOptions } from "@lenj/controller-runtime";
 import type { ControllerContext } from "./controller-context.js";
 
 interface WaitsForSync {
@@ -8,22 +8,25 @@ interface WaitsForSync {
 /** A reconcile loop in the context's clock, logger and metrics that waits for the given caches. */
 export function makeLoop(
   context: ControllerContext,
-  options: { readonly name: string; readonly workers?: number; readonly caches: readonly WaitsForSync[]; readonly reconcile: Reconcile },
+  {
+    caches,
+    ...options
+  }: Pick<ReconcileLoopOptions, "name" | "workers" | "reconcile" | "rateLimiter" | "objectOf"> & {
+    readonly caches: readonly WaitsForSync[];
+  },
 ): ReconcileLoop {
   return new ReconcileLoop({
-    name: options.name,
-    reconcile: options.reconcile,
+    ...options,
     isReady: async (signal) => {
-      for (const cache of options.caches) await cache.whenSynced(signal);
+      for (const cache of caches) await cache.whenSynced(signal);
     },
-    workers: options.workers ?? 1,
     clock: context.clock,
     logger: context.logger,
     metrics: context.queueMetrics(options.name),
   });
 }
 
-/** A loop that does one thing again and again: `work` runs when the caches are complete and `periodMs` after each end. */
+/** A loop that does one thing again and again: `work` runs when the caches are complete and `periodMs` after each success. A failure is retried sooner. */
 export function makePeriodicLoop(
   context: ControllerContext,
   options: {
@@ -36,16 +39,10 @@ export function makePeriodicLoop(
   const loop = makeLoop(context, {
     name: options.name,
     caches: options.caches,
+    rateLimiter: new ExponentialRateLimiter({ baseMs: 1_000, maxMs: options.periodMs }),
+    objectOf: () => ({ kind: "", object: "" }),
     reconcile: async (_, signal) => {
-      try {
-        await options.work(signal);
-      } catch (error) {
-        if (!signal.aborted)
-          context.logger.warn("Periodic work failed", {
-            controller: options.name,
-            error: error instanceof Error ? error.message : String(error),
-          });
-      }
+      await options.work(signal);
       return { requeueAfterMs: options.periodMs };
     },
   });

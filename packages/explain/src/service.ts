@@ -2,7 +2,7 @@
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
-import { type Cause, sinceCreation, warningCauses } from "./cause.js";
+import { byController, type Cause, sinceCreation, warningCauses } from "./cause.js";
 import { isLive, isReady, podCauses } from "./pod.js";
 import { policyCauses, portCauses } from "./service-ports.js";
 import type { ClusterView } from "./view.js";
@@ -46,6 +46,7 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
   const isUnlisted = ready.length > 0 && serving.length === 0;
   return {
     text: `${about}: ${ready.length} of ${pods.length} pods with ${labels} are ready`,
+    ...((isPending || serving.length !== ready.length) && { decidedBy: byController("Service", service) }),
     notChecked: "whether the pods accept connections (none was made), clients' egress rules, and ClusterNetworkPolicies",
     causes: [
       ...portCauses(service, pods),

@@ -1,6 +1,7 @@
 // `lenj status`: what runs, who leads, which nodes are Ready.
 import type { LabStatus, ProcessStatus } from "@lenj/lab/api/control";
 import { describeLink } from "@lenj/lab/backends/netem/link-plan";
+import { formatFailingReconciles } from "@lenj/lab/status/failing-reconciles";
 import { problemsOf } from "@lenj/lab/status/problems";
 import type { LabContext } from "./context.js";
 import { formatTable } from "./table.js";
@@ -68,6 +69,7 @@ function formatStatus(found: LabStatus): string {
     ...(cuts.length === 0 ? [] : [formatTable(["PARTITIONED", "FROM"], cuts)]),
     ...(links.length === 0 ? [] : [formatTable(["HOST", "LINK"], links)]),
     ...(hardships.length === 0 ? [] : [formatTable(["TARGET", "FAULT"], hardships)]),
+    ...formatFailingReconciles(found),
     ...(problems.length === 0 ? [] : [`Unhealthy:\n${problems.map((text) => `  ${text}\n`).join("")}`]),
   ].join("\n");
 }

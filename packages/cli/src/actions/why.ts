@@ -4,9 +4,10 @@ import { SystemClock, silentLogger } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { parseAbout } from "@lenj/explain";
 import { NodeTransport } from "@lenj/kubectl/drivers/node-transport";
-import { readStatus } from "@lenj/lab/api/drivers/connect";
+import { withLab } from "@lenj/lab/api/drivers/connect";
 import { logFileOf } from "@lenj/lab/backends/supervision/drivers/lab-supervisor";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
 import { formatWhy } from "@lenj/lab-commands/why";
 
 const timeoutMs = 60_000;
@@ -15,7 +16,8 @@ export async function why(about: string, options: { readonly state: string; read
   parseAbout(about); // A wrong argument is reported even if the lab is down.
   const lab = readOwnLab(options.state);
   // The status of a Compose lab needs access to Docker; the API alone does not.
-  const status = await (lab.config.containers === undefined ? readStatus(lab) : readStatus(lab).catch(() => undefined));
+  const reading = withLab(lab, readStatusWithReconciles);
+  const status = await (lab.config.containers === undefined ? reading : reading.catch(() => undefined));
   const config = await loadKubeconfig(`${lab.paths.state}/kubeconfig`);
   const clock = new SystemClock();
   const client = await createApiClient(config, { clock, logger: silentLogger });

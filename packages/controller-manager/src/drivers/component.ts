@@ -58,6 +58,7 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
           port: options.securePort,
           health,
           metrics,
+          journal: manager.journal,
           tls: await servingCertificate(options, clock.wallMs()),
         });
   const tasks = new TaskGroup();

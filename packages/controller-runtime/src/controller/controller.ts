@@ -6,6 +6,7 @@
 // C4. A reconcile that decides something logs one line with the kind and name of its object. `lenj why` quotes that line.
 import { untilWall } from "@lenj/base";
 import { isNotFound, type KubeObject, referenceTo } from "@lenj/client";
+import { PlanProblem } from "../loop/errors.js";
 import { ReconcileLoop, type ReconcileResult } from "../loop/reconcile-loop.js";
 import type { ControllerDefinition, ControllerPorts } from "./definition.js";
 import { executeActions } from "./executor.js";
@@ -47,11 +48,13 @@ export function defineController<Observed extends { readonly object: KubeObject 
       for (const cache of caches) await cache.whenSynced(signal);
     },
     reconcile,
+    objectOf: (object) => ({ kind: definition.kind, object }),
   });
 
   async function reconcile(key: string, signal: AbortSignal, causes: readonly number[] = []): Promise<ReconcileResult | undefined> {
     if (horizon.hasUnconfirmed(key)) await horizon.resolveUnconfirmed(key, ports.client, signal);
-    if (!horizon.isReached(key)) return { requeueAfterMs: BEHIND_RETRY_MS, keepsCauses: true };
+    if (!horizon.isReached(key))
+      return { requeueAfterMs: BEHIND_RETRY_MS, keepsCauses: true, waitingFor: "its caches to show its last write" };
     const startedMs = ports.clock.monotonicMs();
     const observed = await definition.observe(key, signal);
     if (observed === undefined) return undefined;
@@ -110,7 +113,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
       await writeStatus(key, object, { status, annotations: failure === undefined ? plan.annotations : {} }, { signal, causes });
     if (failure !== undefined) throw failure.error;
     plan.outcomeEvents?.forEach(record);
-    if (plan.problem !== undefined) throw new Error(plan.problem);
+    if (plan.problem !== undefined) throw new PlanProblem(plan.problem);
     return plan.requeueAfterMs === undefined
       ? undefined
       : {

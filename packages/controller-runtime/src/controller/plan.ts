@@ -78,6 +78,6 @@ export interface Plan {
    * reconcile earlier. Ignored if the reconcile fails. Default: no requeue.
    */
   readonly requeueAfterMs?: number | undefined;
-  /** Why the desired state cannot be reached yet. The rest of the plan is executed, then this is logged as the reconcile's error. */
+  /** Why the desired state cannot be reached yet. The rest of the plan is executed, then this counts as the reconcile's error. */
   readonly problem?: string;
 }

@@ -3,3 +3,9 @@ export class TerminalError extends Error {
   override readonly name = "TerminalError";
   readonly code = "TERMINAL";
 }
+
+/** A plan's `problem`: the controller works, but the desired state cannot be reached yet. */
+export class PlanProblem extends Error {
+  override readonly name = "PlanProblem";
+  readonly code = "PLAN_PROBLEM";
+}

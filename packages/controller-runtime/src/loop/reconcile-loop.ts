@@ -4,12 +4,15 @@
 // L2. One key is never reconciled by two workers at once (the queue guarantees it).
 // L3. Success resets the backoff, an error retries with backoff, and a TerminalError does not retry.
 // L4. close() aborts the signal of running reconciles, waits for them, and starts no new one.
+// L5. A key that keeps failing is logged at the default level and listed by `failing()`. So are caches that do not sync.
 import { type Clock, type Logger, TaskGroup } from "@lenj/base";
+import type { FailingReconcile } from "@lenj/base/journal";
 import { isApiError } from "@lenj/client";
 import { noQueueMetrics, type QueueMetrics } from "../queue/queue-metrics.js";
 import type { RateLimiter } from "../queue/rate-limiter.js";
 import { WorkQueue } from "../queue/work-queue.js";
-import { TerminalError } from "./errors.js";
+import { PlanProblem, TerminalError } from "./errors.js";
+import { Failures, LAGGING_AFTER_MS, type ObjectOfKey } from "./failures.js";
 
 /** What a successful reconcile asks for next. */
 export interface ReconcileResult {
@@ -20,6 +23,8 @@ export interface ReconcileResult {
   readonly requeueAfterMs?: number;
   /** The requeue continues the work of this reconcile, so it has the same causes. Default: false, as for a periodic check. */
   readonly keepsCauses?: boolean;
+  /** What the reconcile had to wait for instead of doing its work. A wait does not end a series of failures, and is reported after 30 s. */
+  readonly waitingFor?: string;
 }
 
 /**
@@ -31,7 +36,8 @@ export interface ReconcileResult {
  * - If it resolves with `requeueAfterMs`, the backoff is reset, and the key is enqueued after that delay.
  * - If it rejects with a {@link TerminalError}, the error is logged, and the key is not retried.
  * - If it rejects with any other error, the key is retried after the rate limiter's delay, with no limit on attempts. An `ApiError` is
- *   logged at debug level, because conflicts are routine; other errors are logged as warnings with their stack.
+ *   logged at debug level, because conflicts are routine; another error is logged as a warning with its stack, at the first attempt. A key
+ *   that fails for 10 s (30 s for conflicts) is logged as "Reconcile keeps failing", and later as "Reconcile recovered".
  */
 export type Reconcile = (name: string, signal: AbortSignal, causes?: readonly number[]) => Promise<ReconcileResult | void>;
 
@@ -49,6 +55,8 @@ export interface ReconcileLoopOptions {
   readonly metrics?: QueueMetrics;
   /** Sets the delay before a failed key is retried. Default: 5 ms, doubling with each failure of that key up to 1000 s. */
   readonly rateLimiter?: RateLimiter;
+  /** Names the object of a key that keeps failing. The empty key stands for the whole controller. Default: the key, without a kind. */
+  readonly objectOf?: ObjectOfKey;
 }
 
 /** A work queue and its workers. Add keys to `queue` from event handlers, or use `defineController`, which does that for you. */
@@ -58,13 +66,15 @@ export class ReconcileLoop {
   readonly #options: ReconcileLoopOptions;
   readonly #logger: Logger;
   readonly #tasks = new TaskGroup();
+  readonly #failures: Failures;
   #sequence = 0;
 
   constructor(options: ReconcileLoopOptions) {
     this.name = options.name;
     this.#options = options;
     this.#logger = options.logger.child({ controller: options.name });
-    const { clock, rateLimiter, metrics = noQueueMetrics } = options;
+    const { clock, rateLimiter, metrics = noQueueMetrics, objectOf = (object) => ({ kind: "", object }) } = options;
+    this.#failures = new Failures(options.name, objectOf, clock, this.#logger);
     this.queue = new WorkQueue({ clock, metrics, ...(rateLimiter !== undefined && { rateLimiter }) });
   }
 
@@ -73,10 +83,15 @@ export class ReconcileLoop {
     return this.#tasks.failed;
   }
 
+  /** The keys that keep failing now. */
+  failing(): FailingReconcile[] {
+    return this.#failures.list();
+  }
+
   /** Starts the workers in the background once `isReady` resolves. Call it once. */
   start(): void {
     this.#tasks.run(this.name, async (signal) => {
-      await this.#options.isReady(signal);
+      await this.#whenReady(signal);
       // One task per worker, so that each has its own signal.
       for (let n = 1; n <= (this.#options.workers ?? 1); n++) this.#tasks.run(`${this.name} worker ${n}`, (own) => this.#work(own));
     });
@@ -86,6 +101,19 @@ export class ReconcileLoop {
   close(): Promise<void> {
     this.queue.shutDown();
     return this.#tasks.close();
+  }
+
+  async #whenReady(signal: AbortSignal): Promise<void> {
+    const onWait = (): void => this.#failures.onWait("", "its caches to sync");
+    onWait();
+    // Timers may fire slightly early.
+    const timer = this.#options.clock.after(LAGGING_AFTER_MS + 1_000, onWait);
+    try {
+      await this.#options.isReady(signal);
+    } finally {
+      timer.cancel();
+    }
+    this.#failures.onSuccess("");
   }
 
   async #work(signal: AbortSignal): Promise<void> {
@@ -107,6 +135,8 @@ export class ReconcileLoop {
       const result = await this.#options.reconcile(item, signal, causes);
       if (result?.keepsCauses === true) for (const cause of causes) this.queue.addCause(item, cause);
       this.queue.forget(item);
+      if (result?.waitingFor === undefined) this.#failures.onSuccess(item);
+      else this.#failures.onWait(item, result.waitingFor);
       if (result?.requeueAfterMs !== undefined) this.queue.addAfter(item, result.requeueAfterMs);
     } catch (error) {
       if (signal.aborted) return;
@@ -114,13 +144,16 @@ export class ReconcileLoop {
       if (error instanceof TerminalError) {
         this.#logger.error("Reconcile failed, will not retry", fields);
         this.queue.forget(item);
+        this.#failures.forget(item);
         return;
       }
-      // API errors (a conflict, an outage) usually resolve themselves; anything else deserves a stack trace.
-      if (isApiError(error)) this.#logger.debug("Reconcile failed, will retry", fields);
+      // API errors (a conflict, an outage) usually resolve themselves; anything else deserves one stack trace.
+      if (isApiError(error) || error instanceof PlanProblem || this.queue.attempts(item) > 0)
+        this.#logger.debug("Reconcile failed, will retry", fields);
       else this.#logger.warn("Reconcile failed, will retry", { ...fields, stack: error instanceof Error ? error.stack : undefined });
       for (const cause of causes) this.queue.addCause(item, cause);
       this.queue.addRateLimited(item);
+      this.#failures.onFailure(item, error, this.queue.dueMs(item) ?? 0);
     }
   }
 }

@@ -90,6 +90,11 @@ export class WorkQueue {
     this.addAfter(item, this.#rateLimiter.nextDelayMs(item));
   }
 
+  /** When a delayed item will be queued, in the clock's monotonic time. */
+  dueMs(item: string): number | undefined {
+    return this.#delayed.get(item)?.dueMs;
+  }
+
   /** Resets the item's backoff. It does not remove the item from the queue. */
   forget(item: string): void {
     this.#rateLimiter.forget(item);

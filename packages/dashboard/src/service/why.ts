@@ -4,6 +4,7 @@ import { parseAbout } from "@lenj/explain";
 import { type Cause, conditionCause, warningCauses } from "@lenj/explain/cause";
 import { explainLive } from "@lenj/explain/live";
 import { ClusterView } from "@lenj/explain/view";
+import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
 import { conditionsOf } from "../model/facts.js";
 import { formatKind, type ObjectRef } from "../model/object-ref.js";
 import type { Explanation } from "../protocol/reads.js";
@@ -12,7 +13,7 @@ import type { Kinds } from "./kinds.js";
 
 export async function explainObject(access: ReadAccess, kinds: Kinds, ref: ObjectRef, signal: AbortSignal): Promise<Explanation> {
   const about = `${formatKind(ref)}/${ref.name}`;
-  const cluster = { ...access, clock: access.realClock, status: await access.lab.status() };
+  const cluster = { ...access, clock: access.realClock, status: await readStatusWithReconciles(access.lab) };
   const { cause, outputs } = canExplain(about)
     ? await explainLive(cluster, about, ref.namespace ?? "default", signal)
     : { cause: await reportedCauses(access, kinds, ref, signal) };

@@ -1,4 +1,5 @@
 // The status of a lab, and the messages of its start.
+import type { FailingReconcile } from "@lenj/base/journal";
 import type { Fault, LinkQuality } from "@lenj/faults";
 import type { ProcessPhase } from "../backends/namespaces/process-state.js";
 import type { StoreStatus } from "../status/store-status.js";
@@ -62,6 +63,10 @@ export interface LabStatus {
   readonly hosts?: readonly string[];
   /** One sentence for each fault whose undo failed and is being retried. */
   readonly failedUndos?: readonly string[];
+  /** From the controller manager's journal. `lenj status` adds it; `LabClient.status()` does not. */
+  readonly failingReconciles?: readonly FailingReconcile[];
+  /** Why that journal could not be read. */
+  readonly failingReconcilesError?: string;
 }
 
 /** One step of coming up. The last event of a start is "ready" or "failed". */

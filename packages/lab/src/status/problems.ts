@@ -1,8 +1,9 @@
 // What is wrong with a lab now, in words, with the command that helps. Pure.
 import type { LabStatus, ProcessStatus } from "../api/control.js";
+import { reconcileProblems } from "./failing-reconciles.js";
 
 /** One sentence a problem; empty when all is well. */
-export function problemsOf({ processes, nodes, apiAnswers, isDiskFull, failedUndos = [] }: LabStatus): string[] {
+export function problemsOf({ processes, nodes, apiAnswers, isDiskFull, failedUndos = [], failingReconciles }: LabStatus): string[] {
   const off = new Set(nodes.filter(({ power }) => power === "off").map(({ name }) => name));
   const alarms = new Set(processes.flatMap(({ store }) => store?.alarms ?? []));
   return [
@@ -14,6 +15,7 @@ export function problemsOf({ processes, nodes, apiAnswers, isDiskFull, failedUnd
       power === "off" ? [`${name} is powered off: \`lenj power on ${name}\``] : ready || !apiAnswers ? [] : [`${name} is not Ready`],
     ),
     ...failedUndos,
+    ...reconcileProblems(failingReconciles),
   ];
 }
 

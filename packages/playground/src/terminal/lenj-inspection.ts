@@ -1,6 +1,7 @@
 // The commands of `lenj` that inspect a virtual lab.
 import { delay } from "@lenj/base";
 import { formatEvent } from "@lenj/lab/events/event-feed";
+import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
 import type { LabContext } from "@lenj/lab-commands/context";
 import { eventsSyntax, logsSyntax, placeSyntax, statusSyntax, whySyntax } from "@lenj/lab-commands/inspection";
 import { parseTail } from "@lenj/lab-commands/parsers";
@@ -38,7 +39,8 @@ export function inspectionCommands(lab: VirtualLab): Subcommand[] {
   return [
     {
       ...statusSyntax,
-      run: (context, _, options: StatusOptions) => showStatus(labContextOf(lab, context), () => user.lab.status(), options),
+      run: (context, _, options: StatusOptions) =>
+        showStatus(labContextOf(lab, context), () => readStatusWithReconciles(user.lab), options),
     },
     {
       ...eventsSyntax,
@@ -65,7 +67,7 @@ export function inspectionCommands(lab: VirtualLab): Subcommand[] {
     {
       ...whySyntax,
       async run({ stdout, signal }, [about]: [string], { namespace }: { namespace: string }) {
-        const status = await user.lab.status();
+        const status = await readStatusWithReconciles(user.lab);
         const readLog = (process: string): string =>
           status.processes.some(({ name }) => name === process) ? lab.logs(process).join("\n") : "";
         stdout(await formatWhy({ ...user, status, clock, readLog }, about, namespace, signal));

@@ -6,7 +6,7 @@
 // GC4. An owner in foreground deletion goes when no dependent with blockOwnerDeletion is left.
 // No defineController: it works on uids of every resource there is, and each step hangs on what the api-server answers to the last.
 // Source: pkg/controller/garbagecollector.
-import { type Informer, isConflict, isNotFound, type KubeObject, qualifiedResource, resources } from "@lenj/client";
+import { type Informer, isConflict, isNotFound, type KubeObject, objectName, qualifiedResource, resources } from "@lenj/client";
 import type { WriteCause } from "@lenj/client/cause";
 import type { metav1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
@@ -28,6 +28,7 @@ export function createGarbageCollector(context: ControllerContext): Controller {
     workers: context.config.concurrentGCSyncs,
     // Owners are looked up live, so nothing hangs on complete caches.
     caches: [],
+    objectOf: (uid) => collector.objectOf(uid),
     reconcile: (uid, signal, revisions = []) => collector.reconcile(uid, { signal, cause: { revisions } }),
   });
   collector.enqueue = (uid) => loop.queue.add(uid);
@@ -90,6 +91,11 @@ class GarbageCollector {
     informers.start();
     for (const uid of this.#undecided) this.enqueue(uid);
     this.#undecided.clear();
+  }
+
+  objectOf(uid: string): { kind: string; object: string } {
+    const node = this.#graph.get(uid);
+    return node === undefined ? { kind: "", object: uid } : { kind: node.resource.kind, object: objectName({ metadata: keyOf(node) }) };
   }
 
   onPut(entry: CatalogEntry, object: KubeObject): void {

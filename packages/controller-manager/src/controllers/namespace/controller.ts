@@ -35,6 +35,7 @@ export function createNamespaceController(context: ControllerContext): Controlle
     name: "namespace",
     workers: context.config.concurrentNamespaceSyncs,
     caches: [namespaces],
+    objectOf: (object) => ({ kind: "Namespace", object }),
     reconcile: async (name, signal, revisions = []) => {
       const call = { signal, cause: { revisions, because: "the namespace is terminating" } };
       if (namespaces.lister.getByKey(name)?.metadata?.deletionTimestamp === undefined) return undefined;

@@ -27,8 +27,7 @@ export function createPodGCController(context: ControllerContext): Controller {
       }
       await client.delete(resources.pods, key, { gracePeriodSeconds: 0, preconditions: { uid }, signal });
     } catch (error) {
-      if (!isNotFound(error) && !signal.aborted)
-        logger.warn("Failed to garbage collect pod", { pod: objectName(pod), error: (error as Error).message });
+      if (!isNotFound(error)) throw error;
     }
   };
   return makePeriodicLoop(context, {
@@ -49,8 +48,13 @@ export function createPodGCController(context: ControllerContext): Controller {
         [...missingSinceMs].filter(([, sinceMs]) => clock.monotonicMs() - sinceMs >= QUARANTINE_MS).map(([name]) => name),
       );
       const collected = planCollection({ ...observed, goneNodes });
+      // One pod that cannot be deleted must not keep the others.
+      const errors: unknown[] = [];
       for (let from = 0; from < collected.length; from += atOnce)
-        await Promise.all(collected.slice(from, from + atOnce).map((one) => collect(one, signal)));
+        await Promise.all(
+          collected.slice(from, from + atOnce).map((one) => collect(one, signal).catch((error: unknown) => errors.push(error))),
+        );
+      if (errors.length > 0) throw errors[0];
     },
   });
 }

@@ -38,7 +38,7 @@ export function createServiceLBController(context: ControllerContext): Controlle
     name: "service",
     component: "service-controller",
     resource: resources.services,
-    watches: [watch(services, itself, { predicate: (_, after) => after !== undefined && (wantsBalancer(after) || isGuarded(after)) })],
+    watches: [watch(services, itself, { predicate: (_, after) => after === undefined || wantsBalancer(after) || isGuarded(after) })],
     observe: (name) => {
       const object = services.lister.getByKey(name);
       if (object === undefined || !isOurs(object)) return undefined;

@@ -32,6 +32,7 @@ export function createStorageVersionMigrator(context: ControllerContext): Contro
     name: "storage_version_migrator",
     workers: 5,
     caches: [migrations],
+    objectOf: (object) => ({ kind: "StorageVersionMigration", object }),
     reconcile: async (name, signal) => {
       const migration = migrations.lister.getByKey(name);
       if (migration === undefined) return undefined;

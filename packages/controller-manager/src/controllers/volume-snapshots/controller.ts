@@ -45,6 +45,7 @@ export function createVolumeSnapshotController(context: ControllerContext): Cont
   const loop = makeLoop(context, {
     name: "volume_snapshot_definitions",
     caches: [defined],
+    objectOf: (object) => ({ kind: "CustomResourceDefinition", object }),
     reconcile: async (name, signal) => {
       const definition = defined.lister.get(undefined, name);
       const uid = definition?.metadata?.uid;
@@ -74,6 +75,7 @@ export function createVolumeSnapshotController(context: ControllerContext): Cont
   return {
     name: "volume_snapshots",
     failed: Promise.race([loop.failed, failed]),
+    failing: () => [...loop.failing(), ...[...working.values()].flatMap(({ controller }) => controller.failing?.() ?? [])],
     start: () => loop.start(),
     close: async () => {
       await loop.close();
@@ -83,7 +85,9 @@ export function createVolumeSnapshotController(context: ControllerContext): Cont
 }
 
 function isEstablished(definition: Definition | undefined): boolean {
-  return definition?.status?.conditions?.some(({ type, status }) => type === "Established" && status === "True") ?? false;
+  // Without the version that is watched, the caches would never sync.
+  const isServed = definition?.spec.versions.some(({ name, served }) => served && name === snapshotResources.snapshots.version) === true;
+  return isServed && (definition?.status?.conditions?.some(({ type, status }) => type === "Established" && status === "True") ?? false);
 }
 
 /** A snapshot that names no class gets this one. */

@@ -9,7 +9,7 @@ import { type JournalPage, journalPath } from "@lenj/base/journal";
 import { connectInside } from "../../api/drivers/tunnels.js";
 import { messageOf, unknownName } from "../../api/errors.js";
 import type { ServiceProxy } from "../../api/lab-client.js";
-import { apiserverPorts, schedulerAddress, storePorts } from "../../topology/addresses.js";
+import { apiserverPorts, controllerManagerAddress, schedulerAddress, storePorts } from "../../topology/addresses.js";
 import type { LabPaths } from "../../topology/config.js";
 
 export interface JournalNetwork {
@@ -19,16 +19,19 @@ export interface JournalNetwork {
   readonly tunnel?: ServiceProxy["server"] | undefined;
 }
 
-const ports = { store: storePorts.metrics, apiserver: apiserverPorts.rest, scheduler: 10_259 };
+const ports = { store: storePorts.metrics, apiserver: apiserverPorts.rest, scheduler: 10_259, "controller-manager": 10_257 };
 const responseMsMax = 3_000;
 
 export async function readJournal({ paths, hosts, tunnel }: JournalNetwork, name: string, cursor: string): Promise<JournalPage> {
-  // A compact lab's scheduler has an address, but no host of its own.
-  const addresses = new Map([["scheduler-1", schedulerAddress]]);
+  // A compact lab's scheduler and controller manager have addresses, but no hosts of their own.
+  const addresses = new Map([
+    ["scheduler-1", schedulerAddress],
+    ["controller-manager-1", controllerManagerAddress],
+  ]);
   for (const host of hosts) if (/^(store|apiserver)-\d+$/.test(host.name)) addresses.set(host.name, host.address);
   const host = addresses.get(name);
   if (host === undefined) throw unknownName("journal", name, [...addresses.keys()]);
-  const kind = name.split("-")[0] as keyof typeof ports;
+  const kind = name.replace(/-\d+$/, "") as keyof typeof ports;
   const port = ports[kind];
   const signal = AbortSignal.timeout(responseMsMax);
   let socket: Socket | undefined;
@@ -36,8 +39,8 @@ export async function readJournal({ paths, hosts, tunnel }: JournalNetwork, name
     if (!host) throw new Error("it is not running");
     socket = tunnel === undefined ? connect({ host, port }) : await connectInside(tunnel, `${host}:${port}`, signal);
     if (socket.on("error", () => {}).connecting) await once(socket, "connect", { signal });
-    // The scheduler's certificate is self-signed, so it gets no credentials.
-    if (kind === "scheduler") socket = connectTLS({ socket, rejectUnauthorized: false });
+    // Their certificates may be self-signed, so they get no credentials.
+    if (kind === "scheduler" || kind === "controller-manager") socket = connectTLS({ socket, rejectUnauthorized: false });
     if (kind === "apiserver") {
       const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readFileSync(`${paths.pki}/${file}`));
       socket = connectTLS({ socket, host, ca, cert, key });

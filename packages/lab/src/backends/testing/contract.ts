@@ -150,7 +150,7 @@ async function checkJournals({ lab }: ContractSubject): Promise<void> {
   await assert.rejects(lab.readJournal("store-99", ""), /store-99|does not support/);
   if (!(await lab.capabilities()).operations.includes("readJournal")) return;
   // An earlier case may have restarted the process.
-  for (const name of ["store-1", "apiserver-1", "scheduler-1"])
+  for (const name of ["store-1", "apiserver-1", "scheduler-1", "controller-manager-1"])
     await eventually(`the journal of ${name}`, async () => {
       const page = await lab.readJournal(name, "").catch(() => undefined);
       return name === "store-1" ? page?.entries.some((entry) => "role" in entry) : Array.isArray(page?.entries);
