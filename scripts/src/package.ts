@@ -87,12 +87,24 @@ const recipes: readonly Recipe[] = [
 ];
 
 const [folder = `${root}dist`, ...wanted] = process.argv.slice(2);
+const known = [...recipes.map(({ name }) => name), ...Object.keys(languages)];
+const unknown = wanted.find((name) => !known.includes(name) && name !== "--unpacked");
+if (unknown !== undefined) {
+  process.stderr.write(`Unknown package "${unknown}". After the output directory, name any of: ${known.join(", ")}\n`);
+  process.exit(2);
+}
 const target = resolve(folder);
 mkdirSync(target, { recursive: true });
 for (const recipe of recipes)
   if (wanted.length === 0 || wanted.includes(recipe.name)) await (wanted.includes("--unpacked") ? layOut(recipe, target) : make(recipe));
-for (const [language, makeClient] of Object.entries(languages))
-  if (wanted.includes(language)) report(makeClient(target, readManifest(root).version));
+for (const [language, { make, probe, needs }] of Object.entries(languages)) {
+  if (!wanted.includes(language)) continue;
+  if (spawnSync(probe[0], probe.slice(1)).status === 0) report(make(target, readManifest(root).version));
+  else {
+    process.stderr.write(`Cannot build the ${language} client: it needs ${needs}.\n`);
+    process.exitCode = 1;
+  }
+}
 
 function report(file: string): void {
   process.stdout.write(`${file} ${(statSync(file).size / 1e6).toFixed(1)} MB\n`);

@@ -9,6 +9,9 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 
 try {
+  // A lab's processes and images need real files, and Plug'n'Play keeps packages in archives.
+  if (process.versions["pnp"] !== undefined)
+    throw new Error("Yarn's Plug'n'Play is not supported. Run `yarn config set nodeLinker node-modules`, then `yarn install`.");
   await createProgram().parseAsync();
 } catch (error) {
   process.stderr.write(`lenj: ${error instanceof Error ? error.message : String(error)}\n`);

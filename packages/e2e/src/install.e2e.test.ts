@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { describeNeeding, freePort, itNeeding } from "@lenj/base/testing";
+import { describeNeeding, freePort, itNeeding, temporaryDirectory } from "@lenj/base/testing";
 import { e2eNeeds, repository } from "./lab.js";
 
 const test = (imports: string): string => `${imports}
@@ -15,6 +15,12 @@ test("a pod runs", async () => {
   await cluster.close();
 }, 60_000);
 `;
+
+function freshCheckout(): string {
+  const source = temporaryDirectory("source");
+  cpSync(repository, source, { recursive: true, filter: (path) => !/\/(?:node_modules|dist|\.git|\.lenj)$/.test(path) });
+  return source;
+}
 
 describeNeeding(["downloads", "git"], "an installed package", () => {
   let folder: string;
@@ -80,16 +86,14 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
   }, 300_000);
 
   it("comes from the git URL of a checkout, too, without a build by the user", () => {
-    const [source, other] = [mkdtempSync(`${tmpdir()}/lenj-source-`), mkdtempSync(`${tmpdir()}/lenj-install-`)];
+    const [source, other] = [freshCheckout(), mkdtempSync(`${tmpdir()}/lenj-install-`)];
     try {
-      const isSource = (path: string): boolean => !/\/(?:node_modules|dist|\.git|\.lenj)$/.test(path);
-      cpSync(repository, source, { recursive: true, filter: isSource });
       const git = (...args: string[]): string =>
         run("git", "-C", source, "-c", "user.name=test", "-c", "user.email=test@localhost", ...args);
       git("init", "--quiet");
       git("add", "--all");
       git("commit", "--quiet", "--message=as it is");
-      run("npm", "install", "--prefix", other, "--no-audit", "--no-fund", "--loglevel=error", `git+file://${source}`);
+      run("npm", "install", "--prefix", other, "--no-audit", "--no-fund", "--loglevel=error", "--allow-git=root", `git+file://${source}`);
       expect(run(`${other}/node_modules/.bin/lenj`, "--version")).toMatch(/^\d+\.\d+\.\d+\n$/);
       expect(run(`${other}/node_modules/.bin/lenj`, "store", "--help")).toContain("Usage");
       expect(readdirSync(`${other}/node_modules`).sort()).toEqual(expect.arrayContaining(["bcrypt", "classic-level", "lenj"]));
@@ -106,9 +110,39 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
       expect(filesIn(other)).toEqual(filesIn(folder));
       expect(readdirSync(`${other}/node_modules`).length).toBeLessThan(30);
     } finally {
-      for (const made of [source, other]) rmSync(made, { recursive: true, force: true });
+      rmSync(other, { recursive: true, force: true });
     }
   }, 600_000);
+
+  // pnpm and Yarn build a git URL with the same script.
+  it("comes from `npm pack` in a fresh checkout, and installs with pnpm and Yarn", () => {
+    const tarball = run("sh", "-ec", 'cd "$0"; echo "$PWD/$(npm pack --silent 2> log)"', freshCheckout()).trim();
+    const install = (manager: string, command: string): string => {
+      const project = temporaryDirectory("install");
+      writeFileSync(`${project}/package.json`, "{}");
+      const tool = `${temporaryDirectory("manager")}/node_modules`;
+      run("npm", "install", "--prefix", `${tool}/..`, "--no-audit", "--no-fund", "--loglevel=error", manager);
+      const settings = `PATH=${tool}/.bin:$PATH HOME=${tool}/.. YARN_ENABLE_TELEMETRY=0 YARN_NPM_REGISTRY_SERVER=$(npm config get registry)`;
+      return run("sh", "-ec", `export ${settings}; cd ${project}; ${command}`);
+    };
+    const use = `node_modules/.bin/lenj up --backend process --compact --nodes 1 || status=1; node_modules/.bin/lenj down --purge
+      node_modules/.bin/lenj-store --version; ls node_modules/lenj/proto/lenj; exit \${status:-0}`;
+    const works = /lab is ready.*etcd Version.*^api$/ms;
+    expect(install("pnpm@12.31.0", `pnpm add --ignore-scripts ${tarball}; ${use}`)).toMatch(works);
+    const withYarn = `yarn add lenj@${tarball}; ! yarn lenj up 2>&1; yarn config set nodeLinker node-modules; yarn install --no-immutable; ${use}`;
+    const output = install("@yarnpkg/cli-dist@4.19.0", withYarn);
+    expect(output).toContain("Plug'n'Play is not supported");
+    expect(output).toMatch(works);
+  }, 600_000);
+
+  it("names each missing toolchain in one line", () => {
+    const { status, stdout, stderr } = spawnSync(process.execPath, [`${repository}scripts/dist/package.js`, folder, "go", "python"], {
+      encoding: "utf8",
+      env: { PATH: "/nonexistent" },
+    });
+    expect([status, stdout]).toEqual([1, ""]);
+    expect(stderr).toMatch(/^Cannot build the go client: it needs Go .*\nCannot build the python client: it needs python3 .*\n$/);
+  });
 
   itNeeding(
     ["curl"],

@@ -11,7 +11,17 @@ const cache = `${root}node_modules/.cache/lenj`;
 /** Code of one major version of protobuf runs with that one and the next. */
 const versions = { protocGenGo: "1.36.12", protocGenGoGrpc: "1.6.2", goGrpc: "1.76.0", grpcioTools: "1.76.0", protobuf: "6.31.1" };
 
-export const languages: Readonly<Record<string, (target: string, version: string) => string>> = { go: makeModule, python: makeWheel };
+interface Language {
+  readonly make: (target: string, version: string) => string;
+  /** A command that succeeds if the toolchain is installed. */
+  readonly probe: readonly [string, ...string[]];
+  readonly needs: string;
+}
+
+export const languages: Readonly<Record<string, Language>> = {
+  go: { make: makeModule, probe: ["go", "version"], needs: "Go 1.24 or newer (https://go.dev/dl/)" },
+  python: { make: makeWheel, probe: ["python3", "-c", "import ensurepip"], needs: "python3 with venv (Debian package python3-venv)" },
+};
 
 /** A tarball with one directory: users point a `replace` at it. */
 function makeModule(target: string, version: string): string {
