@@ -1,7 +1,16 @@
 import type { LabConfig } from "@lenj/lab/topology/config";
-import { checkUnchanged, planConfig, type UpFlags, type UpHost } from "./up-options.js";
+import { checkUnchanged, describeUnenforcedLimits, planConfig, type UpFlags, type UpHost } from "./up-options.js";
 
-const host: UpHost = { isRoot: true, hasMkfs: true, hasCgroups: true, cpus: 4, memoryBytes: 8 * 2 ** 30, nowMs: 1_000_000 };
+const host: UpHost = {
+  isRoot: true,
+  hasMkfs: true,
+  hasContainerd: true,
+  controllers: ["cpu", "memory"],
+  hasCgroups: true,
+  cpus: 4,
+  memoryBytes: 8 * 2 ** 30,
+  nowMs: 1_000_000,
+};
 const labOf = (flags: UpFlags): LabConfig => ({
   id: "0123456789",
   ports: { apiserver: 6443, grpc: 6444, stores: [] },
@@ -88,12 +97,32 @@ describe("the configuration of a lab", () => {
     [{ egress: true }, { isRoot: false }, "--egress needs root"],
     [{ nodeDisk: 2 ** 30 }, { isRoot: false }, "--node-disk needs root"],
     [{ nodeDisk: 2 ** 30 }, { hasMkfs: false }, "mkfs.ext4"],
+    [{ nodeMemory: 2 ** 30 }, { controllers: [] }, "Cannot enforce --node-memory: no writable cgroup has the memory controller"],
+    [{ nodeCpus: 1 }, { controllers: ["memory"] }, "Cannot enforce --node-cpus: no writable cgroup has the cpu controller"],
+    [{ nodeCpus: 5 }, {}, "the host has only 4 CPUs"],
+    [{ nodeMemory: 2 ** 34 }, {}, "the host has only 8192Mi of memory"],
+    [{ containerRuntime: "containerd" }, { hasContainerd: false }, "needs the command containerd"],
     [{ nodeDisk: 1_024 }, {}, "must be at least 16Mi"],
     [{ clock: 2, containerRuntime: "containerd" }, {}, "--clock needs the embedded runtime"],
     [{ nodeGroup: ["work,kind=real,max=1"] }, { hasCgroups: false }, "node group work"],
   ])("refuses %j on a host with %j", (flags, lacking, message) =>
     expect(() => planConfig(flags, undefined, { ...host, ...lacking })).toThrow(message),
   );
+});
+
+describe("node limits without cgroups", () => {
+  const lacking = { ...host, controllers: [] };
+  const flags = { nodeMemory: 2 ** 30 };
+
+  it.each([{}, flags])("are kept and reported for a lab that has them, with the flags %j", (given) => {
+    const config = planConfig(given, labOf(flags), lacking);
+    expect(config.nodeMemoryBytes).toBe(2 ** 30);
+    expect(describeUnenforcedLimits(config, lacking)).toEqual([expect.stringContaining("--node-memory is not enforced")]);
+    expect(describeUnenforcedLimits(config, host)).toEqual([]);
+  });
+
+  it("are the capacity of the process backend's fake nodes", () =>
+    expect(describeUnenforcedLimits(planConfig({ ...flags, backend: "process" }, undefined, lacking), lacking)).toEqual([]));
 });
 
 describe("`lenj up` on a running lab", () => {

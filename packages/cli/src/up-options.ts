@@ -53,6 +53,9 @@ export interface UpFlags extends ClockOptions {
 
 export interface UpHost extends HostCapacity, EgressHost {
   readonly hasMkfs: boolean;
+  readonly hasContainerd: boolean;
+  /** The cgroup controllers that nodes would get. */
+  readonly controllers: readonly string[];
   readonly nowMs: number;
 }
 
@@ -177,9 +180,43 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   if (flags.nodeDisk !== undefined && !host.isRoot) throw new Error("--node-disk needs root to mount disks. Run `lenj up` as root.");
   if (flags.nodeDisk !== undefined && !host.hasMkfs)
     throw new Error("--node-disk needs the command mkfs.ext4, which is missing. Install the Debian package e2fsprogs.");
+  if (backend === undefined || backend === "namespaces") checkNodes(config, last, host);
   const problem = realGroupsProblem(realGroups, host);
   if (problem !== undefined) throw new Error(problem);
   return config;
+}
+
+const nodeLimits = [
+  { flag: "--node-memory", key: "nodeMemoryBytes", controller: "memory" },
+  { flag: "--node-cpus", key: "nodeCPUs", controller: "cpu" },
+] as const;
+
+/** Why this host cannot enforce the limit, and what to do. */
+function limitProblem({ key, controller }: (typeof nodeLimits)[number], config: PlannedConfig, host: UpHost): string | undefined {
+  const limit = config[key];
+  if (limit === undefined) return undefined;
+  if (!host.controllers.includes(controller))
+    return `no writable cgroup has the ${controller} controller (\`lenj doctor\` shows how to get one)`;
+  if (controller === "cpu") return limit > host.cpus ? `the host has only ${plural(host.cpus, "CPU")}` : undefined;
+  return limit > host.memoryBytes ? `the host has only ${Math.floor(host.memoryBytes / 2 ** 20)}Mi of memory` : undefined;
+}
+
+/** A limit that the lab already has is no error, so that the lab still opens. */
+function checkNodes(config: PlannedConfig, last: LabConfig | undefined, host: UpHost): void {
+  for (const limit of nodeLimits) {
+    const problem = config[limit.key] === last?.[limit.key] ? undefined : limitProblem(limit, config, host);
+    if (problem !== undefined) throw new Error(`Cannot enforce ${limit.flag}: ${problem}. Remove it from the command or the file.`);
+  }
+  if (config.containerRuntime === "containerd" && !host.hasContainerd)
+    throw new Error("--container-runtime containerd needs the command containerd. Install it, or use --container-runtime embedded.");
+}
+
+/** One line for each remembered limit that has no effect on this host. */
+export function describeUnenforcedLimits(config: PlannedConfig, host: UpHost): string[] {
+  return (backendOf(config) === "namespaces" ? nodeLimits : []).flatMap((limit) => {
+    const problem = limitProblem(limit, config, host);
+    return problem === undefined ? [] : `the lab's ${limit.flag} is not enforced: ${problem}`;
+  });
 }
 
 /** lab.json leaves out default values. */

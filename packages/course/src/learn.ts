@@ -8,6 +8,7 @@ import { allPassed, formatResults, runChecks } from "./checks.js";
 import { parseUnit, unitNameOf } from "./file/parse-unit.js";
 import type { LearnHost } from "./host.js";
 import { resetUnit, startUnit } from "./lifecycle.js";
+import { lacksCgroups } from "./nodes.js";
 import { currentUnit, type Progress, readProgress, writeProgress } from "./progress.js";
 import { renderBlocks } from "./render.js";
 import { Runner } from "./runner.js";
@@ -17,6 +18,8 @@ import { formatHelp, type Invocation, parseInvocation, type Verb } from "./usage
 
 const randomSeedMax = 10_000;
 const testSettleMs = 15_000;
+/** Text of a unit that relies on usage metrics or enforced limits. */
+const cgroupUse = /kubectl (top|autoscale)|kind: HorizontalPodAutoscaler|OOMKilled/;
 
 interface Context extends Invocation, Pick<Process, "stdout" | "signal"> {
   readonly host: LearnHost;
@@ -66,6 +69,12 @@ async function start(context: Context): Promise<void> {
   const unit = parseUnit(file, seed);
   const previous = currentUnit(host.state.read());
   stdout(`${previous === undefined ? "Setting" : `Resetting ${previous.name}, and setting`} up ${unit.name} ...\n`);
+  // Before the setup, which may take the API server down or wait for a metric.
+  if (host.hasContainers && cgroupUse.test(file.text) && (await lacksCgroups(new Runner(host, unit, signal)).catch(() => false)))
+    stdout(
+      `Warning: this lab has no cgroups, so it neither measures CPU and memory usage nor enforces limits, and parts of ${unit.name} ` +
+        "will not work. `lenj doctor` shows how to get cgroups. `lenj playground` needs none.\n",
+    );
   await startUnit(host, file, seed, signal);
   const isIncident = unit.kind === "incident";
   stdout(`Started ${unit.name}${isIncident ? ` with seed ${seed}` : ""}. kubectl now uses the namespace ${unit.namespace}.\n`);

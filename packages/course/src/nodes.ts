@@ -8,6 +8,7 @@ interface Taint {
 interface Node {
   readonly metadata: { readonly name: string; readonly resourceVersion: string; readonly labels?: Record<string, string> };
   readonly spec: { readonly taints?: readonly Taint[]; readonly unschedulable?: boolean };
+  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
 }
 
 export interface NodeSettings {
@@ -26,6 +27,12 @@ const settingsOf = ({ metadata: { name, labels = {} }, spec: { taints = [], unsc
   taints: taints.filter((taint) => !isAutomatic(taint)),
   unschedulable,
 });
+
+/** Whether a node reports that it has no cgroups. */
+export const lacksCgroups = async (runner: Runner): Promise<boolean> =>
+  (await runner.get<Node>("nodes")).some(({ status }) =>
+    status?.conditions?.some(({ type, status }) => type === "ResourceLimitsAvailable" && status === "False"),
+  );
 
 export const observeNodes = async (runner: Runner): Promise<NodeSettings[]> => (await runner.get<Node>("nodes")).map(settingsOf);
 

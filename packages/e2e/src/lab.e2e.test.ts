@@ -204,7 +204,8 @@ describeLab("a lab", () => {
         [
           "lenj up --config lab.yaml",
           "lenj up --publish 8080:web",
-          "lenj up --nodes 2 --store-replicas 1 --node-memory 2Gi",
+          "lenj up --nodes 2 --store-replicas 1",
+          "lenj up --node-memory 2Gi",
           "lenj up --eviction-after 10s",
           "lenj up --no-pull-through",
         ],
@@ -247,6 +248,7 @@ describeLab("a lab", () => {
         { env: { ...process.env, HOME: home }, timeoutMs: 120_000 },
       );
     try {
+      expect((await lenj("up", "--node-memory", "2Gi")).stderr).toContain("Cannot enforce --node-memory: no writable cgroup");
       const up = await lenj("up", "--nodes", "2", "--store-replicas", "1");
       expect({ code: up.code, stderr: up.stderr }).toEqual({ code: 0, stderr: "" });
       expect(up.stdout).toMatch(/lacks subordinate IDs .* and cgroup delegation .*\n.*sudo usermod --add-subuids /);
@@ -259,6 +261,8 @@ describeLab("a lab", () => {
           .filter((type) => type.endsWith("Available"))
           .sort(),
       ).toEqual(["DeviceFilesAvailable", "ResourceLimitsAvailable", "UserIDsAvailable", "UserNamespacesAvailable"]);
+      await lab.must(["set", "resources", "deployment/web", "--limits=memory=64Mi"]);
+      await eventually("a warning about the limit", async () => (await lab.must(["get", "events"])).includes("LimitsNotEnforced"));
     } finally {
       expect((await lenj("down", "--purge")).code).toBe(0);
       rmSync(home, { recursive: true, force: true });

@@ -6,7 +6,7 @@ import { whyClaim } from "./claim.js";
 import { daemonSetFit } from "./daemon-set.js";
 import { whyIngress } from "./ingress.js";
 import { whyNamespace } from "./namespace.js";
-import { whyNode } from "./node.js";
+import { unmeasuredCauses, whyNode } from "./node.js";
 import { isLive, isReady, podCauses, whyPod } from "./pod.js";
 import { gatewayResources, whyGateway, whyRoute } from "./route.js";
 import { whyService } from "./service.js";
@@ -147,6 +147,7 @@ function whyAutoscaler(autoscaler: autoscalingv2.HorizontalPodAutoscaler, view: 
     decidedBy: byController("HorizontalPodAutoscaler", autoscaler),
     causes: [
       ...metricCauses(autoscaler),
+      ...(spec?.metrics?.some(({ type }) => type.endsWith("Resource")) ? unmeasuredCauses(view) : []),
       ...(status?.conditions ?? []).map(conditionCause),
       ...(known !== undefined && target === undefined ? [{ text: `it scales ${about}, which does not exist` }] : []),
       ...(known !== undefined && target !== undefined ? [known.why(target as never, view)] : []),

@@ -40,6 +40,16 @@ export function whyNode(node: corev1.Node, view: ClusterView): Cause {
   };
 }
 
+/** Without cgroups, nothing measures what pods use. */
+export function unmeasuredCauses(view: ClusterView): Cause[] {
+  const names = view
+    .list<corev1.Node>(resources.nodes)
+    .filter(({ status }) => status?.conditions?.some(({ type, status }) => type === "ResourceLimitsAvailable" && status === "False"))
+    .map(({ metadata }) => metadata?.name);
+  const text = `the CPU and memory usage of pods cannot be measured on ${names.join(", ")}, where no cgroup is writable`;
+  return names.length === 0 ? [] : [{ text, remedies: ["`lenj doctor` shows how to get cgroups"] }];
+}
+
 /** What about a pod's node makes the pod's own status untrustworthy. */
 export function nodeCauses(name: string, view: ClusterView): Cause[] {
   const node = view.get<corev1.Node>(resources.nodes, undefined, name);

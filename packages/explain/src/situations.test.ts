@@ -43,6 +43,14 @@ const poweredOff: LabStatus = {
 };
 
 describe("lenj why", () => {
+  it("names missing cgroups for an autoscaler", () => {
+    const spec = "scaleTargetRef: { kind: Deployment, name: web }, maxReplicas: 2, metrics: [{ type: Resource, resource: { name: cpu } }]";
+    const autoscaler = object("autoscaling/v2", "HorizontalPodAutoscaler", "name: web", `spec: { ${spec} }`);
+    const lacking = object("v1", "Node", "name: real", 'status: { conditions: [{ type: ResourceLimitsAvailable, status: "False" }] }');
+    expect(why("hpa/web", autoscaler + lacking)).toContain("cannot be measured on real, where no cgroup is writable");
+    expect(why("hpa/web", autoscaler)).not.toContain("cgroup");
+  });
+
   it("names a closed readiness gate", () => {
     expect(why("pod/web", pod({ spec: "readinessGates: [{ conditionType: example.com/lb }]", status: "" }))).toContain(
       "the readiness gate example.com/lb is closed: no controller has set that condition",

@@ -408,6 +408,7 @@ export class Kubelet {
       runtimeName: () => this.health.name,
       services: () => view.services.list(),
       networkProblem: () => this.health.networkProblem,
+      limitsProblem: () => this.health.limits?.find(({ type }) => type === "ResourceLimitsAvailable")?.message,
       onSynced: (operation, seconds) => {
         ports.onSynced?.(operation, seconds);
         this.#pressure.wake();

@@ -13,7 +13,15 @@ import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
 import { parseEgressVariable } from "../egress-options.js";
 import { launcherOf, startOnBestBackend } from "../launchers/choose.js";
-import { type Backend, backendOf, checkUnchanged, type PlannedConfig, planConfig, type UpFlags } from "../up-options.js";
+import {
+  type Backend,
+  backendOf,
+  checkUnchanged,
+  describeUnenforcedLimits,
+  type PlannedConfig,
+  planConfig,
+  type UpFlags,
+} from "../up-options.js";
 import { down } from "./down.js";
 import { hasExamples } from "./examples.js";
 
@@ -51,15 +59,20 @@ async function start(options: UpOptions, existing: Lab | undefined, say: Progres
 async function startOn(backend: Backend, { state, ...flags }: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
   if (backend === "process" && flags.backend === undefined)
     say("using the process backend, whose pods run no containers; the lab keeps it until `lenj down --purge`");
-  const config = planConfig({ backend, ...flags }, existing?.config, {
+  const controllers = backend === "namespaces" ? probeControllers() : [];
+  const host = {
     isRoot: isRoot(),
     isEgressOff: parseEgressVariable(process.env["LENJ_EGRESS"], flags.egress),
     hasMkfs: findProgram("mkfs.ext4") !== undefined,
-    hasCgroups: backend === "namespaces" && probeControllers().includes("memory"),
+    hasContainerd: findProgram("containerd") !== undefined,
+    controllers,
+    hasCgroups: controllers.includes("memory") && controllers.includes("cpu"),
     cpus: availableParallelism(),
     memoryBytes: totalmem(),
     nowMs: new SystemClock().wallMs(),
-  });
+  };
+  const config = planConfig({ backend, ...flags }, existing?.config, host);
+  for (const line of describeUnenforcedLimits(config, host)) say(line);
   if (existing !== undefined && backend !== "compose") finishRestore(existing.paths);
   // Every process of the lab inherits the variable.
   if (config.grpcDriver !== undefined) process.env[grpcDriverVariable] = config.grpcDriver;

@@ -33,7 +33,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     )
     .option(
       "--config <file>",
-      "YAML file whose keys are these flag names, such as `node-memory: 2Gi`, or a kind or k3d configuration; flags override the file",
+      "YAML file whose keys are these flag names, such as `nodes: 2`, or a kind or k3d configuration; flags override the file",
     )
     .option(
       "--backend <name>",
@@ -69,8 +69,12 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option("--chaos-mesh", "inject the faults of Chaos Mesh resources, such as PodChaos; stays on for the life of the lab")
     .optionsGroup("Nodes:")
     .option("--container-runtime <name>", "container runtime: embedded or containerd (default: embedded)", oneOf("embedded", "containerd"))
-    .option("--node-cpus <quantity>", "CPU limit of each node, such as 2 or 500m (default: the host's CPUs)", parseCPUs)
-    .option("--node-memory <quantity>", "memory limit of each node, such as 2Gi (default: the host's memory)", parseNodeMemory)
+    .option("--node-cpus <quantity>", "CPU limit of each node, such as 2 or 500m; needs cgroups (default: the host's CPUs)", parseCPUs)
+    .option(
+      "--node-memory <quantity>",
+      "memory limit of each node, such as 2Gi; needs cgroups (default: the host's memory)",
+      parseNodeMemory,
+    )
     .option(
       "--node-disk <quantity>",
       "size of each kubelet's file system, which holds emptyDir volumes, such as 1Gi; needs root, fixed at creation (default: the host's disk)",

@@ -248,6 +248,8 @@ export interface PodPorts {
   readonly services: () => readonly corev1.Service[];
   /** Why pods cannot have a network now; undefined: they can. */
   readonly networkProblem: () => string | undefined;
+  /** Why the runtime does not enforce CPU and memory limits; undefined: it does. */
+  readonly limitsProblem?: () => string | undefined;
   /** Called after each sync or termination step of a pod. */
   readonly onSynced?: (operation: "sync" | "kill", seconds: number) => void;
   /** What the runtime can do with this handler. */
