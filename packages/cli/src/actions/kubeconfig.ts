@@ -17,7 +17,7 @@ import {
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
-import { nameOfState } from "@lenj/lab/state/drivers/known-labs";
+import { contextNameOf } from "@lenj/lab/state/drivers/known-labs";
 import { type Lab, readLab, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { currentContext, hasForeignEntry, mergeKubeconfig, namespaceOf, unmergeKubeconfig, withNamespace } from "../kubeconfig-merge.js";
 
@@ -33,8 +33,7 @@ const recordOf = ({ paths }: Lab): string => `${paths.state}/merged-kubeconfig.j
 export function mergeIntoKubeconfig(options: { readonly state: string; readonly file?: string; readonly switch: boolean }): void {
   const lab = readOwnLab(options.state);
   const file = resolve(options.file ?? `${homedir()}/.kube/config`);
-  const name = nameOfState(lab.paths.state);
-  const context = `lenj-${name ?? lab.config.id.slice(0, 6)}`;
+  const context = contextNameOf(lab.config.id, lab.paths.state);
   const earlier = readRecord(lab);
   if (earlier !== undefined && earlier.file !== file) removeFromKubeconfig({ state: options.state });
   let before = earlier?.file === file ? earlier.before : "";
@@ -75,7 +74,9 @@ export function useNamespace(lab: Lab, namespace: string): string | undefined {
     earlier.push(namespaceOf(text, context));
     return withNamespace(text, context, namespace);
   };
-  change(`${lab.paths.state}/kubeconfig`, (text) => select(text, currentContext(text)));
+  change(`${lab.paths.state}/kubeconfig`, (text) =>
+    withNamespace(select(text, currentContext(text)), contextNameOf(lab.config.id, lab.paths.state), namespace),
+  );
   const merged = readRecord(lab);
   if (merged !== undefined && existsSync(merged.file)) change(merged.file, (text) => select(text, merged.context));
   return earlier.findLast((name) => name !== "default");

@@ -23,6 +23,9 @@ export function nameOfState(state: string): string | undefined {
   return state.startsWith(named) ? state.slice(named.length) : undefined;
 }
 
+/** The name of a lab's context, cluster and user that no other lab has. */
+export const contextNameOf = (id: string, state: string): string => `lenj-${nameOfState(state) ?? id.slice(0, 6)}`;
+
 /** For `lenj list`. A home that cannot be written to has no list, and labs all the same. */
 export function rememberLab(id: string, state: string): void {
   try {

@@ -22,6 +22,8 @@ import { kindOfComponent } from "../../topology/component-settings.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { ingressAccount } from "../../topology/ingress-objects.js";
 import { nodesOf } from "../../topology/nodes.js";
+import { withOwnContext } from "../user-kubeconfig.js";
+import { contextNameOf } from "./known-labs.js";
 
 const authorityDays = 3650;
 const leafDays = 365;
@@ -186,27 +188,15 @@ function writeKubeconfigs(config: LabConfig, paths: LabPaths): void {
   if (config.backend === "process") users.push("admin");
   for (const user of users) writeKubeconfigOf(paths, user, clusterAddress(config), servesGrpc(config));
   write(`${paths.kubeconfigs}/admin-inside`, kubeconfigOf(paths, "admin", { server: serverOf(clusterAddress(config)) }));
-  write(
-    `${paths.state}/kubeconfig`,
-    kubeconfigOf(paths, "admin", {
-      ...namespaceIn(`${paths.state}/kubeconfig`),
-      server: `https://127.0.0.1:${config.ports.apiserver}`,
-      ...(servesGrpc(config) && { grpcServer: `127.0.0.1:${config.ports.grpc}` }),
-    }),
-  );
+  const file = `${paths.state}/kubeconfig`;
+  const text = kubeconfigOf(paths, "admin", {
+    server: `https://127.0.0.1:${config.ports.apiserver}`,
+    ...(servesGrpc(config) && { grpcServer: `127.0.0.1:${config.ports.grpc}` }),
+  });
+  write(file, withOwnContext(text, contextNameOf(config.id, paths.state), existsSync(file) ? readFileSync(file, "utf8") : ""));
 }
 
-/** The namespace that `lenj learn` (in JSON) or `kubectl config set-context` (in YAML) has selected outlasts a restart. */
-function namespaceIn(file: string): { namespace?: string } {
-  const namespace = existsSync(file) ? /^ +"?namespace"?: "?([a-z\d-]+)/m.exec(readFileSync(file, "utf8"))?.[1] : undefined;
-  return namespace === undefined ? {} : { namespace };
-}
-
-function kubeconfigOf(
-  paths: Pick<LabPaths, "pki">,
-  user: string,
-  endpoint: { server: string; grpcServer?: string; namespace?: string },
-): string {
+function kubeconfigOf(paths: Pick<LabPaths, "pki">, user: string, endpoint: { server: string; grpcServer?: string }): string {
   const { cert, key } = readKeyed(`${paths.pki}/${user}`);
   return formatKubeconfig({ ...endpoint, cluster: "lenj", user, ca: readFileSync(`${paths.pki}/ca.crt`, "utf8"), cert, key });
 }
