@@ -25,9 +25,13 @@ const placedKinds: ReadonlyMap<string, string> = new Map([
 /**
  * Later objects take the place of earlier ones of their name; of a Node they change only what they say, so that a taint needs no more
  * than the node's name. `onIgnored` is told of each object or field that may matter and is left out.
- * Throws an Error that names the file and the line.
+ * `namespace` is for objects that name none. Throws an Error that names the file and the line.
  */
-export function readSnapshot(files: readonly SnapshotFile[], onIgnored: (what: string) => void = () => {}): ClusterView {
+export function readSnapshot(
+  files: readonly SnapshotFile[],
+  onIgnored: (what: string) => void = () => {},
+  namespace = "default",
+): ClusterView {
   const schemas = createSchemaRegistry(loadSchemaTable());
   const byResource = new Map<string, Map<string, KubeObject>>();
   const add = (object: Typed): void => {
@@ -44,7 +48,7 @@ export function readSnapshot(files: readonly SnapshotFile[], onIgnored: (what: s
     const whole =
       earlier === undefined ? object : (applyMergePatch(earlier as JSONObject, object as unknown as JSONObject) as unknown as Typed);
     const read = decodeObject(whole, schemas, onIgnored);
-    const placed = declaration.scope === "Namespaced" ? { ...read, metadata: { namespace: "default", ...read.metadata } } : read;
+    const placed = declaration.scope === "Namespaced" ? { ...read, metadata: { namespace, ...read.metadata } } : read;
     declaration.defaults?.(placed as never);
     byResource.set(id, room.set(objectName(placed), placed));
   };

@@ -19,6 +19,8 @@ export interface KubectlOptions {
 }
 
 export interface Kubectl extends Command {
+  /** The default namespace. */
+  namespace(): string;
   /** Candidates for the last of the words after "kubectl". Reads types and names through `transport`, by default the command's own. */
   complete(words: readonly string[], transport?: RawTransport): Promise<string[]>;
 }
@@ -26,6 +28,7 @@ export interface Kubectl extends Command {
 export function createKubectl({ transport, edit, namespace = "default" }: KubectlOptions): Kubectl {
   const session: Session = { transport, edit, namespace };
   return Object.assign((io: Process) => run(session, io), {
+    namespace: () => session.namespace,
     complete: (words: readonly string[], source = transport) => complete(subcommands, { ...session, transport: source }, words),
   });
 }

@@ -9,6 +9,8 @@ export interface Output {
 export interface LabContext extends Output {
   readonly isTerminal: boolean;
   withLab<T>(use: (lab: LabClient) => Promise<T>): Promise<T>;
+  /** The namespace of kubectl's current context. */
+  namespace(): Promise<string>;
   sleep(durationMs: number): Promise<void>;
   /** The command continues, and later exits with 1. */
   fail(): void;

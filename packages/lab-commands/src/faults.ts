@@ -8,13 +8,14 @@ import {
   faultTypes,
   isLasting,
   parametersOf,
+  qualifyTarget,
   scopesOf,
 } from "@lenj/faults";
 import { readParameter } from "@lenj/lab/api/fault-text";
 import { changeLab, type LabContext } from "./context.js";
 import { injectFault, injectInto } from "./inject.js";
 import { parseCommand, parseMilliseconds, parseWholeNumber } from "./parsers.js";
-import type { ArgumentSyntax, OptionSyntax, Parser, Runnable } from "./syntax.js";
+import { type ArgumentSyntax, namespaceOption, type OptionSyntax, type Parser, type Runnable } from "./syntax.js";
 import { formatTable } from "./table.js";
 
 const podHeading = "Options for pods:";
@@ -65,7 +66,11 @@ export const faultCommands: readonly Runnable<LabContext>[] = [
     isHidden: true,
     description: "deprecated: use clear. Ends all partitions, those of one host, or the one between two hosts",
     arguments: [{ usage: "[a]" }, { usage: "[b]" }],
-    run: (context, [a, b]: [string?, string?]) => changeLab(context, (lab) => lab.heal(a, b)),
+    async run(context, ends: [string?, string?]) {
+      const namespace = await context.namespace();
+      const [a, b] = ends.map((end) => end && qualifyTarget(end, namespace));
+      await changeLab(context, (lab) => lab.heal(a, b));
+    },
   },
 ];
 
@@ -74,7 +79,11 @@ function repairCommand(name: "resume" | "start" | "replace", description: string
     name,
     description,
     arguments: [{ usage: "<process>" }],
-    run: (context, [target]: [string]) => changeLab(context, (lab) => lab[name](target)),
+    options: name === "replace" ? [] : [namespaceOption("a pod")],
+    async run(context, [target]: [string], { namespace }: { namespace?: string }) {
+      const qualified = qualifyTarget(target, namespace ?? (await context.namespace()));
+      await changeLab(context, (lab) => lab[name](qualified));
+    },
   };
 }
 
@@ -87,8 +96,7 @@ function faultCommand(type: FaultType): Runnable<LabContext> {
   const options = parameters.filter(({ isPositional }) => !isPositional).map(optionOf);
   if (isLasting({ type, target: "", hold: true } as never))
     options.push({ usage: "--for <duration>", help: "clear the fault after this time", parse: parseMilliseconds });
-  if (scopes.some((scope) => scope !== "lab"))
-    options.push({ usage: "-n, --namespace <name>", help: 'namespace of the target (default "default")' });
+  if (scopes.some((scope) => scope !== "lab")) options.push(namespaceOption("the target"));
   if (scopes.includes("pod")) options.push(...selectionOptions);
   if (scopes.includes("pod") && parameters.some(({ field }) => field === "from"))
     options.push({ usage: "--from-selector <labels>", help: "use the other pods with these labels as the peers", heading: podHeading });

@@ -20,7 +20,8 @@ export async function injectInto(
   const selection = defined({ selector, pick, where, namedBy, seed });
   const isSelection = name === "pods";
   if (!isSelection && Object.keys(selection).length > 0) throw new Error(`To select pods, use the target "pods" instead of "${name}"`);
-  const named = qualifyTarget(isSelection ? "pod/any" : name, options.namespace);
+  const defaultNamespace = options.namespace ?? (await context.namespace());
+  const named = qualifyTarget(isSelection ? "pod/any" : name, defaultNamespace);
   // Invalid parameters are reported before any command runs in a pod.
   const fault = toFault({ ...values, target: named });
   if (fromSelector !== undefined && scopeOf(named) !== "pod") throw new Error("--from-selector applies only to pods");
@@ -32,7 +33,7 @@ export async function injectInto(
   await changeLab(context, async (lab) => {
     const container = options.container?.split(",")[0];
     const targets = isSelection ? await lab.selectPods({ ...selection, ...defined({ namespace, container }) }) : [named];
-    const listed = "from" in fault ? fault.from.split(",").map((peer) => qualifyTarget(peer, options.namespace)) : [];
+    const listed = "from" in fault ? fault.from.split(",").map((peer) => qualifyTarget(peer, defaultNamespace)) : [];
     const labelled = fromSelector === undefined ? [] : await lab.selectPods({ namespace, selector: fromSelector, pick: "all" });
     const others = labelled.filter((peer) => !targets.includes(peer));
     const faultOn = (target: string): Fault => {

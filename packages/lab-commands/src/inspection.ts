@@ -1,5 +1,5 @@
 // The syntax of the commands that inspect a lab. The CLI reads files for them, and the playground reads memory.
-import type { CommandSyntax, OptionSyntax } from "./syntax.js";
+import { type CommandSyntax, namespaceOption, type OptionSyntax } from "./syntax.js";
 
 const tail: OptionSyntax = { usage: "--tail <lines>", help: "number of recent lines to show; -1 shows all", default: "-1" };
 
@@ -34,8 +34,9 @@ export const whySyntax: CommandSyntax = {
       usage: "<object>",
       help: "KIND/NAME, such as pod/web-0, deployment/web, pvc/data, service/web, ingress/web, httproute/web or node/node-1",
     },
+    { usage: "[name]", help: "the name, if the first argument is only the kind" },
   ],
-  options: [{ usage: "-n, --namespace <name>", help: "namespace of the object", default: "default" }],
+  options: [namespaceOption("the object")],
 };
 
 export const placeSyntax: CommandSyntax = {
@@ -44,4 +45,5 @@ export const placeSyntax: CommandSyntax = {
   description:
     "Show where the scheduler would place pending pods, and those that Deployments, StatefulSets, Jobs and DaemonSets still lack. Needs no running cluster.",
   arguments: [{ usage: "<files...>", help: "output of `kubectl get nodes,pods -A -o yaml`, and your manifests; - reads standard input" }],
+  options: [namespaceOption("objects that name none")],
 };

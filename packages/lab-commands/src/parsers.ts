@@ -38,3 +38,6 @@ export function parseTail(tail: string): number {
   if (!/^(-1|\d+)$/.test(tail)) throw new Error(`--tail must be a number of lines, or -1 for all, not ${JSON.stringify(tail)}`);
   return Number(tail);
 }
+
+/** The arguments of `lenj why` as KIND/NAME. */
+export const aboutOf = (object: string, name: string | undefined): string => (name === undefined ? object : `${object}/${name}`);

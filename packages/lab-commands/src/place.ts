@@ -7,10 +7,10 @@ import { withPodsToCome } from "@lenj/explain/pods-to-come";
 import { readSnapshot } from "@lenj/explain/snapshot";
 import type { Output } from "./context.js";
 
-export function showPlacement(output: Output, files: readonly string[], read: (file: string) => string): void {
+export function showPlacement(output: Output, files: readonly string[], read: (file: string) => string, namespace = "default"): void {
   const ignored = new Set<string>();
   const texts = files.map((name) => ({ name, text: read(name) }));
-  const snapshot = readSnapshot(texts, (what) => ignored.add(what));
+  const snapshot = readSnapshot(texts, (what) => ignored.add(what), namespace);
   for (const what of ignored) output.stderr(`Warning: ignored ${what}\n`);
   if (snapshot.objects.size === 0)
     throw new Error(`Cannot place anything: there is no Kubernetes object of a known kind in ${files.join(", ")}`);

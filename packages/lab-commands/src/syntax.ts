@@ -34,3 +34,8 @@ export interface Runnable<Context> extends CommandSyntax {
   /** `args` and `options` have the types that the syntax gives them. */
   run(context: Context, args: readonly unknown[], options: object): Promise<void> | void;
 }
+
+export const namespaceOption = (subject: string): OptionSyntax => ({
+  usage: "-n, --namespace <name>",
+  help: `namespace of ${subject} (default: that of kubectl's current context)`,
+});

@@ -18,7 +18,7 @@ function candidates(argument: string, context: ProgramContext): readonly string[
   if (known !== undefined) return known;
   if (!["process", "node", "host", "from", "a", "b", "snapshot"].includes(argument)) return [];
   try {
-    const { config, paths } = readLab(context.state());
+    const { config, paths } = readLab(context.parentState() ?? context.stateHere());
     if (argument === "snapshot") return listSnapshots(paths).map(({ name }) => name);
     const { processes, hosts } = planTopology(config, paths);
     if (argument === "process") return processes.map(({ name }) => name);

@@ -3,4 +3,5 @@ import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import type { Output } from "@lenj/lab-commands/context";
 import { showPlacement } from "@lenj/lab-commands/place";
 
-export const place = (output: Output, files: readonly string[]): void => showPlacement(output, files, readUserText);
+export const place = (output: Output, files: readonly string[], namespace: string): void =>
+  showPlacement(output, files, readUserText, namespace);

@@ -5,6 +5,7 @@ import { stateOfName } from "@lenj/lab/state/drivers/known-labs";
 import { readLab } from "@lenj/lab/state/drivers/lab-state";
 import { changeLab, type LabContext } from "@lenj/lab-commands/context";
 import type { Command } from "commander";
+import { defaultState, findParentState } from "../drivers/nearest-lab.js";
 
 /** Kubernetes' default toleration for a node that is unreachable. */
 const evictionAfterSecondsDefault = 300;
@@ -12,13 +13,36 @@ const evictionAfterSecondsDefault = 300;
 export class ProgramContext implements LabContext {
   readonly isTerminal = process.stdout.isTTY;
 
+  #hasNamedLab = false;
+
   constructor(readonly program: Command) {}
 
-  /** State folder of the lab that the command is for. */
+  /** The state directory of the lab that the command is for. Tells the user if it was found in a parent directory. */
   state(): string {
+    const parent = this.parentState();
+    if (parent !== undefined && !this.#hasNamedLab)
+      this.stderr(`Using the lab in ${parent}. For one in this directory, use --state .lenj.\n`);
+    this.#hasNamedLab = true;
+    return parent ?? this.stateHere();
+  }
+
+  /** The same without the search of parent directories. */
+  stateHere(): string {
+    return this.#selectedState() ?? defaultState;
+  }
+
+  parentState(): string | undefined {
+    return this.#selectedState() === undefined ? findParentState(process.cwd()) : undefined;
+  }
+
+  #selectedState(): string | undefined {
     const { state, name } = this.program.opts<{ state?: string; name?: string }>();
     if (name !== undefined && state !== undefined) throw new Error("Specify the lab with --name or --state, not both");
-    return name === undefined ? (state ?? process.env["LENJ_STATE"] ?? ".lenj") : stateOfName(name);
+    return name === undefined ? (state ?? process.env["LENJ_STATE"]) : stateOfName(name);
+  }
+
+  async namespace(): Promise<string> {
+    return (await import("../drivers/current-namespace.js")).readCurrentNamespace(this.parentState() ?? this.stateHere());
   }
 
   /** Changes the lab and prints what was done. */

@@ -1,3 +1,4 @@
+import { quoteForShell } from "@lenj/lab/text/shell";
 import type { Command } from "commander";
 import type { ProgramContext } from "./context.js";
 
@@ -8,6 +9,11 @@ export function addDown(program: Command, context: ProgramContext): void {
     .description("Stop all processes of the lab. Its state is kept for the next `lenj up`, unless you use --purge.")
     .option("--purge", "also delete the lab's state; files that Lenj did not create are kept", false)
     .action(async (options: { purge: boolean }) => {
+      const parent = context.parentState();
+      if (options.purge && parent !== undefined) {
+        const path = /^[\w./-]+$/.test(parent) ? parent : quoteForShell(parent);
+        throw new Error(`This directory has no lab. To delete the lab of a parent directory, run \`lenj --state ${path} down --purge\`.`);
+      }
       const { down } = await import("../actions/down.js");
       await down({ state: context.state(), ...options });
     });

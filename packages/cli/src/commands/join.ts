@@ -17,6 +17,6 @@ export function addJoin(program: Command, context: ProgramContext): void {
     .action(async (server: string | undefined, flags: { token?: string; discoveryTokenCaCertHash?: string[]; nodeName?: string }) => {
       const { discoveryTokenCaCertHash: hashes = [], ...options } = flags;
       const { join } = await import("../actions/join.js");
-      await join({ state: context.state(), server, hashes, ...options });
+      await join({ state: server === undefined ? context.state() : context.stateHere(), server, hashes, ...options });
     });
 }

@@ -51,7 +51,7 @@ export function createProgram(): Command {
       "Run Kubernetes clusters (labs) on this host, with real containers and fault injection.\n\n" +
         "Durations and quantities are written as in Kubernetes: 1m30s, 1.5Gi, 500m.",
     )
-    .option("--state <directory>", "state directory of the lab (default: $LENJ_STATE, or .lenj)")
+    .option("--state <directory>", "state directory of the lab (default: $LENJ_STATE, or .lenj here or in the nearest parent directory)")
     .option("--name <name>", "select a lab by name instead of by state directory")
     .enablePositionalOptions();
   const context = new ProgramContext(program);

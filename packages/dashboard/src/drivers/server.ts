@@ -69,7 +69,11 @@ export async function serveDashboard(parts: DashboardParts, port: number): Promi
     connection.end(`HTTP/1.1 ${code} ${STATUS_CODES[code]}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`, () => connection.destroy());
   });
   await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
+    server.once("error", ({ code, message }: NodeJS.ErrnoException) =>
+      reject(
+        new Error(`Cannot serve the dashboard: ${code === "EADDRINUSE" ? `port ${port} is in use` : message}. Choose another with --port.`),
+      ),
+    );
     server.listen(port, "127.0.0.1", resolve);
   });
   ownPort = (server.address() as AddressInfo).port;

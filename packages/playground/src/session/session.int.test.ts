@@ -49,6 +49,10 @@ it.each([
   ["lenj events --tail 20", /Z {2}store-3 +.*kill/],
   ["lenj logs store-1 --tail 1 | wc -l", /\n1\n/],
   ["lenj why deployment/web", /3 of 3 pods/],
+  [
+    "kubectl config set-context --current --namespace=kube-public; lenj why deploy web; lenj pause pod/x; kubectl config set-context --current --namespace=default",
+    /No deployment "web" in namespace "kube-public".*kube-public\/x/s,
+  ],
   ["kubectl get nodes -o yaml | lenj place - examples/pod.yaml", /node-\d/],
   ["lenj pause scheduler-1; lenj faults; lenj clear --all; lenj faults", /pause +scheduler-1.*No faults/s],
   ["lenj shell node-2 nft list ruleset", /table ip lenj-proxy/],

@@ -84,6 +84,7 @@ export class Session {
     const lenj = createLenj({
       lab,
       kubectl,
+      namespace: () => this.kubectl.namespace(),
       learn: (process) => this.#learn(process),
     });
     const etcdctl = createEtcdctl((endpoints) => user.etcd(endpoints));

@@ -4,7 +4,7 @@ import { formatEvent } from "@lenj/lab/events/event-feed";
 import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
 import type { LabContext } from "@lenj/lab-commands/context";
 import { eventsSyntax, logsSyntax, placeSyntax, statusSyntax, whySyntax } from "@lenj/lab-commands/inspection";
-import { parseTail } from "@lenj/lab-commands/parsers";
+import { aboutOf, parseTail } from "@lenj/lab-commands/parsers";
 import { showPlacement } from "@lenj/lab-commands/place";
 import { type StatusOptions, showStatus } from "@lenj/lab-commands/status";
 import { formatWhy } from "@lenj/lab-commands/why";
@@ -22,25 +22,30 @@ const followMs = 250;
 
 export const readFile = ({ files, cwd }: Process, name: string): string => files.read(resolvePath(cwd, name)).replace(/^\uFEFF/, "");
 
-export function labContextOf({ user }: VirtualLab, { stdout, stderr, fail, terminal, clock, signal }: ProgramContext): LabContext {
+export function labContextOf(
+  { user }: VirtualLab,
+  { stdout, stderr, fail, terminal, clock, signal }: ProgramContext,
+  namespace: () => string,
+): LabContext {
   return {
     stdout,
     stderr,
     fail,
     isTerminal: terminal !== undefined,
     withLab: (use) => use(user.lab),
+    namespace: async () => namespace(),
     sleep: (durationMs) => delay(clock, durationMs, signal),
     describeEviction: async () => "Its pods are evicted after 5 min. Fast-forward to see that.",
   };
 }
 
-export function inspectionCommands(lab: VirtualLab): Subcommand[] {
+export function inspectionCommands(lab: VirtualLab, current: () => string): Subcommand[] {
   const { user, clock } = lab;
   return [
     {
       ...statusSyntax,
       run: (context, _, options: StatusOptions) =>
-        showStatus(labContextOf(lab, context), () => readStatusWithReconciles(user.lab), options),
+        showStatus(labContextOf(lab, context, current), () => readStatusWithReconciles(user.lab), options),
     },
     {
       ...eventsSyntax,
@@ -66,18 +71,18 @@ export function inspectionCommands(lab: VirtualLab): Subcommand[] {
     },
     {
       ...whySyntax,
-      async run({ stdout, signal }, [about]: [string], { namespace }: { namespace: string }) {
+      async run({ stdout, signal }, [object, name]: [string, string?], { namespace = current() }: { namespace?: string }) {
         const status = await readStatusWithReconciles(user.lab);
         const readLog = (process: string): string =>
           status.processes.some(({ name }) => name === process) ? lab.logs(process).join("\n") : "";
-        stdout(await formatWhy({ ...user, status, clock, readLog }, about, namespace, signal));
+        stdout(await formatWhy({ ...user, status, clock, readLog }, aboutOf(object, name), namespace, signal));
       },
     },
     {
       ...placeSyntax,
-      async run(context, [names]: [string[]]) {
+      async run(context, [names]: [string[]], { namespace = current() }: { namespace?: string }) {
         const input = names.includes("-") ? await readAll(context.stdin) : "";
-        showPlacement(context, names, (name) => (name === "-" ? input : readFile(context, name)));
+        showPlacement(context, names, (name) => (name === "-" ? input : readFile(context, name)), namespace);
       },
     },
   ];

@@ -12,6 +12,8 @@ import type { Program, Subcommand } from "./program.js";
 export interface LenjParts {
   readonly lab: VirtualLab;
   readonly kubectl: Command;
+  /** The default namespace of `kubectl`. */
+  readonly namespace: () => string;
   readonly learn: Command;
 }
 
@@ -35,16 +37,19 @@ const imageHelp = `Define an image whose container runs a JavaScript file, such 
 The file may use await, and these names: log, listen, fetch, sleep, env, args, files,
 onTerminate, useCPU and useMemory.`;
 
-export function createLenj({ lab, kubectl, learn }: LenjParts): Program {
+export function createLenj({ lab, kubectl, namespace, learn }: LenjParts): Program {
   return {
     name: "lenj",
     description: "Inspect the playground's cluster, and inject faults.",
     errorPrefix: "lenj",
     alternatives,
     groups: {
-      "Inspection:": inspectionCommands(lab),
+      "Inspection:": inspectionCommands(lab, namespace),
       "Fault injection:": faultCommands.map(
-        (command): Subcommand => ({ ...command, run: (context, args, options) => command.run(labContextOf(lab, context), args, options) }),
+        (command): Subcommand => ({
+          ...command,
+          run: (context, args, options) => command.run(labContextOf(lab, context, namespace), args, options),
+        }),
       ),
       "Backups:": backupCommands(lab),
       "Other:": [

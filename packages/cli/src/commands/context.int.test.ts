@@ -1,0 +1,64 @@
+// Which lab and which namespace a command means.
+import { spawnSync } from "node:child_process";
+import { chownSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { fileURLToPath } from "node:url";
+import { describeNeeding } from "@lenj/base/testing";
+import { readCurrentNamespace } from "../drivers/current-namespace.js";
+import { findParentState } from "../drivers/nearest-lab.js";
+
+let top: string;
+const environment = { ...process.env };
+beforeEach(() => {
+  top = realpathSync(mkdtempSync(`${tmpdir()}/lenj-context-`));
+  for (const directory of [".lenj", "a/b", "clone/.git", "clone/src", "own/.lenj"]) mkdirSync(`${top}/${directory}`, { recursive: true });
+  const ports = { apiserver: 6443, grpc: 6444, stores: [] };
+  writeFileSync(`${top}/.lenj/lab.json`, JSON.stringify({ id: "a", nodes: 1, storeReplicas: 1, ports }));
+});
+afterEach(() => {
+  process.env = { ...environment };
+  rmSync(top, { recursive: true, force: true });
+});
+
+function lenj(...args: string[]): unknown {
+  const main = fileURLToPath(new URL("../../dist/main.js", import.meta.url));
+  return spawnSync(process.execPath, [main, ...args], { cwd: `${top}/a/b`, env: { HOME: top }, encoding: "utf8" });
+}
+
+it("finds the lab of a parent directory, and says so", () =>
+  expect(lenj("env")).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining(`${top}/.lenj/kubeconfig`),
+    stderr: expect.stringContaining(`Using the lab in ${top}/.lenj`),
+  }));
+
+it("does not delete the lab of a parent directory", () => {
+  expect(lenj("down", "--purge")).toMatchObject({ status: 1, stderr: expect.stringContaining(`--state ${top}/.lenj down --purge`) });
+  expect(findParentState(`${top}/a`)).toBe(`${top}/.lenj`);
+});
+
+it.each(["clone/src", "own"])("does not look above %s", (directory) => expect(findParentState(`${top}/${directory}`)).toBeUndefined());
+
+describeNeeding(["root"], "another user's lab", () => {
+  it("is not chosen", () => {
+    chownSync(`${top}/.lenj`, 65_534, 65_534);
+    expect(findParentState(`${top}/a`)).toBeUndefined();
+  });
+});
+
+it.each([
+  ["is the lab's", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab, namespace: chosen } }]", "chosen"],
+  ["has no namespace", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab } }]", "default"],
+  ["is another cluster's", "current-context: c\ncontexts: [{ name: c, context: { cluster: work, namespace: chosen } }]", "lesson"],
+  ["is in a damaged file", "[", "lesson"],
+])("has a namespace if the current context %s", (_case, text, namespace) => {
+  const clusters =
+    "clusters: [{ name: lab, cluster: { server: 'https://127.0.0.1:1' } }, { name: work, cluster: { server: 'https://work' } }]";
+  writeFileSync(
+    `${top}/.lenj/kubeconfig`,
+    `${clusters}\ncurrent-context: l\ncontexts: [{ name: l, context: { cluster: lab, namespace: lesson } }]`,
+  );
+  writeFileSync(`${top}/first`, text);
+  process.env["KUBECONFIG"] = `${top}/missing:${top}/first:${top}/.lenj/kubeconfig`;
+  expect(readCurrentNamespace(`${top}/.lenj`)).toBe(namespace);
+});
