@@ -48,7 +48,7 @@ export function podCauses(pods: readonly corev1.Pod[], view: ClusterView): Cause
   ];
 }
 
-const avoidFake = "to run on a real node, require a node affinity with the key lenj.dev/pretend and the operator DoesNotExist";
+const avoidFake = "to run on a real node, require a node affinity with the key lenj.dev/fake and the operator DoesNotExist";
 
 export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
   const about = `pod ${objectName(pod)}`;
