@@ -4,7 +4,7 @@ import type { NodeMount } from "@lenj/lab/topology/config";
 import { nodesMax } from "@lenj/lab/topology/nodes";
 import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/published-port";
 import * as shared from "@lenj/lab-commands/parsers";
-import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
+import { newGroupProblem, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import { InvalidArgumentError } from "commander";
 
 const nodeMemoryBytesMin = 64 * 2 ** 20;
@@ -139,7 +139,9 @@ export function parsePublished(text: string, previous: readonly PublishedPort[] 
 export function parseGroups(text: string, previous: readonly string[] = []): string[] {
   if (text === "none") return [];
   try {
-    const { name } = parseNodeGroup(text);
+    const group = parseNodeGroup(text);
+    const [name, problem] = [group.name, newGroupProblem(group)];
+    if (problem !== undefined) throw new Error(`node group ${name}: ${problem}`);
     if (previous.some((other) => parseNodeGroup(other).name === name)) throw new Error(`node group ${name} is given twice`);
   } catch (error) {
     throw new InvalidArgumentError((error as Error).message);

@@ -81,3 +81,30 @@ spec: { minAvailable: 100%, selector: { matchLabels: { app: web } } }
     await cluster.close();
   }, 120_000);
 });
+
+it("ignores expendable pods, waits for a pod's delay, and notices when a pod becomes safe to evict", async () => {
+  const cluster = await startCluster({ nodes: 1, nodeGroups: ["pool,max=2,cpu=16"] });
+  const cordon = (unschedulable: boolean): Promise<unknown> =>
+    cluster.client.patch(resources.nodes, { name: "node-1" }, { type: "merge", body: { spec: { unschedulable } } });
+  await cordon(true);
+  await cluster.apply(`apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata: { name: spare }
+value: -100
+---${deployment("spare", 1, "9", "priorityClassName: spare,")}---
+apiVersion: v1
+kind: Pod
+metadata: { name: bare, annotations: { cluster-autoscaler.kubernetes.io/pod-scale-up-delay: 2m } }
+spec: { containers: [{ name: web, image: "web:1" }] }
+`);
+  await cluster.advance("110s");
+  expect(await nodesOf(cluster)).toEqual(["node-1"]);
+  await cluster.until("both pods on the new node", () => areRunning(cluster, 2), "1m");
+  await cordon(false);
+  await cluster.advance("3m");
+  expect(await nodesOf(cluster)).toEqual(["node-1", "pool-1"]);
+  const body = { metadata: { annotations: { "cluster-autoscaler.kubernetes.io/safe-to-evict": "true" } } };
+  await cluster.client.patch(resources.pods, { namespace: "default", name: "bare" }, { type: "merge", body });
+  await cluster.until("the node to go", async () => (await nodesOf(cluster)).length === 1, "2m");
+  await cluster.close();
+}, 120_000);

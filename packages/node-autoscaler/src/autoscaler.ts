@@ -6,11 +6,13 @@
 // A2. A node that is to go is tainted first. That is all that a restarted autoscaler has to know to go on.
 import { type Clock, Doorbell, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink, type Informer, InformerFactory, objectName, referenceTo, resources } from "@lenj/client";
+import { hasFakeNodeLabel } from "@lenj/fake-nodes/labels";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { createNodeInfo, type NodeSnapshot, priorityOf } from "@lenj/scheduler-framework";
 import { ClusterCache } from "@lenj/scheduler-framework/cache";
 import { type Growth, planGrowth } from "./core/grow.js";
-import { groupLabel, type NodeGroup, pretendLabel, templateNode } from "./core/node-group.js";
+import { groupLabel, type NodeGroup, templateNode } from "./core/node-group.js";
+import { causesScaleUp, dependsOnTime, isExpendable, isOver, isUnschedulable } from "./core/pod-rules.js";
 import { findUnneeded } from "./core/shrink.js";
 import { isLeaving, NodeRemoval } from "./node-removal.js";
 
@@ -39,6 +41,8 @@ export interface AutoscalerOptions {
 const lookMsMin = 1_000;
 /** While a node is being emptied, budgets are asked again. */
 const drainLookMs = 5_000;
+/** While a rule waits for time to pass. Upstream's --scan-interval. */
+const scanMs = 10_000;
 
 export class Autoscaler {
   readonly #options: AutoscalerOptions;
@@ -64,11 +68,12 @@ export class Autoscaler {
     this.#nodes = this.#informers.informer<corev1.Node>(resources.nodes);
     this.#daemonSets = this.#informers.informer<appsv1.DaemonSet>(resources.daemonSets);
     const onChange = (): void => this.#bell.ring();
-    this.#nodes.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
+    for (const informer of [this.#nodes, this.#informers.informer(resources.podDisruptionBudgets)])
+      informer.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
     this.#pods.addHandler({
       onAdd: onChange,
       onUpdate: (before, pod) => {
-        if (isUnschedulable(before) !== isUnschedulable(pod) || isOver(before) !== isOver(pod)) onChange();
+        if (relevantStateOf(before) !== relevantStateOf(pod)) onChange();
       },
       onDelete: onChange,
     });
@@ -115,7 +120,11 @@ export class Autoscaler {
   #nextInMs(): number | undefined {
     if (this.#ownNodes().some(isLeaving)) return drainLookMs;
     const firstMs = Math.min(...[...this.#unneededSinceMs].map(([name, sinceMs]) => sinceMs + this.#idleMsOf(name)));
-    return Number.isFinite(firstMs) ? Math.max(firstMs - this.#options.clock.monotonicMs(), drainLookMs) : undefined;
+    const { clock } = this.#options;
+    const isOwn = ({ spec }: corev1.Pod): boolean => !spec?.nodeName || this.#running.has(spec.nodeName);
+    const isTimed = this.#pods.lister.list().some((pod) => isOwn(pod) && dependsOnTime(pod, clock.wallMs()));
+    const dueMs = Math.min(firstMs - clock.monotonicMs(), isTimed ? scanMs : Number.POSITIVE_INFINITY);
+    return Number.isFinite(dueMs) ? Math.max(dueMs, drainLookMs) : undefined;
   }
 
   #idleMsOf(name: string): number {
@@ -132,7 +141,7 @@ export class Autoscaler {
     for (const node of this.#nodes.lister.list()) {
       const { name = "", labels = {} } = node.metadata ?? {};
       if (labels[groupLabel] === undefined || this.#running.has(name)) continue;
-      const isReal = labels[pretendLabel] === undefined;
+      const isReal = !hasFakeNodeLabel(labels);
       const group = groups.find((one) => one.name === labels[groupLabel] && (one.isReal === true) === isReal);
       if (group !== undefined && this.#sizeOf(group) < group.max) await this.#add(group, name);
       else await this.#removal.forget(name, signal);
@@ -140,19 +149,19 @@ export class Autoscaler {
   }
 
   async #look(signal: AbortSignal): Promise<void> {
-    const { groups, random } = this.#options;
+    const { clock, groups, random } = this.#options;
     for (const node of this.#ownNodes().filter(isLeaving)) {
       if (!(await this.#removal.goOn(node, this.#cache.podsOfNode(node.metadata?.name ?? ""), signal))) continue;
       await this.#remove(node.metadata?.name ?? "", signal);
     }
     for (const group of groups) while (this.#sizeOf(group) < group.min) await this.#add(group, this.#freeName(group));
-    const snapshot = this.#expected();
-    const waiting = this.#pods.lister.list().filter(isUnschedulable);
+    const snapshot = this.#observed();
+    const waiting = this.#pods.lister.list().filter((pod) => causesScaleUp(pod, clock.wallMs()));
     if (waiting.length > 0) {
       const daemons = this.#daemonSets.lister.list().map(podOf);
       const sized = groups.map((group) => ({ group, size: this.#sizeOf(group) }));
       const important = [...waiting].sort((a, b) => priorityOf(b) - priorityOf(a));
-      const growth = planGrowth({ waiting: important, snapshot, groups: sized, daemons }, random);
+      const growth = planGrowth({ waiting: important, snapshot: this.#expected(snapshot), groups: sized, daemons }, random);
       this.#tell(growth);
       for (const group of growth.nodes) await this.#add(group, this.#freeName(group));
       if (growth.nodes.length > 0) return;
@@ -164,11 +173,9 @@ export class Autoscaler {
     const { clock, random } = this.#options;
     const ready = this.#ownNodes().filter((node) => isReady(node) && !isLeaving(node));
     const nowMs = clock.monotonicMs();
-    const unneeded = findUnneeded(
-      snapshot,
-      ready.map(({ metadata }) => metadata?.name ?? ""),
-      random,
-    );
+    const nameOf = ({ metadata }: corev1.Node): string => metadata?.name ?? "";
+    const names = { candidates: ready.map(nameOf), leaving: this.#ownNodes().filter(isLeaving).map(nameOf) };
+    const unneeded = findUnneeded({ snapshot, ...names, budgets: this.#cache.budgets(), nowMs: clock.wallMs() }, random);
     for (const name of this.#unneededSinceMs.keys()) if (!unneeded.includes(name)) this.#unneededSinceMs.delete(name);
     for (const name of unneeded) {
       if (!this.#unneededSinceMs.has(name)) this.#unneededSinceMs.set(name, nowMs);
@@ -186,10 +193,19 @@ export class Autoscaler {
     }
   }
 
-  /** A1. */
-  #expected(): NodeSnapshot {
+  /** Expendable pods are left out, and nominated pods count on their nodes. */
+  #observed(): NodeSnapshot {
     // What was counted of the nodes as they are does not hold for others.
-    const { families: _, nodeStats: __, landscape: ___, changes: ____, ...snapshot } = this.#cache.snapshot();
+    const { families: _, nodeStats: __, landscape: ___, changes: ____, nominated, ...snapshot } = this.#cache.snapshot();
+    const nodes = snapshot.nodes.map((info) => {
+      const pods = [...info.pods, ...(nominated?.get(info.name) ?? [])].filter(({ pod }) => !isExpendable(pod));
+      return pods.length === info.pods.length && !nominated?.has(info.name) ? info : createNodeInfo(info.node, pods);
+    });
+    return { ...snapshot, nodes };
+  }
+
+  /** A1. */
+  #expected(snapshot: NodeSnapshot): NodeSnapshot {
     const coming = [...this.#running].filter(([name]) => {
       const node = this.#nodes.lister.get(undefined, name);
       return node === undefined || (!isReady(node) && !isLeaving(node));
@@ -261,14 +277,19 @@ const isReady = ({ status, spec }: corev1.Node): boolean =>
   status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") === true &&
   spec?.taints?.some(({ key }) => key === "node.kubernetes.io/not-ready") !== true;
 
-/** The scheduler has tried, and makes no room for it either. */
-const isUnschedulable = ({ metadata, spec, status }: corev1.Pod): boolean =>
-  !spec?.nodeName &&
-  !status?.nominatedNodeName &&
-  metadata?.deletionTimestamp === undefined &&
-  status?.conditions?.some(({ type, reason }) => type === "PodScheduled" && reason === "Unschedulable") === true;
-
-const isOver = ({ status }: corev1.Pod): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
+/** What the rules read of a pod, as far as it can change. */
+const relevantStateOf = (pod: corev1.Pod): string =>
+  JSON.stringify([
+    isUnschedulable(pod),
+    isOver(pod),
+    pod.spec?.nodeName,
+    pod.spec?.containers?.map(({ resources }) => resources?.requests),
+    pod.status?.nominatedNodeName,
+    pod.metadata?.annotations,
+    pod.metadata?.labels,
+    pod.metadata?.ownerReferences,
+    pod.metadata?.deletionTimestamp,
+  ]);
 
 /** As the DaemonSet controller would make it. */
 function podOf({ metadata, spec }: appsv1.DaemonSet): corev1.Pod {

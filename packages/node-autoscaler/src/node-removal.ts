@@ -2,7 +2,7 @@
 import type { Clock, Logger } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isConflict, isNotFound, isTooManyRequests, referenceTo, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { movablePods } from "./core/shrink.js";
+import { isExpendable, isNodeLocal, mustMove } from "./core/pod-rules.js";
 
 /** Its value is when the removal began, in seconds since 1970. */
 const leavingTaint = "ToBeDeletedByClusterAutoscaler";
@@ -30,8 +30,12 @@ export class NodeRemoval {
 
   /** True when the node is empty. */
   async goOn(node: corev1.Node, pods: readonly corev1.Pod[], signal: AbortSignal): Promise<boolean> {
-    const left = movablePods(pods);
-    if (left.length === 0) return true;
+    const left = pods.filter((pod) => mustMove(pod, this.options.clock.wallMs()));
+    if (left.length === 0) {
+      // Expendable pods are not waited for. Their eviction only lets their controllers replace them sooner.
+      for (const pod of pods) if (isExpendable(pod) && !isNodeLocal(pod)) await this.#evict(pod, signal);
+      return true;
+    }
     if (this.options.clock.wallMs() / 1_000 - Number(leavingSince(node)) > drainSecondsMax) {
       const others = (node.spec?.taints ?? []).filter(({ key }) => key !== leavingTaint);
       await this.#setTaints(node, others, signal);

@@ -1,5 +1,6 @@
 // Nodes that are alike, of which there may be more or fewer. Pure.
 import { isLabelValue, isQualifiedName, parseDurationNs, Quantity } from "@lenj/apimachinery";
+import { fakeNodeLabels } from "@lenj/fake-nodes/labels";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export interface NodeGroup {
@@ -17,13 +18,13 @@ export interface NodeGroup {
 }
 
 export const groupLabel = "lenj.dev/node-group";
-export const pretendLabel = "lenj.dev/pretend";
+export { pretendLabel } from "@lenj/fake-nodes/labels";
 
 /** Labels of the group's nodes beside those that every node has. */
 export const labelsOf = ({ name, labels, isReal }: NodeGroup): Record<string, string> => ({
-  ...(isReal === true ? {} : { [pretendLabel]: "true" }),
-  [groupLabel]: name,
   ...labels,
+  ...(isReal === true ? {} : fakeNodeLabels),
+  [groupLabel]: name,
 });
 
 const defaultCapacity = { cpu: "4", memory: "8Gi", pods: "110", "ephemeral-storage": "100Gi" };
@@ -80,6 +81,18 @@ export function parseNodeGroup(text: string): NodeGroup {
   return { name, ...limits, capacity, labels, taints, ...(isReal && { isReal }), ...(idleMs !== undefined && { idleMs }) };
 }
 
+/**
+ * What parseNodeGroup() accepts although it cannot have the intended effect. Only new groups are checked for it,
+ * so that a lab that stores such a group still opens.
+ */
+export function newGroupProblem({ capacity, labels, taints }: NodeGroup): string | undefined {
+  const unknown = Object.keys(capacity).find((name) => !Object.hasOwn(defaultCapacity, name) && !/^hugepages-|.\/./.test(name));
+  if (unknown !== undefined)
+    return `unknown setting ${unknown}: must be min, max, idle, kind, label:KEY, taint:KEY, or a resource such as cpu or example.com/gpu`;
+  const reserved = Object.keys(labels).find((key) => key === groupLabel || Object.hasOwn(fakeNodeLabels, key));
+  return reserved === undefined ? valueProblem(labels, taints) : `the label ${reserved} is set by Lenj`;
+}
+
 function parseIdleMs(text: string): number | undefined {
   try {
     const idleMs = Math.round(Number(parseDurationNs(text)) / 1e6);
@@ -115,8 +128,11 @@ function realCapacityProblem(capacity: NodeGroup["capacity"]): string | undefine
 function realLabelProblem(labels: NodeGroup["labels"], taints: NodeGroup["taints"]): string | undefined {
   const isKubernetes = (key: string): boolean => /(^|\.)(kubernetes|k8s)\.io\//.test(key);
   const isOwn = (key: string): boolean => /^(node\.kubernetes\.io\/.*|topology\.kubernetes\.io\/(zone|region))$/.test(key);
-  const foreign = Object.keys(labels).find((key) => key === pretendLabel || key === groupLabel || (isKubernetes(key) && !isOwn(key)));
-  if (foreign !== undefined) return `real nodes may not register with the label ${foreign}`;
+  const foreign = Object.keys(labels).find((key) => key in fakeNodeLabels || key === groupLabel || (isKubernetes(key) && !isOwn(key)));
+  return foreign === undefined ? valueProblem(labels, taints) : `real nodes may not register with the label ${foreign}`;
+}
+
+function valueProblem(labels: NodeGroup["labels"], taints: NodeGroup["taints"]): string | undefined {
   const wrong = [...Object.values(labels), ...taints.map(({ value = "" }) => value)].find((value) => isLabelValue(value).length > 0);
   return wrong === undefined ? undefined : `${JSON.stringify(wrong)} is not a valid label or taint value`;
 }

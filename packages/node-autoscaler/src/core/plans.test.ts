@@ -1,9 +1,10 @@
 import { SeededRandom } from "@lenj/base";
-import type { corev1, metav1 } from "@lenj/proto/k8s";
+import type { corev1, metav1, policyv1 } from "@lenj/proto/k8s";
 import { createNodeInfo, type NodeInfo, type NodeSnapshot, placePod } from "@lenj/scheduler-framework";
 import { type Growth, planGrowth } from "./grow.js";
-import { parseNodeGroup, templateNode } from "./node-group.js";
-import { findUnneeded, noScaleDown, safeToEvict } from "./shrink.js";
+import { newGroupProblem, parseNodeGroup, templateNode } from "./node-group.js";
+import { causesScaleUp, safeToEvict, safeVolumes, scaleUpDelay } from "./pod-rules.js";
+import { findUnneeded, noScaleDown, type ObservedNodes } from "./shrink.js";
 
 const ownedBy = (kind: string): metav1.ObjectMeta => ({
   ownerReferences: [{ apiVersion: "apps/v1", kind, name: "o", uid: "o", controller: true }],
@@ -73,29 +74,103 @@ describe("planGrowth()", () => {
   });
 });
 
-describe("findUnneeded()", () => {
-  const unneeded = (nodes: readonly NodeInfo[], candidates: readonly string[]): string[] =>
-    findUnneeded(snapshotOf(nodes), candidates, new SeededRandom(1));
+const nowMs = Date.UTC(2030, 0, 1, 12);
+const ago = (seconds: number): string => new Date(nowMs - seconds * 1_000).toISOString();
+const owned = (metadata: metav1.ObjectMeta = {}, spec: Partial<corev1.PodSpec> = {}): corev1.Pod => {
+  const made = pod("1", { ...ownedBy("ReplicaSet"), creationTimestamp: ago(60), ...metadata });
+  return { ...made, spec: { containers: [], ...made.spec, ...spec } };
+};
 
-  it("S1 promises no room twice", () => {
-    expect(unneeded([node("a", [pod("1500m")]), node("b", [pod("1")]), node("fixed", [pod("2500m")])], ["a", "b"])).toHaveLength(1);
+describe("causesScaleUp()", () => {
+  const refused = (made: corev1.Pod, reason = "Unschedulable", more: corev1.PodStatus = {}): corev1.Pod => ({
+    ...made,
+    status: { conditions: [{ type: "PodScheduled", status: "False", reason }], ...more },
   });
 
-  it.each<[string, NodeInfo, boolean]>([
-    ["its pods fit elsewhere", node("a", [pod("1")]), true],
-    ["it is half full", node("a", [pod("2")]), false],
-    ["a pod has no owner", node("a", [pod("1", {})]), false],
-    ["a pod without owner allows it", node("a", [pod("1", { annotations: { [safeToEvict]: "true" } })]), true],
-    ["a pod forbids it", node("a", [pod("1", { ...ownedBy("Job"), annotations: { [safeToEvict]: "false" } })]), false],
-    ["it forbids it itself", node("a", [], { [noScaleDown]: "true" }), false],
-  ])("S2 judges a node where %s", (_case, candidate, goes) => {
-    expect(unneeded([candidate, node("fixed", [])], ["a"])).toEqual(goes ? ["a"] : []);
+  it.each<[string, corev1.Pod, boolean]>([
+    ["of priority -10", refused(owned({}, { priority: -10 })), true],
+    ["of priority -11", refused(owned({}, { priority: -11 })), false],
+    ["that another scheduler refused", refused(owned({}, { schedulerName: "other" })), true],
+    ["that no scheduler has tried", owned(), false],
+    ["with scheduling gates", refused(owned(), "SchedulingGated"), false],
+    ["that waits for a preemption", refused(owned(), "Unschedulable", { nominatedNodeName: "a" }), false],
+    ["of a DaemonSet", refused(owned(ownedBy("DaemonSet"))), false],
+    ["within its delay", refused(owned({ annotations: { [scaleUpDelay]: "2m" } })), false],
+    ["after its delay", refused(owned({ annotations: { [scaleUpDelay]: "30s" } })), true],
+    ["with an invalid delay", refused(owned({ annotations: { [scaleUpDelay]: "soon" } })), true],
+  ])("judges a pod %s", (_case, waiting, expected) => expect(causesScaleUp(waiting, nowMs)).toBe(expected));
+});
+
+describe("findUnneeded()", () => {
+  const unneeded = (nodes: readonly NodeInfo[], candidates: readonly string[], more: Partial<ObservedNodes> = {}): string[] =>
+    findUnneeded({ snapshot: snapshotOf(nodes), candidates, leaving: [], budgets: [], nowMs, ...more }, new SeededRandom(1));
+  const budget = (disruptionsAllowed: number, namespace = "default"): policyv1.PodDisruptionBudget =>
+    ({ metadata: { namespace }, spec: { selector: {} }, status: { disruptionsAllowed } }) as policyv1.PodDisruptionBudget;
+  const scratch = { volumes: [{ name: "tmp", emptyDir: {} }] };
+  const twoLocal = { volumes: [...scratch.volumes, { name: "host", hostPath: { path: "/a" } }] };
+
+  it("S1 promises no room twice", () => {
+    const nodes = [node("a", [pod("1500m")]), node("b", [pod("1")]), node("fixed", [pod("2500m")])];
+    expect(unneeded(nodes, ["a", "b"])).toHaveLength(1);
+    expect(unneeded(nodes, ["b"], { leaving: ["a"] })).toEqual([]);
+  });
+
+  it.each<[string, corev1.Pod, boolean, policyv1.PodDisruptionBudget?]>([
+    ["fits elsewhere", owned(), true],
+    ["takes half of it", pod("2"), false],
+    ["has no owner", pod("1", {}), false],
+    [
+      "has an owner that is not its controller",
+      owned({ ownerReferences: [{ apiVersion: "v1", kind: "Job", name: "o", uid: "o" }] }),
+      false,
+    ],
+    ["has a custom controller", owned(ownedBy("Rollout")), false],
+    ["has no owner, but allows it", pod("1", { annotations: { [safeToEvict]: "true" } }), true],
+    ["forbids it", owned({ annotations: { [safeToEvict]: "false" } }), false],
+    ["wants to complete", owned({ annotations: { [safeToEvict]: "on-completion" } }), false],
+    ["forbids it, but is expendable", owned({ annotations: { [safeToEvict]: "false" } }, { priority: -11 }), true],
+    ["is stuck terminating", pod("3", { deletionTimestamp: ago(61) }), true],
+    ["has an emptyDir", owned({}, scratch), false],
+    ["has an emptyDir in memory", owned({}, { volumes: [{ name: "tmp", emptyDir: { medium: "Memory" } }] }), true],
+    ["has an emptyDir, but allows it", owned({ annotations: { [safeToEvict]: "true" } }, scratch), true],
+    ["gives up all local volumes", owned({ annotations: { [safeVolumes]: "tmp,host" } }, twoLocal), true],
+    ["gives up one of two local volumes", owned({ annotations: { [safeVolumes]: "tmp" } }, twoLocal), false],
+    ["is in kube-system", owned({ namespace: "kube-system" }), false],
+    ["has been in kube-system for an hour", owned({ namespace: "kube-system", creationTimestamp: ago(3_601) }), true],
+    ["is in kube-system, with a budget", owned({ namespace: "kube-system" }), true, budget(1, "kube-system")],
+    ["has an exhausted budget", owned(), false, budget(0)],
+    ["has no budget in its namespace", owned(), true, budget(0, "other")],
+  ])("S2 judges a node whose pod %s", (...[, only, goes, covering]) => {
+    expect(unneeded([node("a", [only]), node("fixed", [])], ["a"], { budgets: covering ? [covering] : [] })).toEqual(goes ? ["a"] : []);
+  });
+
+  it("keeps a node that forbids its removal", () => expect(unneeded([node("a", [], { [noScaleDown]: "true" })], ["a"])).toEqual([]));
+
+  it("spends a budget once", () => {
+    const nodes = [node("a", [owned()]), node("b", [owned()]), node("fixed", [])];
+    expect(unneeded(nodes, ["a", "b"], { budgets: [budget(1)] })).toHaveLength(1);
+  });
+
+  it("counts only the GPUs of a node that has some", () => {
+    const withGPUs = (only: corev1.Pod): NodeInfo =>
+      createNodeInfo(templateNode(parseNodeGroup("a,nvidia.com/gpu=2"), "a"), [placePod(only)]);
+    const using = owned(ownedBy("DaemonSet"), { containers: [{ name: "c", resources: { requests: { "nvidia.com/gpu": "1" } } }] });
+    expect([pod("3"), using].map((only) => unneeded([withGPUs(only), node("fixed", [])], ["a"]))).toEqual([["a"], []]);
   });
 
   it("looks for no other place for the pods of DaemonSets", () => {
     expect(unneeded([node("a", [pod("1", ownedBy("DaemonSet"))])], ["a"])).toEqual(["a"]);
   });
 });
+
+it("labels the nodes of a fake group as fake", () =>
+  expect(templateNode(parseNodeGroup("a"), "a-1").metadata?.labels).toMatchObject({ "lenj.dev/fake": "true", "lenj.dev/pretend": "true" }));
+
+it.each([
+  ["a,maxx=5", "unknown setting maxx"],
+  ["a,label:lenj.dev/fake=false", "is set by Lenj"],
+  ["a,label:disk=no good", "is not a valid label or taint value"],
+])("refuses the new group %s", (text, problem) => expect(newGroupProblem(parseNodeGroup(text))).toContain(problem));
 
 describe("a group of real nodes", () => {
   it("counts with the memory that a kubelet leaves to pods, and is not labelled as fake", () => {

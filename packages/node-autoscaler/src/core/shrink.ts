@@ -1,58 +1,75 @@
 // Which nodes their cluster can do without. Pure.
 //
 // S1. A node goes only when the scheduler finds another place for each of its pods, without those that go before it.
-// S2. Pods that nobody would make again, or that say so themselves, keep their node.
+// S2. A pod that may not be evicted (pod-rules.ts), or whose PodDisruptionBudget allows no disruption, keeps its node.
 import type { Random } from "@lenj/base";
-import type { corev1 } from "@lenj/proto/k8s";
-import { type NodeInfo, type NodeSnapshot, placePod } from "@lenj/scheduler-framework";
+import type { corev1, policyv1 } from "@lenj/proto/k8s";
+import { createNodeInfo, type NodeInfo, type NodeSnapshot, placePod } from "@lenj/scheduler-framework";
 import { loadOf, placeOn } from "./grow.js";
+import { isCoveredBy, isStuckTerminating, mayEvict, mustMove } from "./pod-rules.js";
 
-export const safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict";
 export const noScaleDown = "cluster-autoscaler.kubernetes.io/scale-down-disabled";
-/** Below this load a node is worth emptying. */
-const loadMax = 0.5;
+/** Below this utilization a node is worth emptying. */
+const utilizationMax = 0.5;
+const gpu = "nvidia.com/gpu";
 
-/** Pods that have to go before the node can: neither its own, such as a DaemonSet's, nor finished ones. */
-export const movablePods = (pods: readonly corev1.Pod[]): corev1.Pod[] =>
-  pods.filter(({ metadata, status }) => {
-    const isOwn =
-      metadata?.annotations?.["kubernetes.io/config.mirror"] !== undefined ||
-      metadata?.ownerReferences?.some(({ kind, controller }) => kind === "DaemonSet" && controller === true) === true;
-    return !isOwn && status?.phase !== "Succeeded" && status?.phase !== "Failed";
-  });
+export interface ObservedNodes {
+  /** Without expendable pods. */
+  readonly snapshot: NodeSnapshot;
+  readonly candidates: readonly string[];
+  /** Nodes that are being drained. Their pods need a place too. */
+  readonly leaving: readonly string[];
+  readonly budgets: readonly policyv1.PodDisruptionBudget[];
+  readonly nowMs: number;
+}
 
 /** Which of the candidates nobody needs, the emptiest first; all of them may go together. */
-export function findUnneeded(snapshot: NodeSnapshot, candidates: readonly string[], random: Random): string[] {
+export function findUnneeded({ snapshot, candidates, leaving, budgets, nowMs }: ObservedNodes, random: Random): string[] {
   let cluster = snapshot;
+  const podsOf = (name: string): corev1.Pod[] =>
+    (cluster.nodes.find((node) => node.name === name)?.pods ?? []).map(({ pod }) => pod).filter((pod) => mustMove(pod, nowMs));
+  for (const name of leaving) {
+    // The controller of a deleted pod has already replaced it.
+    const staying = podsOf(name).filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
+    const without = emptied(cluster, name, staying, random);
+    if (without === undefined) return [];
+    cluster = without;
+  }
+  const allowed = new Map(budgets.map((budget) => [budget, budget.status?.disruptionsAllowed ?? 0]));
   const unneeded: string[] = [];
-  const infos = candidates
-    .flatMap((name) => snapshot.nodes.find((node) => node.name === name) ?? [])
-    .filter(({ node }) => node.metadata?.annotations?.[noScaleDown] !== "true")
-    .sort((a, b) => loadOf(a) - loadOf(b));
-  for (const { name } of infos) {
-    const node = cluster.nodes.find((candidate) => candidate.name === name) as NodeInfo;
-    const without = loadOf(node) < loadMax ? emptied(cluster, node, random) : undefined;
+  const underused = snapshot.nodes
+    .filter(({ name, node }) => candidates.includes(name) && node.metadata?.annotations?.[noScaleDown] !== "true")
+    .map((node) => ({ name: node.name, utilization: utilizationOf(node, nowMs) }))
+    .filter(({ utilization }) => utilization < utilizationMax)
+    .sort((a, b) => a.utilization - b.utilization);
+  for (const { name } of underused) {
+    const pods = podsOf(name);
+    const covering = pods.map((pod) => budgets.filter((budget) => isCoveredBy(pod, budget)));
+    if (covering.flat().some((budget) => (allowed.get(budget) ?? 0) < 1)) continue;
+    if (!pods.every((pod, index) => mayEvict(pod, covering[index]?.length !== 0, nowMs))) continue;
+    const without = emptied(cluster, name, pods, random);
     if (without === undefined) continue;
+    for (const budget of covering.flat()) allowed.set(budget, (allowed.get(budget) ?? 0) - 1);
     cluster = without;
     unneeded.push(name);
   }
   return unneeded;
 }
 
-/** The cluster without the node, its pods elsewhere; undefined: one of them has no other place. */
-function emptied(snapshot: NodeSnapshot, node: NodeInfo, random: Random): NodeSnapshot | undefined {
-  let rest: NodeSnapshot = { ...snapshot, nodes: snapshot.nodes.filter(({ name }) => name !== node.name) };
-  const movable = new Set(movablePods(node.pods.map(({ pod }) => pod)));
-  for (const placed of node.pods) {
-    const { pod } = placed;
-    if (!movable.has(pod)) continue;
-    const { annotations, ownerReferences = [] } = pod.metadata ?? {};
-    const isFree = annotations?.[safeToEvict] === "true" || (annotations?.[safeToEvict] !== "false" && ownerReferences.length > 0);
-    if (!isFree) return undefined;
-    const next = placeOn(rest, placePod(asNew(pod)), random);
-    if (next === undefined) return undefined;
-    rest = next;
-  }
+/** Of a node with GPUs, only they count. */
+function utilizationOf({ node, pods }: NodeInfo, nowMs: number): number {
+  const counted = createNodeInfo(
+    node,
+    pods.filter(({ pod }) => !isStuckTerminating(pod, nowMs)),
+  );
+  const gpus = counted.allocatable.scalars.get(gpu) ?? 0;
+  return gpus > 0 ? (counted.requested.scalars.get(gpu) ?? 0) / gpus : loadOf(counted);
+}
+
+/** The cluster without the node, and with the pods elsewhere; undefined: one of them has no other place. */
+function emptied(snapshot: NodeSnapshot, name: string, pods: readonly corev1.Pod[], random: Random): NodeSnapshot | undefined {
+  let rest: NodeSnapshot | undefined = { ...snapshot, nodes: snapshot.nodes.filter((node) => node.name !== name) };
+  for (const pod of pods) rest &&= placeOn(rest, placePod(asNew(pod)), random);
   return rest;
 }
 
