@@ -28,3 +28,9 @@ it("writes drawn faults with their times, seeds and chosen targets", () => {
     { atMs: 2_500, target: "pod/default/db-1", forMs: 1_000 },
   ]);
 });
+
+it("keeps the arguments of a command as they were typed", () => {
+  const file = { name: "x", text: "name: x\nduration: 5s\nsteps: [{ at: 1s, run: [echo, 1.10, yes, 0755, 5] }]" };
+  for (const text of [file.text, withFaults(file, [], 5_000)])
+    expect(JSON.stringify(parseExperiment({ name: "x", text }).steps)).toContain('["echo","1.10","yes","0755","5"]');
+});

@@ -1,5 +1,6 @@
 // Reduces the faults of a failed run to those that the failure needs. Pure.
-import { stringify } from "yaml";
+import { typedTextOf } from "@lenj/apimachinery/yaml";
+import { type ScalarTag, stringify } from "yaml";
 import type { ExperimentFile } from "./file/file-problems.js";
 import { readDocument } from "./file/parse-experiment.js";
 import type { FaultRecord } from "./record.js";
@@ -55,6 +56,22 @@ export function withFaults(file: ExperimentFile, faults: readonly FaultRecord[],
   // YAML 1.1, as Kubernetes reads it: "yes" and "off" need quotes.
   return stringify(
     { ...document, duration, random: undefined, faults: entries },
-    { version: "1.1", lineWidth: 0, aliasDuplicateObjects: false },
+    function (this: object, key: string, value: unknown) {
+      return ["number", "boolean"].includes(typeof value) ? new TypedScalar(typedTextOf(this, key)) : value;
+    },
+    { version: "1.1", lineWidth: 0, aliasDuplicateObjects: false, customTags: [typedScalarTag] },
   );
 }
+
+/** A number or boolean that is written as it was typed, because a command's argument 1.10 is not 1.1. */
+class TypedScalar {
+  constructor(readonly text: string) {}
+}
+
+const typedScalarTag: ScalarTag = {
+  tag: "!typed",
+  default: true,
+  identify: (value) => value instanceof TypedScalar,
+  resolve: (text) => text,
+  stringify: ({ value }) => (value as TypedScalar).text,
+};

@@ -2,5 +2,6 @@
 export { decodeText } from "./decode-text.js";
 export { parseYAML, parseYAMLDocuments, type YAMLDocument } from "./read.js";
 export { resolvePlain } from "./scalar.js";
+export { parseUserFile, typedTextOf } from "./user-file.js";
 export { formatYAML } from "./write.js";
 export { YAMLError } from "./yaml-error.js";

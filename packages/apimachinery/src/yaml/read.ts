@@ -28,6 +28,11 @@ export interface YAMLDocument {
 export interface YAMLOptions {
   /** Integers beyond 2^53 that fit 64 bits become bigints. Default false: they become the nearest double. */
   readonly exactIntegers?: boolean;
+  /**
+   * Reads as go-yaml v3 does into fields of type string: every scalar and key but null stays the text that was typed, and a mapping's
+   * own keys override merged ones wherever they stand. Default false.
+   */
+  readonly asTyped?: boolean;
 }
 
 /** Nesting beyond this is refused. */
@@ -50,12 +55,15 @@ export function parseYAML(input: Uint8Array | string, options: YAMLOptions = {})
 }
 
 /** All documents of the text that hold something, in order. Throws YAMLError. */
-export function parseYAMLDocuments(input: Uint8Array | string, { exactIntegers = false }: YAMLOptions = {}): YAMLDocument[] {
+export function parseYAMLDocuments(
+  input: Uint8Array | string,
+  { exactIntegers = false, asTyped = false }: YAMLOptions = {},
+): YAMLDocument[] {
   const decoded = typeof input === "string" ? input.replace(/^\ufeff/, "") : decodeText(input);
   // All three ends of lines are one to YAML 1.1; the library knows two.
   const text = decoded.includes("\r") ? decoded.replace(/\r\n?/g, "\n") : decoded;
   // JSON is YAML; its own parser is quicker and spares a process the YAML library.
-  const json = readJSON(text, exactIntegers);
+  const json = asTyped ? undefined : readJSON(text, exactIntegers);
   if (json !== undefined) return [json];
   const library = loadYAMLLibrary();
   try {
@@ -69,7 +77,7 @@ export function parseYAMLDocuments(input: Uint8Array | string, { exactIntegers =
       if (document.directives.yaml.explicit === true && document.directives.yaml.version !== "1.1") {
         throw new YAMLError("found incompatible YAML document");
       }
-      const read = new DocumentReader(text, library, exactIntegers).read(document.contents);
+      const read = new DocumentReader(text, library, exactIntegers, asTyped).read(document.contents);
       return read === undefined || read.value === null ? [] : [read];
     });
   } catch (error) {
@@ -114,6 +122,7 @@ class DocumentReader {
     text: string,
     library: Library,
     private readonly exactIntegers: boolean,
+    private readonly asTyped: boolean,
   ) {
     this.#text = text;
     this.#library = library;
@@ -168,9 +177,11 @@ class DocumentReader {
 
   /** `seen` holds the keys as a strict reader compares them: 1 and "1" are two keys there, and one in the result. */
   #mapping(node: YAMLMap, seen: Map<unknown, true>, out: Record<string, unknown> = {}): Record<string, unknown> {
-    for (const pair of node.items as Pair<Node | null, Node | null>[]) {
+    const pairs = node.items as Pair<Node | null, Node | null>[];
+    if (this.asTyped) for (const { key, value } of pairs) if (isMergeKey(key)) this.#merge(value, seen, out);
+    for (const pair of pairs) {
       if (isMergeKey(pair.key)) {
-        this.#merge(pair.value, seen, out);
+        if (!this.asTyped) this.#merge(pair.value, seen, out);
         continue;
       }
       const key = this.#value(pair.key);
@@ -192,7 +203,7 @@ class DocumentReader {
     for (const part of parts) {
       const target = isAlias(part) ? this.#targets.get(part) : part;
       if (!isMap(target)) throw new YAMLError("map merge requires map or sequence of maps as the value", this.#lineOf(part));
-      const read = (): unknown => this.#mapping(target as YAMLMap, seen, out);
+      const read = (): unknown => this.#mapping(target as YAMLMap, this.asTyped ? new Map() : seen, out);
       if (isAlias(part)) this.#alias(part, read);
       else read();
     }
@@ -203,7 +214,7 @@ class DocumentReader {
     const tag = node.tag?.replace(/^tag:yaml\.org,2002:/, "!!");
     if (tag === undefined) return node.type === "PLAIN" ? this.#plain(text, node) : text;
     if (tag === "!!binary") return decodeUTF8(decodeBase64(text));
-    if (!knownTags.has(tag) || tag === "!!str") return text;
+    if (!knownTags.has(tag) || tag === "!!str" || (this.asTyped && tag !== "!!null")) return text;
     const resolved = resolvePlain(text, this.exactIntegers);
     const isWider = tag === "!!float" && resolved.tag === "!!int";
     if (resolved.tag !== tag && !isWider) throw new YAMLError(`cannot decode ${resolved.tag} \`${text}\` as a ${tag}`, this.#lineOf(node));
@@ -219,6 +230,7 @@ class DocumentReader {
 
   #plain(text: string, node: Scalar): unknown {
     const { value } = resolvePlain(text, this.exactIntegers);
+    if (this.asTyped) return value === null ? null : text;
     if (typeof value === "number" && !Number.isFinite(value)) {
       throw new YAMLError(`unsupported value: ${Number.isNaN(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf"}`, this.#lineOf(node));
     }

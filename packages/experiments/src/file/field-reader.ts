@@ -1,5 +1,6 @@
 // Reads the fields of an experiment file and collects every problem. A key without a value counts as absent. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
+import { typedTextOf } from "@lenj/apimachinery/yaml";
 import { suggest } from "@lenj/lab/text/suggest";
 import { readBitsPerSecond, readBytes, readDurationMs } from "@lenj/lab/text/units";
 import { type FieldPath, type FileProblem, formatPath } from "./file-problems.js";
@@ -37,6 +38,11 @@ export class FieldReader {
 
   text(name: string): string | undefined {
     return this.read(name, "a string", (value) => (typeof value === "string" && value !== "" ? value : undefined));
+  }
+
+  /** Any scalar, as it was typed. */
+  scalar(name: string): string | undefined {
+    return this.read(name, "a string", (value) => (typeof value === "object" ? undefined : typedTextOf(this.#fields, name)));
   }
 
   matching(name: string, expected: string, pattern: RegExp): string | undefined {

@@ -1,6 +1,6 @@
 // From the text of an experiment's file to what it asks for. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
-import { parseYAMLDocuments, type YAMLDocument } from "@lenj/apimachinery/yaml";
+import { parseUserFile, type YAMLDocument } from "@lenj/apimachinery/yaml";
 import { defined } from "@lenj/lab/api/messages";
 import type { Bounds, Experiment, FaultEntry, RandomFaults } from "../experiment.js";
 import { FieldReader } from "./field-reader.js";
@@ -31,7 +31,7 @@ export function parseExperiment(file: ExperimentFile): Experiment {
 export function readDocument({ name, text }: ExperimentFile): unknown {
   let documents: YAMLDocument[];
   try {
-    documents = parseYAMLDocuments(text);
+    documents = parseUserFile(text);
   } catch (error) {
     throw new ExperimentError(`${name}: ${(error as Error).message}`, { cause: error });
   }

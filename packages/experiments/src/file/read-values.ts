@@ -1,5 +1,6 @@
 // Values that several parts of an experiment file have: namespaces, commands, selections of pods and addresses. Pure.
 import { isJSONObject, parseLabelSelector } from "@lenj/apimachinery";
+import { typedTextOf } from "@lenj/apimachinery/yaml";
 import { type PodSelection, pickCount } from "@lenj/faults";
 import { defined } from "@lenj/lab/api/messages";
 import type { Command } from "../experiment.js";
@@ -22,7 +23,9 @@ const isScalar = (value: unknown): boolean => typeof value !== "object";
 export function readArgv(reader: FieldReader, name: string): string[] | undefined {
   return reader.read(name, "a shell command, or a list of a program and its arguments", (value) => {
     if (typeof value === "string" && value !== "") return ["sh", "-c", value];
-    return Array.isArray(value) && value.length > 0 && value[0] !== "" && value.every(isScalar) ? value.map(String) : undefined;
+    return Array.isArray(value) && value.length > 0 && value[0] !== "" && value.every(isScalar)
+      ? value.map((_, index) => typedTextOf(value, index))
+      : undefined;
   });
 }
 
@@ -66,7 +69,7 @@ export function readPairs(
 ): Record<string, string> | undefined {
   return reader.read(name, `a mapping of ${expected}`, (value) => {
     if (!isJSONObject(value) || !Object.values(value).every(isScalar)) return undefined;
-    const pairs = Object.entries(value).map(([key, text]) => [key, String(text)] as const);
+    const pairs = Object.keys(value).map((key) => [key, typedTextOf(value, key)] as const);
     return pairs.every((pair) => isValid(...pair)) ? Object.fromEntries(pairs) : undefined;
   });
 }

@@ -1,6 +1,6 @@
 // From the text of a check file to a Check. Pure: `Sources` reads the files that it names.
 import { isJSONObject, parseLabelSelector } from "@lenj/apimachinery";
-import { parseYAMLDocuments, type YAMLDocument } from "@lenj/apimachinery/yaml";
+import { parseUserFile, typedTextOf, type YAMLDocument } from "@lenj/apimachinery/yaml";
 import { compileCondition } from "@lenj/experiments/conditions";
 import { FieldReader } from "@lenj/experiments/file/field-reader";
 import { type FileProblem, refuseProblems } from "@lenj/experiments/file/file-problems";
@@ -51,7 +51,7 @@ export function parseCheck(file: string, text: string, sources: Sources): Check 
 function readDocument(file: string, text: string): unknown {
   let documents: YAMLDocument[];
   try {
-    documents = parseYAMLDocuments(text);
+    documents = parseUserFile(text);
   } catch (cause) {
     throw new CheckError(`${file}: ${(cause as Error).message}`, { cause });
   }
@@ -67,7 +67,9 @@ function readDocument(file: string, text: string): unknown {
 function readCommand(reader: FieldReader): string[] | undefined {
   return reader.read("command", "a list of an executable and its arguments, such as [node, operator.mjs]", (value) => {
     const words: unknown = typeof value === "string" && !/["'|&;<>]/.test(value) ? value.trim().split(/\s+/) : value;
-    return Array.isArray(words) && words[0] && words.every((word) => typeof word !== "object") ? words.map(String) : undefined;
+    return Array.isArray(words) && words[0] && words.every((word) => typeof word !== "object")
+      ? words.map((_, index) => typedTextOf(words, index))
+      : undefined;
   });
 }
 
@@ -76,7 +78,7 @@ function readEnv(reader: FieldReader): Record<string, string> {
   const given = reader.read("env", "a mapping of variable names to values", (value) => (isJSONObject(value) ? value : undefined));
   const entries = Object.entries(given ?? {}).map(([name, value]) => [name, value ?? ""] as const);
   for (const [name, value] of entries) if (typeof value === "object") reader.report(["env", name], "must be a string; put it in quotes");
-  return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
+  return Object.fromEntries(entries.map(([name, value]) => [name, value === "" ? "" : typedTextOf(given ?? {}, name)]));
 }
 
 function readInvariant(reader: FieldReader): Invariant {
@@ -93,8 +95,7 @@ function readPodScript(reader: FieldReader): PodScript {
     readyAfterMs: reader.duration("readyAfter", 0),
     exit: (afterMs ?? code) === undefined ? undefined : { afterMs: afterMs ?? 1_000, code: code ?? 0 },
     exec: reader.mappings("exec", listLengthMax, (exec) => {
-      const output = (name: string): string =>
-        exec.read(name, "a string", (value) => (typeof value === "object" ? undefined : String(value))) ?? "";
+      const output = (name: string): string => exec.scalar(name) ?? "";
       const match = exec.parsable("match", (text) => new RegExp(text)) ?? "";
       return { match, stdout: output("stdout"), stderr: output("stderr"), exitCode: exec.count("exitCode", 0, 255) ?? 0 };
     }),
