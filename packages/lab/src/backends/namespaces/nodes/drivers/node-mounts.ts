@@ -8,7 +8,7 @@ import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { quoteForShell } from "../../../../text/shell.js";
-import type { LabConfig } from "../../../../topology/config.js";
+import type { LabConfig, NodeMount } from "../../../../topology/config.js";
 import { volumeDirectory } from "../../../../topology/control-plane.js";
 import { containerdSocket, runtimeSocket } from "../../../../topology/nodes.js";
 import { hostLib } from "./node-lib.js";
@@ -30,7 +30,9 @@ export function checkMounts({ mounts = [], isolateNodes }: NodeFiles): void {
   for (const mount of mounts) {
     const nodePath = resolve(mount.nodePath);
     const refuse = (reason: string): never => {
-      throw new Error(`Cannot mount ${mount.hostPath} at ${nodePath}: ${reason}. Change --mount, or remove all mounts with --mount none.`);
+      throw new Error(
+        `Cannot mount ${mount.hostPath} at ${nodePath}: ${reason}. Change it in --mount or the lab's file, or remove all mounts with --mount none.`,
+      );
     };
     if (!existsSync(mount.hostPath)) refuse("it does not exist");
     if (isIn(["/run"], realpathSync(mount.hostPath))) refuse("a lab cannot see the host's /run");
@@ -39,7 +41,7 @@ export function checkMounts({ mounts = [], isolateNodes }: NodeFiles): void {
     while (!existsSync(parent)) parent = dirname(parent);
     const isOwn = isolateNodes ? !isIn(kernelDirectories, parent) : ["/", "/var/lib"].includes(parent);
     if (parent !== nodePath && !isOwn && !isIn([...systemDirectories, "/run", "/var/log", "/var/lib/kubelet"], realpathSync(parent)))
-      refuse(`nodes share ${parent} with the host, where the mount point does not exist`);
+      refuse(`nodes share ${parent} with the host, where the mount point does not exist (with --isolate-nodes, it is created on the node)`);
   }
 }
 
@@ -62,14 +64,27 @@ function planCopyOnWrite(path: string): string[] {
   // A rootless overlay cannot copy up the files of the host's root user. A copy of what is readable in /etc belongs to the node's.
   const isCopied = isRootless() && path === "/etc";
   // An overlay does not show the mounts below its lower layer.
-  const below = [...readSystemFile("/proc/self/mounts").matchAll(/^\S+ (\S+)/gm)]
-    .map(([, point = ""]) => point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8))))
-    .filter((point) => !isCopied && point.startsWith(`${path}/`) && existsSync(point));
+  const below = isCopied ? [] : mountsBelow(path);
   return [
     ...(isCopied ? ["cp -RPp /etc /run/etc 2>/dev/null || true"] : []),
     call("copy_on_write", path, isCopied ? "/run/etc" : path, isRootless() ? ",userxattr" : ""),
-    ...[...new Set(below)].sort().map((point) => `${call("share_read_only", point, point)} || true`),
+    ...below.map((point) => `${call("share_read_only", point, point)} || true`),
   ];
+}
+
+function mountsBelow(path: string): string[] {
+  const points = [...readSystemFile("/proc/self/mounts").matchAll(/^\S+ (\S+)/gm)]
+    .map(([, point = ""]) => point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8))))
+    .filter((point) => point.startsWith(`${path}/`) && existsSync(point));
+  return [...new Set(points)].sort();
+}
+
+/** A read-only remount does not reach the mounts below it. */
+function planMount({ hostPath, nodePath, readOnly }: NodeMount): string[] {
+  const source = realpathSync(hostPath);
+  if (!readOnly) return [call("share", source, nodePath)];
+  const below = mountsBelow(source).map((point) => `${call("share_read_only", point, nodePath + point.slice(source.length))} || true`);
+  return [call("share_read_only", source, nodePath), ...below];
 }
 
 /** The steps after the change of root. `directory` is the node's own in the state directory. */
@@ -91,9 +106,7 @@ export function planMounts({ isolateNodes, mounts = [], containerRuntime }: Node
     `${call("share", `${directory}/manifests`, "/etc/kubernetes/manifests")} || true`,
     ...(containerRuntime === "embedded" ? [call("link", new URL(runtimeSocket).pathname, new URL(containerdSocket).pathname)] : []),
     ...programs.map((path) => call("share_read_only", realpathSync(path), path)),
-    ...[...mounts]
-      .sort((a, b) => a.nodePath.length - b.nodePath.length)
-      .map(({ hostPath, nodePath, readOnly }) => call(readOnly ? "share_read_only" : "share", realpathSync(hostPath), nodePath)),
+    ...[...mounts].sort((a, b) => a.nodePath.length - b.nodePath.length).flatMap(planMount),
     ...(isStateCovered ? [call("share", state, state)] : []),
   ].join("\n");
 }
