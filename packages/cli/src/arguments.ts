@@ -6,6 +6,7 @@ import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/publishe
 import * as shared from "@lenj/lab-commands/parsers";
 import { newGroupProblem, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import { InvalidArgumentError } from "commander";
+import { parseMountOptions } from "./lab-file/mount-options.js";
 
 const nodeMemoryBytesMin = 64 * 2 ** 20;
 
@@ -152,10 +153,16 @@ export function parseGroups(text: string, previous: readonly string[] = []): str
 /** "./data:/data:ro", collected from a repeated flag; "none" clears the list. A relative host path is resolved later. */
 export function parseMounts(text: string, previous: readonly NodeMount[] = []): NodeMount[] {
   if (text === "none") return [];
-  const [, hostPath, nodePath, mode] = /^([^:]+)(?::(\/[^:]+))?(?::(ro|rw))?$/.exec(text) ?? [];
-  if (hostPath === undefined)
-    throw new InvalidArgumentError("Must be HOST[:NODE][:ro] with an absolute path on the node, such as ./data:/data:ro.");
-  return [...previous, { hostPath, nodePath: nodePath ?? hostPath, readOnly: mode === "ro" }];
+  const [, hostPath, nodePath, mode] = /^([^:]+)(?::(\/[^:]+))?(?::([^:]+))?$/.exec(text) ?? [];
+  try {
+    if (hostPath === undefined) throw new Error("an empty part, or too many colons");
+    const { isReadOnly, unsupported } = parseMountOptions(mode);
+    if (unsupported.length > 0) throw new Error(`unsupported ${unsupported.join(" and ")}`);
+    return [...previous, { hostPath, nodePath: nodePath ?? hostPath, readOnly: isReadOnly }];
+  } catch (error) {
+    const form = "Must be HOST[:NODE][:ro] with an absolute path on the node, such as ./data:/data:ro";
+    throw new InvalidArgumentError(`${form}: ${(error as Error).message}.`);
+  }
 }
 
 export function parseBytes(text: string): number {

@@ -1,11 +1,12 @@
 // The options of `lenj up` from its file, and the paths in options.
+import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { findProgram } from "@lenj/base/programs";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import type { Command } from "commander";
 import { formerNames } from "../deprecated.js";
-import { mapPaths, readComponents } from "../lab-file/components.js";
-import { hasFlag } from "../lab-file/drivers/check-components.js";
+import { mapPaths, readComponents, resolveValues } from "../lab-file/components.js";
+import { hasFlag, takesText } from "../lab-file/drivers/check-components.js";
 import { convertForeignFile } from "../lab-file/foreign-file.js";
 import { readSettings, type Setting } from "../lab-file/settings-file.js";
 import type { UpFlags } from "../up-options.js";
@@ -31,7 +32,8 @@ export function readUpConfig(file: string, command: Command): UpFlags {
       parse: (text, previous) => (option.parseArg === undefined ? text : option.parseArg(text, previous)),
     }),
   );
-  settings.push({ name: "components", isSwitch: false, parse: readComponents, read: readComponents });
+  const read = (given: unknown): unknown => resolveValues(readComponents(given), takesText);
+  settings.push({ name: "components", isSwitch: false, parse: read, read });
   const text = readUserText(file, fileBytesMax);
   const foreign = convertForeignFile(file, text, { isRoot: process.getuid?.() === 0, hasFlag }, process.env);
   if (foreign !== undefined && foreign.ignored.length > 0)
@@ -43,9 +45,13 @@ export function readUpConfig(file: string, command: Command): UpFlags {
   return withAbsolutePaths(flags, foreign === undefined ? dirname(file) : ".");
 }
 
-/** A binary without a slash is looked up on the PATH. */
+/** `~` is the home directory. A binary without a slash is looked up on the PATH. */
 export function withAbsolutePaths(flags: UpFlags, directory: string): UpFlags {
-  const absolute = (path: string): string => resolve(directory, path);
+  const absolute = (path: string): string =>
+    resolve(
+      directory,
+      path.replace(/^~(?=$|\/)/, () => homedir()),
+    );
   const locate = (binary: string): string => (binary.includes("/") ? undefined : findProgram(binary)) ?? absolute(binary);
   const result = { ...flags };
   for (const key of ["components", "componentArg", "componentBinary"] as const)

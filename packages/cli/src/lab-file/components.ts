@@ -2,12 +2,12 @@
 import { configurableKinds, flagOf, kindOfComponent, mergeSettings } from "@lenj/lab/topology/component-settings";
 import type { ComponentSettings, Components } from "@lenj/lab/topology/config";
 import { InvalidArgumentError } from "commander";
-import { isMapping, isScalar } from "./yaml-values.js";
+import { isMapping, isScalar, meaningOf } from "./yaml-values.js";
 
 const componentNames = `one of ${configurableKinds.join(", ")}, or a process such as node-1/kubelet`;
 
 /** Whether the value of this flag is a path on the host. */
-export const isPathFlag = (flag: string): boolean => /(file|config|-path|-dir|-folder)$/.test(flag);
+export const isPathFlag = (flag: string): boolean => /(file|config|-path|-dir|-folder)$/.test(flag) && flag !== "runtime-config";
 
 export const flagValueOf = (arg: string): string => /=(.*)/s.exec(arg)?.[1] ?? "";
 
@@ -42,10 +42,25 @@ function readComponent(name: string, given: unknown): ComponentSettings {
   if (flags !== null && !isMapping(flags)) throw refuse("args must be a mapping of flag names to values");
   const args = Object.entries(flags ?? {}).flatMap(([flag, value]) => {
     const values: unknown[] = [value].flat();
-    if (!values.every(isScalar)) throw refuse(`args.${flag} must be a value or a list of values`);
+    if (!values.every(isScalar)) throw refuse(`args.${flag} must be a value or a list of values; put null and ~ in quotes`);
     return values.map((one) => `--${flag.replace(/^--/, "")}=${one}`);
   });
   return binary === null ? { args } : { args, binary };
+}
+
+/** A file's values stay as they were typed, except that a flag for a boolean or a number gets YAML's meaning: "false" for `no`. */
+export function resolveValues(components: Components, takesText: (component: string, flag: string) => boolean): Components {
+  const resolve = (name: string, arg: string): string => {
+    const [flag, value] = [flagOf(arg), meaningOf(flagValueOf(arg))];
+    const isRespelled = ["number", "boolean"].includes(typeof value) && String(value) !== flagValueOf(arg);
+    return isRespelled && !takesText(name, flag) ? `--${flag}=${value}` : arg;
+  };
+  return Object.fromEntries(
+    Object.entries(components).map(([name, settings]) => [
+      name,
+      { ...settings, args: (settings.args ?? []).map((arg) => resolve(name, arg)) },
+    ]),
+  );
 }
 
 export function mergeComponents(...layers: readonly (Components | undefined)[]): Components {

@@ -43,6 +43,8 @@ export class Conversion {
   readonly #components: Record<string, { args: Record<string, string[]> }> = {};
   /** The keys of a lab's file. */
   readonly options: Mapping = { publish: this.#publish, mount: this.#mounts, components: this.#components };
+  /** V1: what is ignored of a value that is otherwise converted. */
+  readonly partlyIgnored: string[] = [];
 
   constructor(private readonly host: ConversionHost) {}
 
@@ -53,14 +55,16 @@ export class Conversion {
 
   setControlPlane(count: number): void {
     this.set("apiservers", Math.max(count, 1));
-    this.set("store-replicas", count >= 5 ? 5 : count >= 3 ? 3 : 1);
+    const members = count >= 5 ? 5 : count >= 3 ? 3 : 1;
+    this.set("store-replicas", members);
+    if (count > members) this.partlyIgnored.push(`${count - members} of ${count} store members (a lab has 1, 3 or 5)`);
   }
 
   addPort(hostPort: number, nodePort: number): boolean {
     if (!(hostPort >= (this.host.isRoot ? 1 : 1024))) return false;
     if (nodePort === 80 || nodePort === 443) return this.set(nodePort === 80 ? "ingress-port" : "ingress-tls-port", hostPort);
     if (!(nodePort >= 30_000 && nodePort <= 32_767)) return false;
-    this.#publish.push(`${hostPort}:${nodePort}`);
+    if (!this.#publish.includes(`${hostPort}:${nodePort}`)) this.#publish.push(`${hostPort}:${nodePort}`);
     return true;
   }
 
@@ -68,8 +72,19 @@ export class Conversion {
   addMount([source, target]: Bind, isReadOnly: boolean): boolean {
     if (!/^[./][^:]*$/.test(source) || !/^\/[^:]+$/.test(target)) return false;
     const mount = `${source}:${target}${isReadOnly ? ":ro" : ""}`;
-    if (!this.#mounts.some((other) => other.split(":")[1] === target)) this.#mounts.push(mount);
-    return this.#mounts.includes(mount);
+    const trim = (text: string): string => text.replace(/(?<=[^:])\/+(?=:|$)/g, "");
+    const earlier = this.#mounts.find((other) => trim(other).split(":")[1] === trim(target));
+    if (earlier === undefined) this.#mounts.push(mount);
+    else if (trim(earlier).replace(/:ro$/, "") === trim(`${source}:${target}`) && earlier.endsWith(":ro") !== isReadOnly) {
+      this.#mounts[this.#mounts.indexOf(earlier)] = `${source}:${target}:ro`;
+      this.partlyIgnored.push(`write access to ${target} (it is read-only on one node, and all nodes have the same mounts)`);
+      return true;
+    }
+    return trim(earlier ?? mount) === trim(mount);
+  }
+
+  removeFlag(component: string, flag: string): void {
+    delete this.#components[component]?.args[flag];
   }
 
   /** `onHost` finds a path of the other tool's container on the host. Any other path means nothing here. */
@@ -80,7 +95,7 @@ export class Conversion {
     const used = converted ?? (flag === "audit-log-path" ? "-" : undefined);
     if (used === undefined) return false;
     const args = this.#components[component]?.args;
-    this.#components[component] = { args: { ...args, [flag]: [...new Set([...(args?.[flag] ?? []), used])] } };
+    this.#components[component] = { args: { ...args, [flag]: [...(args?.[flag] ?? []).filter((other) => other !== used), used] } };
     return converted !== undefined;
   }
 }

@@ -1,18 +1,21 @@
 // Converts a kind configuration (kind.x-k8s.io/v1alpha4), including its kubeadm patches. Pure.
-import { parseYAML } from "@lenj/apimachinery/yaml";
+import { parseUserFile } from "@lenj/apimachinery/yaml";
 import { actingFields } from "@lenj/kubelet/config-fields";
 import { type Bind, type Conversion, consume, sourceOf } from "./conversion.js";
-import { isMapping, isScalar, type Mapping, mappingOf, mappingsOf, textOf } from "./yaml-values.js";
+import { isMapping, isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, numberOf, textOf } from "./yaml-values.js";
 
 /** The part of the cluster that a patch applies to. */
 interface PatchScope {
   /** The kubelets that each kind of kubeadm configuration concerns. */
   readonly kubelets: Readonly<Record<string, readonly string[]>>;
   readonly mounts: readonly Bind[];
+  /** Only the first control plane node's ClusterConfiguration and KubeletConfiguration have an effect, and they apply to all nodes. */
+  readonly isClusterWide: boolean;
 }
 
 export function convertKind(cluster: Mapping, lab: Conversion): void {
   const nodes = mappingsOf(cluster["nodes"]);
+  for (const [index, node] of nodes.entries()) checkNode(node, `nodes[${index}]`);
   const workers = nodes.filter(({ role }) => role === "worker");
   // A control plane node runs the user's pods only in a cluster without workers.
   const real = workers.length > 0 ? workers : nodes.length > 0 ? nodes : [{}];
@@ -25,12 +28,24 @@ export function convertKind(cluster: Mapping, lab: Conversion): void {
     const names = real.flatMap((node, index) => (some.includes(node) ? [`node-${index + 1}/kubelet`] : []));
     const first = workers.length > 0 ? [] : names.filter((name) => name === "node-1/kubelet");
     const joining = names.filter((name) => !first.some((one) => one === name));
-    return { mounts, kubelets: { InitConfiguration: first, JoinConfiguration: joining, KubeletConfiguration: ["kubelet"] } };
+    const isClusterWide = some === real || some[0] === nodes.find((node) => !workers.includes(node));
+    return { mounts, isClusterWide, kubelets: { InitConfiguration: first, JoinConfiguration: joining } };
   };
   convertPatches(cluster, scopeOf(real), lab);
   for (const node of nodes) {
     convertPatches(node, scopeOf([node]), lab);
     convertNode(node, real.includes(node) ? `node-${real.indexOf(node) + 1}/kubelet` : undefined, lab);
+  }
+}
+
+/** kind refuses these too. Ignoring them would change the cluster's size, or make a mount writable. */
+function checkNode({ role, extraMounts }: Mapping, path: string): void {
+  if (!["", "control-plane", "worker"].includes(String(role ?? ""))) throw new Error(`${path}.role must be control-plane or worker`);
+  for (const [index, mount] of mappingsOf(extraMounts).entries()) {
+    const misspelled = Object.keys(mount).find((key) => key !== "readOnly" && /^read[-_]?only$/i.test(key));
+    if (misspelled !== undefined) throw new Error(`${path}.extraMounts[${index}].${misspelled} must be spelled readOnly`);
+    if (typeof (meaningOf(mount["readOnly"]) ?? false) !== "boolean")
+      throw new Error(`${path}.extraMounts[${index}].readOnly must be true or false`);
   }
 }
 
@@ -40,9 +55,10 @@ const bindOf = (mount: Mapping, targetKey: string): Bind => [
 ];
 
 function convertNetworking(networking: Mapping, lab: Conversion): void {
-  const { apiServerPort, ipFamily } = networking;
-  consume(Number(apiServerPort) > 0 && lab.set("port", apiServerPort), networking, "apiServerPort");
-  consume(ipFamily === "dual" && lab.set("ip-families", "ipv4,ipv6"), networking, "ipFamily");
+  // 0 and -1 ask for any free port.
+  const port = numberOf(networking["apiServerPort"]);
+  consume(port === 0 || port === -1 || (port > 0 && lab.set("port", port)), networking, "apiServerPort");
+  consume(networking["ipFamily"] === "dual" && lab.set("ip-families", "ipv4,ipv6"), networking, "ipFamily");
   const sameAsLenj = {
     ipFamily: "ipv4",
     apiServerAddress: "127.0.0.1",
@@ -51,60 +67,78 @@ function convertNetworking(networking: Mapping, lab: Conversion): void {
     kubeProxyMode: "nftables",
     disableDefaultCNI: false,
   };
-  for (const [key, value] of Object.entries(sameAsLenj)) consume(networking[key] === value, networking, key);
+  for (const [key, value] of Object.entries(sameAsLenj)) consume((meaningOf(networking[key]) ?? value) === value, networking, key);
 }
 
 function convertNode(node: Mapping, kubelet: string | undefined, lab: Conversion): void {
-  consume(node["role"] === "worker" || node["role"] === "control-plane", node, "role");
+  consume(true, node, "role");
   const labels = mappingOf(node["labels"]);
-  for (const [key, value] of Object.entries(labels))
-    consume(kubelet !== undefined && lab.addFlag(kubelet, "node-labels", `${key}=${textOf(value)}`), labels, key);
-  for (const mount of mappingsOf(node["extraMounts"]))
-    consume(lab.addMount(bindOf(mount, "containerPath"), mount["readOnly"] === true), mount, "hostPath", "containerPath", "readOnly");
+  for (const key of Object.keys(labels)) {
+    labels[key] ??= "";
+    consume(kubelet !== undefined && isScalar(labels[key]) && lab.addFlag(kubelet, "node-labels", `${key}=${labels[key]}`), labels, key);
+  }
+  for (const mount of mappingsOf(node["extraMounts"])) {
+    const isMounted = lab.addMount(bindOf(mount, "containerPath"), meaningOf(mount["readOnly"]) === true);
+    consume(isMounted, mount, "hostPath", "containerPath", "readOnly");
+    consume(meaningOf(mount["selinuxRelabel"]) === false, mount, "selinuxRelabel");
+    consume(["", "None"].includes(textOf(mount["propagation"])), mount, "propagation");
+  }
   for (const port of mappingsOf(node["extraPortMappings"])) {
     const isTCP = /^(tcp)?$/i.test(textOf(port["protocol"]));
-    consume(isTCP && lab.addPort(Number(port["hostPort"]), Number(port["containerPort"])), port, "hostPort", "containerPort", "protocol");
+    consume(
+      isTCP && lab.addPort(numberOf(port["hostPort"]), numberOf(port["containerPort"])),
+      port,
+      "hostPort",
+      "containerPort",
+      "protocol",
+    );
     consume(port["listenAddress"] === "127.0.0.1", port, "listenAddress");
   }
 }
 
-function convertPatches(owner: Mapping, { kubelets, mounts }: PatchScope, lab: Conversion): void {
+function convertPatches(owner: Mapping, { kubelets, mounts, isClusterWide }: PatchScope, lab: Conversion): void {
   const texts = owner["kubeadmConfigPatches"];
   if (!Array.isArray(texts)) return;
-  owner["kubeadmConfigPatches"] = texts.map(parsePatch);
-  for (const patch of mappingsOf(owner["kubeadmConfigPatches"])) {
+  const patches = texts.map(parsePatch);
+  owner["kubeadmConfigPatches"] = patches;
+  for (const patch of mappingsOf(patches.flat())) {
     const kind = textOf(patch["kind"]);
     consume(true, patch, "kind", "apiVersion", "metadata");
-    if (kind === "KubeletConfiguration") convertKubeletFields(patch, lab);
+    if (kind === "KubeletConfiguration" && isClusterWide) convertKubeletFields(patch, lab);
     const targets = Object.hasOwn(kubelets, kind) ? (kubelets[kind] ?? []) : [];
-    convertArgs(
-      mappingOf(patch["nodeRegistration"])["kubeletExtraArgs"],
-      (flag, value) => targets.length > 0 && targets.every((name) => lab.addFlag(name, flag, value, (path) => sourceOf(path, mounts))),
-    );
+    convertArgs(mappingOf(patch["nodeRegistration"])["kubeletExtraArgs"], targets, (path) => sourceOf(path, mounts), lab);
+    if (kind !== "ClusterConfiguration" || !isClusterWide) continue;
     const { apiServer, scheduler, controllerManager, etcd } = patch;
     const sections = { apiserver: apiServer, scheduler, "controller-manager": controllerManager, store: mappingOf(etcd)["local"] };
     for (const [component, section] of Object.entries(sections)) {
       const { extraArgs, extraVolumes } = mappingOf(section);
       const volumes = mappingsOf(extraVolumes).map((volume) => bindOf(volume, "mountPath"));
-      convertArgs(extraArgs, (flag, value) =>
-        lab.addFlag(component, flag, value, (path) => sourceOf(sourceOf(path, volumes) ?? path, mounts)),
-      );
+      convertArgs(extraArgs, [component], (path) => sourceOf(sourceOf(path, volumes) ?? path, mounts), lab);
       consume(true, mappingOf(section), "extraVolumes");
     }
   }
 }
 
+/** One text may hold several patches. */
 function parsePatch(text: unknown, index: number): unknown {
   try {
-    return typeof text === "string" ? parseYAML(text).value : text;
+    if (typeof text !== "string") return text;
+    const values = parseUserFile(text, { asTyped: true }).map(({ value }) => value);
+    return values.length === 1 ? values[0] : values;
   } catch (error) {
     throw new Error(`kubeadmConfigPatches[${index}]: ${(error as Error).message}`, { cause: error });
   }
 }
 
 /** kubeadm v1beta3 has a mapping, and v1beta4 a list of names and values. */
-function convertArgs(args: unknown, add: (flag: string, value: string) => boolean): void {
-  for (const [flag, value] of Object.entries(mappingOf(args))) consume(add(flag, textOf(value)), mappingOf(args), flag);
+function convertArgs(args: unknown, components: readonly string[], onHost: (path: string) => string | undefined, lab: Conversion): void {
+  const add = (flag: string, value: string): boolean =>
+    components.length > 0 && components.every((component) => lab.addFlag(component, flag, value, onHost));
+  for (const [flag, value] of Object.entries(mappingOf(args))) {
+    // As in any merge patch, a value replaces that of an earlier patch, and null removes it.
+    for (const component of components) lab.removeFlag(component, flag);
+    consume(isScalar(value) && add(flag, value), mappingOf(args), flag);
+  }
   for (const arg of mappingsOf(args)) consume(add(textOf(arg["name"]), textOf(arg["value"])), arg, "name", "value");
 }
 

@@ -1,5 +1,6 @@
 // Reads a command's options from a YAML file whose keys are flag names. Pure.
-import { parseYAML, type YAMLDocument } from "@lenj/apimachinery/yaml";
+import { parseUserFile, type YAMLDocument } from "@lenj/apimachinery/yaml";
+import { meaningOf } from "./yaml-values.js";
 
 export interface Setting {
   /** The flag without its dashes: "node-memory". */
@@ -57,7 +58,9 @@ function describeManifest({ apiVersion, kind }: Readonly<Record<string, unknown>
 
 function parseFile(file: string, text: string): YAMLDocument {
   try {
-    return parseYAML(text);
+    const [first = { value: null, duplicates: [], line: 1 }, second] = parseUserFile(text, { asTyped: true });
+    if (second !== undefined) throw new Error(`line ${second.line}: a second document begins here, but only one is allowed`);
+    return first;
   } catch (error) {
     throw new Error(`${file}: ${(error as Error).message}`, { cause: error });
   }
@@ -66,14 +69,26 @@ function parseFile(file: string, text: string): YAMLDocument {
 function readValue({ isSwitch, list, parse, read }: Setting, given: unknown): unknown {
   if (read !== undefined) return read(given);
   if (isSwitch) {
-    if (typeof given !== "boolean") throw new Error("must be true or false");
-    return given;
+    const value = meaningOf(given);
+    if (typeof value !== "boolean") throw new Error("must be true or false");
+    return value;
   }
   if (Array.isArray(given) && list === undefined) throw new Error("must be a single value, not a list");
   const items: readonly unknown[] = Array.isArray(given) ? given : [given];
-  if (!items.every((item) => ["string", "number", "bigint"].includes(typeof item))) throw new Error("must be a string or a number");
+  if (!items.every((item) => typeof item === "string")) throw new Error("must be a string or a number");
   const texts = list === "joined" ? [items.join()] : items.map(String);
-  return texts.reduce<unknown>((previous, item) => parse(item, previous), undefined);
+  // An empty list replaces what the lab remembers.
+  if (texts.length === 0) return [];
+  return texts.reduce<unknown>((previous, item) => {
+    try {
+      return parse(item, previous);
+    } catch (error) {
+      // YAML has more ways to write a number than a flag has, such as 1_000.
+      const value = meaningOf(item);
+      if (typeof value !== "number") throw error;
+      return parse(String(value), previous);
+    }
+  }, undefined);
 }
 
 /** All keys are top-level, so the first line that begins with the key is the right one. */

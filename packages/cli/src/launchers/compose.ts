@@ -101,6 +101,7 @@ async function start(request: StartRequest): Promise<Lab> {
 function checkFlags(flags: UpFlags): void {
   const refused = Object.entries(flags)
     .filter(([name, value]) => !supportedFlags.includes(name) && value !== undefined && String(value) !== String(fixedValues[name]))
+    .filter(([, value]) => !["[]", "{}"].includes(JSON.stringify(value)))
     .map(([name, value]) => `--${value === false ? "no-" : ""}${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`);
   if (refused.length > 0) throw new Error(`The compose backend does not support ${refused.join(", ")}. Use --backend namespaces on Linux.`);
 }

@@ -7,18 +7,23 @@ import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { flagOf, isReplaceable, kindOfComponent } from "@lenj/lab/topology/component-settings";
 import type { ComponentSettings, Components } from "@lenj/lab/topology/config";
 import type { ProcessSpec } from "@lenj/lab/topology/spec";
-import { flagValueOf } from "../components.js";
+import { flagValueOf, isPathFlag } from "../components.js";
 import { kubeletFlagOf } from "../kind.js";
 import { mappingOf } from "../yaml-values.js";
 
 const helpOfKind = new Map<string, string>();
 
-/** Whether Lenj's component lists the flag in its help. */
-export function hasFlag(component: string, flag: string): boolean {
+export const hasFlag = (component: string, flag: string): boolean => typeOfFlag(component, flag) !== undefined;
+
+export const takesText = (component: string, flag: string): boolean =>
+  !/^(|u?int\d*|float\d*)$/.test(typeOfFlag(component, flag) ?? "string");
+
+/** As Lenj's component lists it in its help: "" for a boolean. */
+function typeOfFlag(component: string, flag: string): string | undefined {
   const kind = kindOfComponent(component) ?? component;
   const help = helpOfKind.get(kind) ?? execFileSync(process.execPath, [ownProgram(kind), "--help"], { encoding: "utf8" });
   helpOfKind.set(kind, help);
-  return [...help.matchAll(/^ {1,6}--([\w-]+)/gm)].some(([, name]) => name === flag);
+  return [...help.matchAll(/^ {1,6}--([\w-]+) ?(\w*)/gm)].find(([, name]) => name === flag)?.[2];
 }
 
 /** Throws Error for the first problem. Returns the settings with the `omittedFlags` of today's configuration files. */
@@ -48,7 +53,7 @@ function checkComponent(name: string, settings: ComponentSettings, matching: rea
   }
   for (const [flag, value] of args.map((arg) => [flagOf(arg), flagValueOf(arg)] as const)) {
     if (spec.program === undefined && !hasFlag(name, flag)) throw new Error(`unknown flag --${flag} (see docs/reference/components.md)`);
-    if (/(file|config)$/.test(flag) && value !== "" && !existsSync(value))
+    if (isPathFlag(flag) && /(file|config)$/.test(flag) && value !== "" && !existsSync(value))
       throw new Error(`the file of --${flag} does not exist: ${value}`);
   }
   const file = flagValueOf(args.findLast((arg) => flagOf(arg) === "config") ?? "");

@@ -1,0 +1,41 @@
+// A lab's file, read with the real options of `lenj up` and the real flags of components.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { homedir, tmpdir } from "node:os";
+import type { Command } from "commander";
+import { createProgram } from "../commands/program.js";
+import type { UpFlags } from "../up-options.js";
+import { readUpConfig } from "./up-config.js";
+
+const directory = mkdtempSync(`${tmpdir()}/lenj-config-`);
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+function read(text: string): UpFlags {
+  writeFileSync(`${directory}/lab.yaml`, text);
+  return readUpConfig(`${directory}/lab.yaml`, createProgram().commands.find((command) => command.name() === "up") as Command);
+}
+
+it("gives components text as it was typed, and booleans and numbers as YAML means them", () =>
+  expect(
+    read("components: { scheduler: { args: { leader-elect-resource-name: [1.10, 0755, no], leader-elect: no, secure-port: 0x10 } } }")
+      .components,
+  ).toEqual({
+    scheduler: {
+      args: [...["1.10", "0755", "no"].map((text) => `--leader-elect-resource-name=${text}`), "--leader-elect=false", "--secure-port=16"],
+    },
+  }));
+
+it("reads numbers, switches and empty lists", () =>
+  expect(read("fake-nodes: 1_000\nnodes: 010\ncompact: yes\nmount: []")).toEqual({
+    fakeNodes: 1_000,
+    nodes: 10,
+    compact: true,
+    mount: [],
+  }));
+
+it("expands ~, and reads the options of mounts", () => {
+  expect(read("mount: ['~/data:/data:rprivate,ro', 1.10]").mount).toEqual([
+    { hostPath: `${homedir()}/data`, nodePath: "/data", readOnly: true },
+    { hostPath: `${directory}/1.10`, nodePath: `${directory}/1.10`, readOnly: false },
+  ]);
+  expect(() => read("mount: /a:/b:ro,z")).toThrow(/lab.yaml:1: mount .*unsupported option z/);
+});
