@@ -260,7 +260,8 @@ class GarbageCollector {
     await this.#context.client
       .delete(gvrOf(node.resource), keyOf(node), { preconditions: { uid: node.uid }, propagationPolicy, ...withReason(call, because) })
       .catch((error: unknown) => {
-        if (!isNotFound(error) && !isConflict(error)) throw error;
+        // After a conflict, the retry finds out whether the object is another one now.
+        if (!isNotFound(error)) throw error;
       });
   }
 

@@ -1,5 +1,6 @@
 // ResourceQuota controller: gives back to quotas what is gone, and counts for new ones what is there.
 import { type Amounts, addAmounts, parseAmounts, quotaRulesOf, usageInQuota } from "@lenj/api/quota";
+import { startDeadline } from "@lenj/base";
 import { type Informer, type KubeObject, objectName, qualifiedResource, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -11,6 +12,8 @@ import { planQuota } from "./plan.js";
 /** Changes of a namespace's objects that are counted together. */
 const BATCH_MS = 200;
 const CATALOG_AGE_MS = 30_000;
+/** A resource that cannot be listed, such as one with a broken conversion webhook, must not occupy the workers for ever. */
+const SYNC_WAIT_MS = 5_000;
 /** What counts more than their number, so that they are needed whole. */
 const whole = [resources.pods, resources.services, resources.persistentVolumeClaims];
 
@@ -29,16 +32,16 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     onDelete: (quota) => bookedAtMs.delete(objectName(quota)),
   });
 
-  /** Makes caches as quotas name what nobody counted before. */
-  const cacheOf = async (entry: CatalogEntry, signal: AbortSignal): Promise<Informer<KubeObject>> => {
+  /** Makes caches as quotas name what nobody counted before. Undefined: it has not synced in time. */
+  const cacheOf = async (entry: CatalogEntry, signal: AbortSignal): Promise<Informer<KubeObject> | undefined> => {
     const id = qualifiedResource(entry);
-    let cache = caches.get(id);
-    if (cache === undefined) {
-      const { group, version, resource } = entry;
-      const gvr = { group, version, resource };
-      // Claims for devices count by their spec, and are watched only once a quota names them.
-      const options = id === "resourceclaims.resource.k8s.io" ? {} : { transform: metadataOnly };
-      cache = informers.existing<KubeObject>(gvr) ?? informers.informer<KubeObject>(gvr, options);
+    const { group, version, resource } = entry;
+    const gvr = { group, version, resource };
+    // Claims for devices count by their spec, and are watched only once a quota names them.
+    const options = id === "resourceclaims.resource.k8s.io" ? {} : { transform: metadataOnly };
+    // Always from the factory: the informer of a CRD is stopped when the CRD is deleted, and is another one if it comes back.
+    const cache = informers.existing<KubeObject>(gvr) ?? informers.informer<KubeObject>(gvr, options);
+    if (caches.get(id) !== cache) {
       caches.set(id, cache);
       const onChange = (object: KubeObject): void => {
         for (const name of quotasBeside(object)) loop.queue.addAfter(name, BATCH_MS);
@@ -46,20 +49,31 @@ export function createResourceQuotaController(context: ControllerContext): Contr
       cache.addHandler({ onAdd: onChange, onDelete: onChange });
       informers.start();
     }
-    await cache.whenSynced(signal);
-    return cache;
+    if (cache.hasSynced) return cache;
+    const deadline = startDeadline(clock, SYNC_WAIT_MS, signal);
+    await cache
+      .whenSynced(deadline.signal)
+      .catch(() => signal.throwIfAborted())
+      .finally(() => deadline.cancel());
+    return cache.hasSynced ? cache : undefined;
   };
 
-  const count = async (quota: corev1.ResourceQuota, signal: AbortSignal): Promise<Amounts> => {
+  const count = async (quota: corev1.ResourceQuota, signal: AbortSignal): Promise<{ counted: Amounts; unlisted: string[] }> => {
     const names = Object.keys(quota.spec?.hard ?? {});
     const { entries } = await context.catalog.read({ maxAgeMs: CATALOG_AGE_MS, signal });
-    const counted = entries.filter((entry) => entry.namespaced && entry.verbs.includes("watch") && names.some(quotaRulesOf(entry).counts));
-    let sum: Amounts = new Map();
-    for (const entry of counted) {
-      const objects = (await cacheOf(entry, signal)).lister.list(quota.metadata?.namespace);
-      sum = addAmounts(sum, usageInQuota(quota, { rules: quotaRulesOf(entry), objects: objects as never, nowMs: clock.wallMs() }));
+    const named = entries.filter((entry) => entry.namespaced && entry.verbs.includes("watch") && names.some(quotaRulesOf(entry).counts));
+    let counted: Amounts = new Map();
+    const unlisted: string[] = [];
+    for (const entry of named) {
+      const objects = (await cacheOf(entry, signal))?.lister.list(quota.metadata?.namespace);
+      if (objects === undefined) unlisted.push(qualifiedResource(entry));
+      else
+        counted = addAmounts(
+          counted,
+          usageInQuota(quota, { rules: quotaRulesOf(entry), objects: objects as never, nowMs: clock.wallMs() }),
+        );
     }
-    return sum;
+    return { counted, unlisted };
   };
 
   const loop = defineController(context, {
@@ -74,9 +88,12 @@ export function createResourceQuotaController(context: ControllerContext): Contr
       const object = quotas.lister.getByKey(name);
       if (object === undefined) return undefined;
       const booked = bookedAtMs.get(name);
-      return { object, counted: await count(object, signal), bookedMsAgo: booked === undefined ? undefined : clock.monotonicMs() - booked };
+      return { object, ...(await count(object, signal)), bookedMsAgo: booked === undefined ? undefined : clock.monotonicMs() - booked };
     },
-    plan: planQuota,
+    plan: ({ unlisted, ...observed }) => ({
+      ...planQuota(observed),
+      ...(unlisted.length > 0 && { problem: `cannot list ${unlisted.join(", ")}` }),
+    }),
   });
   return loop;
 }

@@ -1,5 +1,5 @@
 import { parseAmounts } from "@lenj/api/quota";
-import { resources } from "@lenj/client";
+import { apiErrorFromBody, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { startTestCluster } from "../../testing/test-cluster.js";
 import { createResourceQuotaController } from "./controller.js";
@@ -50,6 +50,35 @@ describe("resource quota controller", () => {
     await cluster.pass(2_000);
     expect(used()).toEqual({ [name]: "0" });
     await cluster.close();
+  });
+
+  it("counts the rest, in every namespace, while one resource cannot be watched", async () => {
+    const { client, controllers, pass, close } = await startTestCluster({ controllers: [createResourceQuotaController] });
+    client.onCall = ({ verb, resource }) => {
+      if (verb === "watch" && resource === "secrets") throw apiErrorFromBody(500, "");
+    };
+    const used = () => client.objects<corev1.ResourceQuota>(resources.resourceQuotas).map(({ status }) => status?.used);
+    for (const namespace of "abcdef")
+      await client.seed(resources.resourceQuotas, { metadata: { namespace, name: "q" }, spec: { hard: { pods: "2", secrets: "9" } } });
+    await pass(60_000);
+    expect(used()).toEqual(Array(6).fill({ pods: "0" }));
+    expect(controllers[0]?.failing?.()).toMatchObject(Array(6).fill({ error: "cannot list secrets", isClusterFault: false }));
+    client.onCall = undefined;
+    await pass(60_000);
+    expect(used()).toEqual(Array(6).fill({ pods: "0", secrets: "0" }));
+    await close();
+  });
+
+  it("follows a resource whose informer was stopped, as when its CRD is deleted and created again", async () => {
+    const { client, context, pass, close } = await startTestCluster({ controllers: [createResourceQuotaController] });
+    const metadata = { namespace: "shop", name: "q" };
+    await client.seed(resources.resourceQuotas, { metadata, spec: { hard: { secrets: "9" } } });
+    await pass(1_000);
+    context.informers.forget(resources.secrets);
+    await client.seed(resources.secrets, { metadata });
+    await pass(RECOUNT_MS);
+    expect(client.objects<corev1.ResourceQuota>(resources.resourceQuotas)[0]?.status?.used).toEqual({ secrets: "1" });
+    await close();
   });
 
   it("counts objects of any resource, and follows them", async () => {

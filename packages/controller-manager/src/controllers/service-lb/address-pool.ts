@@ -33,8 +33,10 @@ export class AddressPool {
     return true;
   }
 
-  /** Undefined: all are taken. They are given out in turn, so that one rests after use. */
+  /** Undefined: all are taken. They are given out in turn, so that one rests after use. An owner keeps the one that it holds. */
   take(owner: string): string | undefined {
+    // A status update that seemed to fail may have published it.
+    if (this.#held.has(owner)) return this.#held.get(owner);
     for (let tried = 0; tried < this.#count; tried++) {
       const offset = (this.#next + tried) % this.#count;
       const address = formatIP(this.#first + BigInt(offset), "IPv4");
