@@ -2,9 +2,9 @@
 
 export const suiteOf = (path) => /\.(int|e2e|mutation)\.test\.ts$/.exec(path)?.[1] ?? "unit";
 
-/** The quick run: the unit tests but the longest simulation, the integration tests that take seconds, and one lab. */
+/** The quick run: the unit tests but the two longest simulations, the integration tests that take seconds, and one lab. */
 export const quickFiles = [
-  String.raw`(?<!\.(int|e2e|mutation)|/cluster-simulation)\.test\.ts$`,
+  String.raw`(?<!\.(int|e2e|mutation)|/cluster-simulation|/every-fault)\.test\.ts$`,
   String.raw`/packages/(base|client|component-base|controller-manager|dns|envtest|etcd-client|grpc|proxy|scheduler|streaming)/src/.*\.int\.`,
   String.raw`/packages/apiserver/src/(drivers|grpc)/.*\.int\.`,
   String.raw`/packages/cluster/src/drivers/(endpoint|ingress|manifest-files|webhooks)\.int\.`,
@@ -21,7 +21,7 @@ const startOrder = [
   /\/(check-operator|course|differential|playground)\.int\./,
   /\/(campaign|etcdctl|chaos|flood|cri-contract|snapshot-resume)\.int\./,
   /\/(pod-fields|server|termination|store-failure|membership|data-directory|streams|store-cluster)\.int\./,
-  /\/packages\/simulator\/src\/.*simulation\.test\./,
+  /\/packages\/simulator\/src\/.*simulation\.test\.|\/every-fault\.test\./,
   /\.int\./,
   /./,
 ];

@@ -1,3 +1,4 @@
+export { controllerRoles } from "../auth/rbac/bootstrap-policy/controller-roles.js";
 export { GuardedWriter } from "../drivers/store/guarded-write.js";
 export { type TestWrite, testWrite, type WriteFacts } from "./admission-write.js";
 export { testDeclarations } from "./declarations.js";

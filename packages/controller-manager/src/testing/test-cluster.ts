@@ -10,7 +10,7 @@ import { settle } from "@lenj/client/testing";
 import { noQueueMetrics } from "@lenj/controller-runtime";
 import type { Registry } from "prom-client";
 import { type ControllerManagerConfig, defaultConfig } from "../config.js";
-import type { Controller, ControllerContext, ControllerFactory, VolumeFolders } from "../controller-context.js";
+import type { Controller, ControllerContext, ControllerFactory, Notary, VolumeFolders } from "../controller-context.js";
 import { accountOf } from "../controller-registry.js";
 import { Identities } from "../identity/identities.js";
 import { CatalogSource } from "../observe/catalog-source.js";
@@ -32,18 +32,21 @@ export interface TestClusterOptions {
   readonly config?: Partial<ControllerManagerConfig>;
   readonly logger?: Logger;
   readonly volumeFolders?: VolumeFolders;
+  readonly notary?: Notary;
   readonly metrics?: Registry;
   /** What the api-server says it serves, each time it is asked. */
   readonly discover?: () => Discovery;
   /** What each identity of the controllers sees in place of its client, such as one with faults. */
-  readonly between?: (client: ApiClient, clock: ManualClock) => ApiClient;
+  readonly between?: (client: ApiClient, clock: ManualClock, user: string) => ApiClient;
   /** Runs before the controllers start. */
   readonly seed?: (client: TestServer) => Promise<unknown>;
 }
 
 const reads: ReadonlySet<string> = new Set(["get", "list", "watch"]);
 
-export async function startTestCluster(options: TestClusterOptions): Promise<TestCluster> {
+export async function startTestCluster(
+  options: TestClusterOptions,
+): Promise<TestCluster & { readonly controllers: readonly Controller[] }> {
   const clock = new ManualClock();
   const client = await TestServer.start({ clock });
   await options.seed?.(client);
@@ -51,7 +54,7 @@ export async function startTestCluster(options: TestClusterOptions): Promise<Tes
   const logger = options.logger ?? silentLogger;
   const clientOf = (user: string): ApiClient => {
     const plain = client.clientOf({ name: user });
-    return options.between?.(plain, clock) ?? plain;
+    return options.between?.(plain, clock, user) ?? plain;
   };
   const own = clientOf("system:kube-controller-manager");
   const informers = new InformerFactory({ client: own, clock, random, logger, freeze: true });
@@ -65,6 +68,7 @@ export async function startTestCluster(options: TestClusterOptions): Promise<Tes
     config: { ...defaultConfig, ...options.config },
     queueMetrics: () => noQueueMetrics,
     volumeFolders: options.volumeFolders,
+    notary: options.notary,
     metrics: options.metrics,
   };
   const contextOf = (create: ControllerFactory): ControllerContext => ({ ...common, ...identities.of(accountOf(create)) });
@@ -99,5 +103,5 @@ export async function startTestCluster(options: TestClusterOptions): Promise<Tes
       .map(({ verb, resource, name, object }) => `${verb} ${resource}/${name ?? object?.metadata?.generateName ?? ""}`);
   };
   await pass();
-  return { clock, client, context, pass, writes, close };
+  return { clock, client, context, controllers, pass, writes, close };
 }

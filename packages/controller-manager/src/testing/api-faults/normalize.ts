@@ -1,0 +1,21 @@
+// Objects without what may differ between two correct runs: times, UIDs, versions, generated names and signatures.
+import { compareStrings } from "@lenj/base";
+import type { KubeObject } from "@lenj/client";
+import { canonicalJSON } from "../../core/canonical-json.js";
+
+/** As upstream, an autoscaler does not write `lastScaleTime` again if that status update fails. */
+const incidental: ReadonlySet<string> = new Set(["resourceVersion", "managedFields", "lastScaleTime"]);
+const varying: ReadonlySet<string> = new Set(["token", "creationTime", "nodePort", "clusterIP", "clusterIPs"]);
+const time = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
+const uid = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+/** The api-server's suffixes have no vowels. */
+const suffix = /-[bcdfghjklmnpqrstvwxz2456789]{5}"/g;
+
+export function normalize(objects: readonly KubeObject[]): unknown[] {
+  const replace = (key: string, value: unknown): unknown => (incidental.has(key) ? undefined : varying.has(key) ? "ANY" : value);
+  return objects
+    .map((object) => canonicalJSON(JSON.parse(JSON.stringify(object, replace))))
+    .map((text) => text.replace(time, "TIME").replace(uid, "UID").replace(suffix, '-SUFFIX"'))
+    .sort(compareStrings)
+    .map((text) => JSON.parse(text) as unknown);
+}
