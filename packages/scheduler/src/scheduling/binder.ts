@@ -70,7 +70,8 @@ export class Binder {
         if (devices !== undefined) cache.devices.giveBack(devices);
       }
       // Gone or already bound: the watch takes it out of the queue.
-      if (!isNotFound(error) && !isConflict(error)) logger.warn("Failed to bind pod", { pod: objectName(pod), node, error });
+      if (!isNotFound(error) && !isConflict(error))
+        logger.warn("Failed to bind pod", { pod: objectName(pod), node, error: (error as Error).message });
       return false;
     }
   }

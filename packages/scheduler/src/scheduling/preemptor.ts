@@ -102,7 +102,7 @@ export class Preemptor {
     } catch (error) {
       // Gone, or another of its name by now.
       if (isNotFound(error) || isConflict(error)) return true;
-      logger.warn("Failed to preempt pod", { victim: objectName(victim), error });
+      logger.warn("Failed to preempt pod", { victim: objectName(victim), error: (error as Error).message });
       return false;
     }
     recorder.event(referenceTo(victim, podKind), "Normal", "Preempted", `Preempted by pod ${pod.metadata?.uid} on node ${node}`);
@@ -135,7 +135,7 @@ export class Preemptor {
       try {
         await client.patch(resources.pods, { namespace, name }, { type: "merge", body }, { subresource: "status" });
       } catch (error) {
-        if (!isNotFound(error)) logger.warn("Failed to clear nominated node", { pod: objectName(lesser), error });
+        if (!isNotFound(error)) logger.warn("Failed to clear nominated node", { pod: objectName(lesser), error: (error as Error).message });
       }
     }
   }

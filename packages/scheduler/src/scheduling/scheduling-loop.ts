@@ -264,7 +264,7 @@ export class SchedulingLoop {
     const { logger } = this.options;
     this.#bindings.run(`release ${write.claim.metadata?.name}`, async (stop) => {
       await writeClaim(this.options, write, stop).catch((error: unknown) =>
-        logger.warn("Failed to deallocate claim", { pod: objectName(pod), error }),
+        logger.warn("Failed to deallocate claim", { pod: objectName(pod), error: (error as Error).message }),
       );
     });
     return "deallocation of ResourceClaim completed";

@@ -88,7 +88,7 @@ export class StatusReporter {
         { subresource: "status", cause: { revisions: causes, because: message } },
       );
     } catch (error) {
-      if (!isNotFound(error)) logger.warn("Failed to report unschedulable pod", { pod: key, error });
+      if (!isNotFound(error)) logger.warn("Failed to report unschedulable pod", { pod: key, error: (error as Error).message });
     }
   }
 }
