@@ -46,6 +46,8 @@ const registerRetryMaxMs = 7_000;
 export class NodeReporter {
   #node: corev1.Node | undefined;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
+  /** From finding or registering the node until its labels are written, so that a failed write is retried. */
+  #areLabelsDue = false;
   readonly #changed = new Notifier();
 
   constructor(readonly options: NodeReporterOptions) {}
@@ -104,9 +106,13 @@ export class NodeReporter {
       });
       if (this.#node === undefined && registerNode) this.#node = await this.#register(signal);
       if (this.#node === undefined) throw new Error(`node ${JSON.stringify(nodeName)} not found`);
-      await this.#reconcileLabels(this.#node, signal);
+      this.#areLabelsDue = true;
     }
     await this.#reportStatus(this.#node, signal);
+    if (this.#areLabelsDue && this.#node !== undefined) {
+      await this.#reconcileLabels(this.#node, signal);
+      this.#areLabelsDue = false;
+    }
   }
 
   async #register(signal: AbortSignal): Promise<corev1.Node> {
