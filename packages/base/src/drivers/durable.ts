@@ -11,6 +11,7 @@ import {
   lstatSync,
   mkdirSync,
   openSync,
+  readFileSync,
   readlinkSync,
   realpathSync,
   renameSync,
@@ -100,13 +101,39 @@ export function followLinks(path: string): string {
   return target;
 }
 
+/** The content of a JSON file; undefined if it does not exist. Throws Error that names a damaged file and ends with `advice`. */
+export function readStateFile<T extends object>(path: string, advice: string): T | undefined {
+  if (statSync(path, { throwIfNoEntry: false }) === undefined) return undefined;
+  const text = readFileSync(path, "utf8");
+  try {
+    const content: unknown = JSON.parse(text);
+    if (typeof content !== "object" || content === null) throw new TypeError("it holds no object");
+    return content as T;
+  } catch (cause) {
+    throw new DamagedFileError(`${path} is ${text === "" ? "empty" : "damaged"}. ${advice}`.trimEnd(), { cause });
+  }
+}
+
+/** Whether {@link readStateFile} would refuse the file. */
+export function isDamaged(path: string): boolean {
+  try {
+    readStateFile(path, "");
+    return false;
+  } catch (error) {
+    if (error instanceof DamagedFileError) return true;
+    throw error;
+  }
+}
+
+class DamagedFileError extends Error {}
+
 /** Gives a complete file its name. */
 export function publishFile(draft: string, path: string): void {
   syncPath(draft);
   renameDurably(draft, path);
 }
 
-/** Gives a complete file or directory tree its name. */
+/** Gives a complete file or directory tree its name, without blocking the event loop. */
 export async function publishTree(draft: string, path: string): Promise<void> {
   await syncTree(draft);
   renameDurably(draft, path);

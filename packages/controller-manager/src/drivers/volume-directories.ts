@@ -1,10 +1,11 @@
 // Folders for volumes, below one that all nodes see at the same path.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { chmod, mkdir, rename, rm } from "node:fs/promises";
+import { chmod, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { diskFileOf } from "@lenj/api/volume-matching";
+import { publishTree, syncAll } from "@lenj/base/durable";
 import type { VolumeFolders } from "../controller-context.js";
 
 const run = promisify(execFile);
@@ -18,6 +19,8 @@ export function openVolumeFolders(root: string): VolumeFolders {
       await mkdir(path, { recursive: true });
       // Containers run as any user.
       await chmod(path, 0o777);
+      // The PersistentVolume that names it is durable too.
+      await syncAll([path, root]);
       return path;
     },
     copy: async (from, name) => {
@@ -32,8 +35,9 @@ export function openVolumeFolders(root: string): VolumeFolders {
         // What pods wrote may be in memory yet, on a mount that only their node sees.
         await run("sync");
         await run("cp", ["-a", "--", diskOf(from), diskOf(name)]);
+        await syncAll([diskOf(name)]);
       }
-      await rename(partial, path);
+      await publishTree(partial, path);
       return path;
     },
     remove: async (name) => {

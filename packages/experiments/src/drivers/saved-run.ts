@@ -1,7 +1,8 @@
 // Saved runs: gzipped JSON with the experiment, its files and everything that was recorded, so that a run can be judged again anywhere.
-import { accessSync, constants, existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { makeDirectory, publishFile } from "@lenj/base/durable";
 import { isSavedRun, namesIn } from "@lenj/lab/state/drivers/state-directory";
 import type { Expectations } from "../experiment.js";
 import type { ExperimentRecord, History } from "../record.js";
@@ -47,15 +48,16 @@ export function writeRun(path: string, run: SavedRun): void {
   checkRunFile(path);
   const text = JSON.stringify({ kind, format, ...run }, (_, value: unknown) => (value instanceof Map ? [...value] : value));
   // The manifests may hold Secrets.
+  // biome-ignore lint/plugin: keepRun publishes its own, and the user's path may be a pipe
   writeFileSync(path, gzipSync(text), { mode: 0o600 });
 }
 
 /** Returns the path. */
 export function keepRun(state: string, run: SavedRun): string {
   const path = `${state}/runs/${run.record.startedAt.replace(/[-:.Z]/g, "")}-${run.record.seed}.lenj-run`;
-  mkdirSync(dirname(path), { recursive: true });
+  makeDirectory(dirname(path), 0o755);
   writeRun(`${path}.tmp`, run);
-  renameSync(`${path}.tmp`, path);
+  publishFile(`${path}.tmp`, path);
   for (const old of keptRuns(state).slice(0, -keptMax)) if (old !== path) rmSync(old, { force: true });
   return path;
 }

@@ -2,10 +2,11 @@
 // Source: pkg/kubelet/certificate/bootstrap.
 
 import { X509Certificate } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
 import { componentAgent } from "@lenj/base";
+import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { type ClientConfig, createApiClient, formatKubeconfig, loadKubeconfig } from "@lenj/client";
 import type { ClientRequest } from "@lenj/component-base";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
@@ -102,9 +103,8 @@ export async function keepServingCertificate(
         validity: () => (current === undefined ? { fromMs: 0, untilMs: 0 } : validityOf(current)),
         use: async (identity) => {
           current = `${identity.cert.trimEnd()}\n${identity.key}`;
-          mkdirSync(directory, { recursive: true });
-          writeFileSync(`${file}.new`, current, { mode: 0o600 });
-          renameSync(`${file}.new`, file);
+          makeDirectory(directory, 0o755);
+          writeDurably(file, current, { mode: 0o600 });
           show(identity);
           await Promise.resolve();
         },
@@ -127,7 +127,6 @@ function writeIdentity(
 ): void {
   const { server, grpcServer, tlsServerName, caData: ca = "" } = config;
   const others = { ...(grpcServer !== undefined && { grpcServer }), ...(tlsServerName !== undefined && { tlsServerName }) };
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(`${file}.new`, formatKubeconfig({ cluster: "default-cluster", user, server, ca, ...identity, ...others }), { mode: 0o600 });
-  renameSync(`${file}.new`, file);
+  makeDirectory(dirname(file), 0o755);
+  writeDurably(file, formatKubeconfig({ cluster: "default-cluster", user, server, ca, ...identity, ...others }), { mode: 0o600 });
 }

@@ -3,9 +3,10 @@
 // Owns:  <root>/image_manager, laid out as upstream's kubelet does.
 // S1. That a pull with a secret begins is on disk before it does: an image whose pull was interrupted is never taken for an open one.
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, statSync } from "node:fs";
-import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { isDamaged, makeDirectory, readStateFile, writeAllDurably } from "@lenj/base/durable";
 import type { PulledRecord } from "../core/pull-records.js";
 import type { PullRecords } from "../image-puller.js";
 
@@ -36,7 +37,9 @@ export class PullRecordStore implements PullRecords {
   async read(imageRef: string): Promise<PulledRecord | undefined> {
     // For each container, and small: not worth a thread.
     const path = join(this.#pulled, fileName(imageRef));
-    return statSync(path, { throwIfNoEntry: false }) && (JSON.parse(readFileSync(path, "utf8")) as PulledRecord);
+    // A record without credentials makes every pod ask the registry again.
+    if (isDamaged(path)) return { kind: "ImagePulledRecord", apiVersion: "kubelet.config.k8s.io/v1beta1", lastUpdatedTime: "", imageRef };
+    return readStateFile<PulledRecord>(path, "");
   }
 
   async keepOnly(imageRefs: readonly string[]): Promise<void> {
@@ -51,8 +54,6 @@ function fileName(text: string): string {
 }
 
 async function write(directory: string, name: string, content: object): Promise<void> {
-  await mkdir(directory, { recursive: true, mode: 0o700 });
-  const path = join(directory, name);
-  await writeFile(`${path}.tmp`, JSON.stringify(content), { mode: 0o600 });
-  await rename(`${path}.tmp`, path);
+  makeDirectory(directory);
+  await writeAllDurably([{ path: join(directory, name), content: JSON.stringify(content) }]);
 }

@@ -1,5 +1,6 @@
 // The host's CPU topology, and the CPU manager's checkpoint file.
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { readStateFile, writeDurably } from "@lenj/base/durable";
 import { type LogicalCPU, parseCPUSet } from "../../cpu-manager/core/cpu-set.js";
 import type { CPUAssignments } from "../../cpu-manager/core/exclusive-cpus.js";
 import type { CPUStore } from "../../cpu-manager/cpu-manager.js";
@@ -20,10 +21,7 @@ export function readCPUs(): LogicalCPU[] {
 export function openCPUStore(rootDirectory: string): CPUStore {
   const file = `${rootDirectory}/cpu_manager_state`;
   return {
-    read: () => (existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as { entries: CPUAssignments }).entries : {}),
-    write: (entries) => {
-      writeFileSync(`${file}.tmp`, JSON.stringify({ policyName: "static", entries }));
-      renameSync(`${file}.tmp`, file);
-    },
+    read: () => readStateFile<{ entries: CPUAssignments }>(file, "Drain the node, delete the file and restart the kubelet.")?.entries ?? {},
+    write: (entries) => writeDurably(file, JSON.stringify({ policyName: "static", entries })),
   };
 }

@@ -1,5 +1,6 @@
 // The host's NUMA nodes, and the memory manager's checkpoint file.
-import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readStateFile, writeDurably } from "@lenj/base/durable";
 import type { MemoryState, MemoryStore } from "../../memory-manager/memory-manager.js";
 
 const directory = "/sys/devices/system/node";
@@ -25,10 +26,7 @@ export function openMemoryStore(rootDirectory: string): MemoryStore {
   const file = `${rootDirectory}/memory_manager_state`;
   return {
     name: file,
-    read: () => (existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as MemoryState) : undefined),
-    write: ({ machineState, entries }) => {
-      writeFileSync(`${file}.tmp`, JSON.stringify({ policyName: "Static", machineState, entries, checksum: 0 }));
-      renameSync(`${file}.tmp`, file);
-    },
+    read: () => readStateFile<MemoryState>(file, "Drain the node, delete the file and restart the kubelet."),
+    write: ({ machineState, entries }) => writeDurably(file, JSON.stringify({ policyName: "Static", machineState, entries, checksum: 0 })),
   };
 }

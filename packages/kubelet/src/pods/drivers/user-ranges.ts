@@ -2,8 +2,9 @@
 //
 // N1. A pod's range is on disk, in its directory, before anything runs in it: a restarted kubelet continues with it, and it is free
 //     again when the directory is gone.
-import { readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { writeAllDurably } from "@lenj/base/durable";
 import { freeUserRange, type UserRange, usersPerPod } from "../core/user-range.js";
 
 const fileName = "userns";
@@ -29,8 +30,7 @@ export class UserRanges {
     if (range === undefined) throw new Error("could not find an empty slot to allocate a user namespace");
     const mapping = [{ hostId: range.firstID, containerId: 0, length: usersPerPod }];
     const path = join(this.podsDirectory, uid, fileName);
-    await writeFile(`${path}.tmp`, JSON.stringify({ uidMappings: mapping, gidMappings: mapping }), { mode: 0o644 });
-    await rename(`${path}.tmp`, path);
+    await writeAllDurably([{ path, content: JSON.stringify({ uidMappings: mapping, gidMappings: mapping }), mode: 0o644 }]);
     return range;
   }
 
@@ -40,6 +40,8 @@ export class UserRanges {
       const firstID = (JSON.parse(text) as { uidMappings?: { hostId?: number }[] }).uidMappings?.[0]?.hostId;
       return firstID === undefined ? undefined : { firstID };
     } catch (error) {
+      // A power cut may have left it empty, and nothing runs in the range then.
+      if (error instanceof SyntaxError) return undefined;
       if (["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
       throw error;
     }

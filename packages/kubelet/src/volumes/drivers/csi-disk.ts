@@ -7,8 +7,9 @@
 // Source: pkg/volume/csi/{csi_mounter,csi_attacher,csi_block}.go.
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, rename, rm, rmdir, stat, symlink, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, rmdir, stat, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { makeDirectory, writeAllDurably } from "@lenj/base/durable";
 import type { CSIDisk, PublishedVolume, StagedVolume } from "../csi/csi-disk.js";
 import { giveToGroup } from "./group-ownership.js";
 import { isMountPoint } from "./mounts.js";
@@ -151,8 +152,6 @@ async function readRecord(directory: string): Promise<VolumeRecord | undefined> 
 }
 
 async function writeRecord(directory: string, record: VolumeRecord): Promise<void> {
-  await mkdir(directory, { recursive: true, mode: 0o750 });
-  const draft = join(directory, `.${basename(recordFile)}`);
-  await writeFile(draft, JSON.stringify(record), { mode: 0o640 });
-  await rename(draft, join(directory, recordFile));
+  makeDirectory(directory, 0o750);
+  await writeAllDurably([{ path: join(directory, recordFile), content: JSON.stringify(record), mode: 0o640 }]);
 }

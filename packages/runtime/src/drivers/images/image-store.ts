@@ -5,14 +5,15 @@
 // I2. Every pull requests the manifest with its own credentials, even if another node has unpacked all layers.
 // I3. An image that containers use stays, without a name, until the last of them is removed.
 // I4. The complete layers of a failed or killed pull stay for the next attempt, until the node removes any image.
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { KeyedLock, type Logger } from "@lenj/base";
+import { isDamaged, readStateFile, writeDurably } from "@lenj/base/durable";
 import { RuntimeError } from "../../core/errors.js";
 import { formatImageReference, formatRepository, type ImageReference, isImageID, parseImageReference } from "../../core/image-reference.js";
 import type { ImageConfig, NodePrivileges } from "../../core/process-plan.js";
 import type { Launcher } from "../launcher/launcher.js";
+import { imageIndexOf } from "./image-holds.js";
 import { hexOf, type ImagePull, ImageUnpacker, layerKeysOf } from "./image-unpacker.js";
 import { RegistryClient, type RegistryCredentials, type RegistrySettings, resolveRemoteImage } from "./registry-client.js";
 import { TreeStore } from "./tree-store.js";
@@ -210,11 +211,18 @@ export class ImageStore {
   }
 
   #load(): void {
-    const file = join(this.options.indexDirectory, "images.json");
-    if (!existsSync(file)) return;
-    for (const entry of JSON.parse(readFileSync(file, "utf8")) as IndexEntry[]) {
+    const file = imageIndexOf(this.options.indexDirectory);
+    if (isDamaged(file)) {
+      this.options.logger.warn("The image index is damaged, so images will be pulled again", { file });
+      // Whatever damaged it may have damaged the trees too.
+      this.#releaseUnused(this.#trees.keys());
+      this.#save();
+    }
+    for (const entry of readStateFile<IndexEntry[]>(file, "") ?? []) {
       // Earlier releases flattened every image.
       entry.trees ??= [hexOf(entry.id)];
+      // The index may come from a snapshot, and a power cut may have lost claims.
+      for (const key of entry.trees) this.#trees.claim(key);
       if (entry.trees.every((key) => this.#trees.has(key))) this.#images.set(entry.id, entry);
       else
         this.options.logger.warn("Removed an image from the index because its files are missing", { image: entry.repoTags[0] ?? entry.id });
@@ -222,9 +230,7 @@ export class ImageStore {
   }
 
   #save(): void {
-    const file = join(this.options.indexDirectory, "images.json");
-    writeFileSync(`${file}.draft`, JSON.stringify([...this.#images.values()]), { mode: 0o600 });
-    renameSync(`${file}.draft`, file);
+    writeDurably(imageIndexOf(this.options.indexDirectory), JSON.stringify([...this.#images.values()]), { draftSuffix: ".draft" });
   }
 }
 

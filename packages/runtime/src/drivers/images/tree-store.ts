@@ -1,11 +1,12 @@
 // Unpacked layers and flattened images, each a directory tree under a key. The nodes of one host may share the store.
 //
 // Owns:  rootfs/<key> (trees), users/<key>/<node> (claims), drafts/ (trees that are being created or removed), blobs/ (downloads).
-// S1. A tree appears by rename when it is complete, and never changes. What a killed process left in drafts/ is not used.
+// S1. A tree appears by rename when it is complete and synced, and never changes. What a killed process left in drafts/ is not used.
 // S2. A node claims a key before it looks for the tree. The node that releases the last claim removes the tree.
 import { randomBytes } from "node:crypto";
-import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { renameDurably, syncTree } from "@lenj/base/durable";
 import { type SharedWork, shareWork } from "./shared-work.js";
 
 const draftAgeMsMax = 3_600_000;
@@ -37,11 +38,12 @@ export class TreeStore {
 
   /** Claims a tree. Unless it exists or another node is creating it, `fill` creates it at the given path. */
   async provide(key: string, options: Pick<SharedWork, "signal" | "hasProgressed">, fill: (draft: string) => Promise<void>): Promise<void> {
-    this.#claim(key);
+    this.claim(key);
     const work = async (): Promise<void> => {
       const draft = this.draftOf(key);
       try {
         await fill(draft);
+        await syncTree(draft);
         this.#publish(draft, key);
       } finally {
         rmSync(draft, { recursive: true, force: true });
@@ -64,7 +66,7 @@ export class TreeStore {
     try {
       // A node that was killed during a release may have left a tree without this directory.
       if (existsSync(users)) rmdirSync(users);
-      renameSync(this.pathOf(key), trash);
+      renameDurably(this.pathOf(key), trash);
     } catch {
       return; // Another node needs the tree, or there is none.
     }
@@ -94,21 +96,23 @@ export class TreeStore {
   #publish(draft: string, key: string): void {
     try {
       // A rename would replace an empty tree, which may be mounted.
-      if (!this.has(key)) renameSync(draft, this.pathOf(key));
+      if (!this.has(key)) renameDurably(draft, this.pathOf(key));
     } catch (error) {
       // Another node of the host was faster; its tree is the same.
       if (!this.has(key)) throw error;
     }
   }
 
-  #claim(key: string): void {
+  /** S2. Idempotent. */
+  claim(key: string): void {
     mkdirSync(this.#usersOf(key), { recursive: true });
     try {
+      // biome-ignore lint/plugin: a node renews its claims when it starts
       writeFileSync(join(this.#usersOf(key), this.userName), "");
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
       // Another node has just released the last claim.
-      this.#claim(key);
+      this.claim(key);
     }
   }
 

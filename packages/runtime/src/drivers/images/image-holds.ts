@@ -1,0 +1,29 @@
+// Keeps a node's unpacked images for a copy of its index, such as a lab's snapshot. A hold is a claim in the tree store (tree-store.ts).
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { makeDirectory, readStateFile, removeDurably, writeAllDurably } from "@lenj/base/durable";
+
+/** `root` is the runtime's --root. */
+export const imageIndexOf = (root: string): string => join(root, "images.json");
+
+/** The trees that an index refers to and that the store has, relative to the store's directory. */
+export function treesOf(index: string, store: string): string[] {
+  const entries = readStateFile<{ id: string; trees?: string[] }[]>(index, "") ?? [];
+  // Earlier releases flattened every image.
+  const keys = entries.flatMap(({ id, trees }) => trees ?? [id.slice("sha256:".length)]);
+  return [...new Set(keys)].map((key) => `rootfs/${key}`).filter((tree) => existsSync(join(store, tree)));
+}
+
+/** No node removes these trees until `releaseTrees`. */
+export async function holdTrees(store: string, holder: string, trees: readonly string[]): Promise<void> {
+  const directories = [...new Set(trees)].map((tree) => join(store, tree.replace(/^rootfs/, "users")));
+  for (const directory of directories) makeDirectory(directory, 0o755);
+  await writeAllDurably(directories.map((directory) => ({ path: join(directory, holder), content: "", draftSuffix: "~" })));
+}
+
+/** A tree that nobody needs any more goes when a node next removes an image. */
+export function releaseTrees(store: string, holder: string): void {
+  const users = join(store, "users");
+  for (const key of existsSync(users) ? readdirSync(users) : [])
+    if (existsSync(join(users, key, holder))) removeDurably(join(users, key, holder));
+}
