@@ -93,15 +93,17 @@ function ensurePause(store: ImageStore): string[] {
   const image = buildImage(store, [layerOf(store, (tar) => tar.addFile("pause", pause, 0o755))], {
     Entrypoint: ["/pause"],
   });
-  for (const name of pauseAliases) store.setName(name, image);
+  store.updateNames(() => Object.fromEntries(pauseAliases.map((name) => [name, image])));
   return [pauseImage];
 }
 
 function ensureWeb(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): string[] {
   const mark = `${webImage}:node-${process.version}-${recipe.digest("hex").slice(0, 8)}`;
-  if (store.names()[mark] !== undefined) return [];
+  const present = store.names();
+  if ([mark, ...webVersions.map((version) => `${webImage}:${version}`)].every((name) => name in present)) return [];
   const layers = webLayers();
   const made: string[] = [];
+  const names: Record<string, Descriptor> = {};
   for (const version of webVersions) {
     const image = buildImage(store, layers, {
       Env: [searchPath, `VERSION=${version}`, "PORT=8080"],
@@ -109,11 +111,10 @@ function ensureWeb(store: ImageStore, webLayers: () => Descriptor[], recipe: Has
       WorkingDir: "/app",
       ExposedPorts: { "8080/tcp": {} },
     });
-    store.setName(`${webImage}:${version}`, image);
-    if (version === webVersions.at(-1)) store.setName(`${webImage}:latest`, image);
-    store.setName(mark, image);
+    for (const name of [`${webImage}:${version}`, `${webImage}:latest`, mark]) names[name] = image;
     made.push(`${webImage}:${version}`);
   }
+  store.updateNames(() => names);
   return made;
 }
 

@@ -1,6 +1,6 @@
 // Images of a lab on disk: content by digest, names in one small file. Served by registry.ts, filled by the builders and by `lenj image load`.
 //
-// I1. A blob's file name is the SHA-256 of its bytes; it appears under that name only when it is complete.
+// I1. A blob's file name is the SHA-256 of its bytes; it appears under that name only when it is complete and synced.
 // I2. A name is set only when all blobs of the image for this platform are present.
 // I3. Commands and the helper change the names one at a time.
 import { createHash, randomUUID } from "node:crypto";
@@ -10,11 +10,9 @@ import {
   createWriteStream,
   existsSync,
   linkSync,
-  mkdirSync,
   openSync,
   readFileSync,
   readSync,
-  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -22,6 +20,7 @@ import {
 import type { Readable } from "node:stream";
 import { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { makeDirectory, publishFile, publishTree, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import { type Descriptor, formatImageReference, isSha256, type Manifest, parseImageReference, resolveImage } from "@lenj/runtime/core";
 import { removeAbandoned } from "./blob-files.js";
 
@@ -54,7 +53,7 @@ export const mediaTypes = {
 
 export class ImageStore {
   constructor(readonly folder: string) {
-    mkdirSync(`${folder}/blobs`, { recursive: true });
+    makeDirectory(`${folder}/blobs`, 0o755);
   }
 
   blobPath(digest: string): string {
@@ -136,9 +135,10 @@ export class ImageStore {
       },
     });
     try {
+      // biome-ignore lint/plugin: a draft, which is published below
       await pipeline(stream, measure, createWriteStream(temporary));
       const digest = `sha256:${hash.digest("hex")}`;
-      renameSync(temporary, this.blobPath(digest));
+      await publishTree(temporary, this.blobPath(digest));
       return { mediaType, digest, size };
     } catch (error) {
       rmSync(temporary, { force: true });
@@ -165,11 +165,13 @@ export class ImageStore {
   putChunks(produce: (write: (bytes: Buffer) => void) => void, mediaType: string): Descriptor {
     const temporary = `${this.folder}/blobs/.${randomUUID()}`;
     const hash = createHash("sha256");
+    // biome-ignore lint/plugin: a draft, which is published below
     const descriptor = openSync(temporary, "wx");
     let size = 0;
     try {
       produce((bytes) => {
         hash.update(bytes);
+        // biome-ignore lint/plugin: the same draft
         writeFileSync(descriptor, bytes);
         size += bytes.length;
       });
@@ -180,7 +182,7 @@ export class ImageStore {
       closeSync(descriptor);
     }
     const digest = `sha256:${hash.digest("hex")}`;
-    renameSync(temporary, this.blobPath(digest));
+    publishFile(temporary, this.blobPath(digest));
     return { mediaType, digest, size };
   }
 
@@ -194,8 +196,11 @@ export class ImageStore {
 
   /** All names: "registry/repository:tag" to manifest descriptor. */
   names(): Readonly<Record<string, NamedImage>> {
-    const file = `${this.folder}/names.json`;
-    return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Record<string, NamedImage>) : {};
+    return readStateFile<Record<string, NamedImage>>(this.namesFile, "Run `lenj up` to repair it.") ?? {};
+  }
+
+  get namesFile(): string {
+    return `${this.folder}/names.json`;
   }
 
   setName(name: string, image: NamedImage): void {
@@ -204,11 +209,16 @@ export class ImageStore {
 
   /** I3. `change` returns undefined to remove the name. */
   updateName(name: string, change: (current: NamedImage | undefined) => NamedImage | undefined): void {
-    const file = `${this.folder}/names.json`;
-    withLock(`${file}.lock`, () => {
+    this.updateNames((names) => ({ [name]: change(names[name]) }));
+  }
+
+  /** The same for several names, with one write. Names that `change` does not return stay. */
+  updateNames(change: (names: Readonly<Record<string, NamedImage>>) => Readonly<Record<string, NamedImage | undefined>>): void {
+    // I2, for blobs that are hard links.
+    syncPath(`${this.folder}/blobs`);
+    withLock(`${this.namesFile}.lock`, () => {
       const names = this.names();
-      writeFileSync(`${file}.tmp`, JSON.stringify({ ...names, [name]: change(names[name]) }, null, 1));
-      renameSync(`${file}.tmp`, file);
+      writeDurably(this.namesFile, JSON.stringify({ ...names, ...change(names) }, null, 1), { mode: 0o644 });
     });
   }
 
@@ -244,6 +254,7 @@ function withLock(file: string, work: () => void): void {
   const pause = new Int32Array(new SharedArrayBuffer(4));
   for (const startMs = performance.now(); performance.now() - startMs < lockMsMax; Atomics.wait(pause, 0, 0, 10)) {
     try {
+      // biome-ignore lint/plugin: a lock
       closeSync(openSync(file, "wx"));
       break;
     } catch (error) {
@@ -253,6 +264,6 @@ function withLock(file: string, work: () => void): void {
   try {
     work();
   } finally {
-    rmSync(file, { force: true });
+    removeDurably(file);
   }
 }

@@ -1,7 +1,9 @@
 // The images that this user's labs have pulled. The cache outlives the labs, which hold hard links to its blobs or copies of them.
-import { accessSync, constants, mkdirSync, rmSync } from "node:fs";
+import { accessSync, constants, rmSync } from "node:fs";
 import { homedir } from "node:os";
+import { makeDirectory } from "@lenj/base/durable";
 import { ImageStore } from "./image-store.js";
+import { looksIntact } from "./repair.js";
 
 export function userCacheDirectory(): string {
   const { LENJ_CACHE, XDG_CACHE_HOME } = process.env;
@@ -12,8 +14,13 @@ export function userCacheDirectory(): string {
 export function openUserCache(): ImageStore | undefined {
   try {
     // It may hold private images.
-    mkdirSync(userCacheDirectory(), { recursive: true, mode: 0o700 });
+    makeDirectory(userCacheDirectory());
     accessSync(userCacheDirectory(), constants.W_OK);
+    const cache = new ImageStore(userCacheDirectory());
+    // Labs would take over damaged blobs, and whatever is cached can be pulled again.
+    if (looksIntact(cache)) return cache;
+    clearUserCache();
+    makeDirectory(userCacheDirectory());
     return new ImageStore(userCacheDirectory());
   } catch {
     return undefined;

@@ -38,10 +38,13 @@ export interface PushedManifest {
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-/** The digests that must be pushed before the manifest. Layers with URLs are stored elsewhere. */
-export function partsOf({ config, layers, manifests }: PushedManifest): string[] {
+/** The digests that must be pushed before the manifest. */
+export const partsOf = (manifest: PushedManifest): string[] => describedParts(manifest).map(({ digest }) => digest);
+
+/** Layers with URLs are stored elsewhere. */
+export function describedParts({ config, layers, manifests }: PushedManifest): Descriptor[] {
   const stored = (layers ?? []).filter(({ urls }) => !urls?.length);
-  return [...(config ? [config] : []), ...stored, ...(manifests ?? [])].map(({ digest }) => digest);
+  return [...(config ? [config] : []), ...stored, ...(manifests ?? [])];
 }
 
 export function parseManifest(text: string): PushedManifest {

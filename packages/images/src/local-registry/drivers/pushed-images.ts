@@ -6,16 +6,18 @@
 //   repositories/NAME/ports/PORT                the repository was pushed to as localhost:PORT/NAME
 //   uploads/ID                                  unfinished files
 //
-// P1. A file appears by a rename, when it is complete. A blob's digest has been verified by then.
+// P1. A file appears by a rename, when it is complete and synced. A blob's digest has been verified by then.
 // P2. A manifest is recorded after its parts, and a tag after its manifest. They are removed in the opposite order.
 import { createHash, randomUUID } from "node:crypto";
-import { createReadStream, existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { createReadStream, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { makeDirectory, publishTree, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import type { Descriptor } from "@lenj/runtime/core";
-import { namesIn, removeAbandoned } from "../../drivers/blob-files.js";
+import { namesIn, removeAbandoned, removeCorrupt, shareBlob, sizeOf } from "../../drivers/blob-files.js";
 import {
   checkDigest,
   DistributionError,
+  describedParts,
   isDigest,
   isRepository,
   isTag,
@@ -43,7 +45,8 @@ export class PushedImages {
   /** Returns the upload's ID. */
   startUpload(content: string | Buffer = ""): string {
     const id = randomUUID();
-    mkdirSync(`${this.#root}/uploads`, { recursive: true });
+    makeDirectory(`${this.#root}/uploads`, 0o755);
+    // biome-ignore lint/plugin: an upload is synced when it is finished
     writeFileSync(`${this.#root}/uploads/${id}`, content);
     return id;
   }
@@ -73,9 +76,9 @@ export class PushedImages {
     const digest = isTag(reference) ? `sha256:${createHash("sha256").update(body).digest("hex")}` : checkDigest(reference);
     const directory = this.#directoryOf(repository);
     await this.finishUpload(this.startUpload(body), digest);
-    this.#move(this.startUpload(), `${directory}/ports/${push.port}`);
-    this.#move(this.startUpload(push.mediaType), `${directory}/manifests/${fileNameOf(digest)}`);
-    if (isTag(reference)) this.#move(this.startUpload(digest), `${directory}/tags/${reference}`);
+    await this.#move(this.startUpload(), `${directory}/ports/${push.port}`);
+    await this.#move(this.startUpload(push.mediaType), `${directory}/manifests/${fileNameOf(digest)}`);
+    if (isTag(reference)) await this.#move(this.startUpload(digest), `${directory}/tags/${reference}`);
     return digest;
   }
 
@@ -95,8 +98,8 @@ export class PushedImages {
   removeReference(repository: string, reference: string): void {
     const directory = this.#directoryOf(repository);
     for (const tag of this.tags(repository))
-      if (tag === reference || this.findManifest(repository, tag)?.digest === reference) rmSync(`${directory}/tags/${tag}`);
-    if (isDigest(reference)) rmSync(`${directory}/manifests/${fileNameOf(reference)}`, { force: true });
+      if (tag === reference || this.findManifest(repository, tag)?.digest === reference) removeDurably(`${directory}/tags/${tag}`);
+    if (isDigest(reference)) removeDurably(`${directory}/manifests/${fileNameOf(reference)}`);
   }
 
   repositories(): string[] {
@@ -148,6 +151,63 @@ export class PushedImages {
     return removed;
   }
 
+  /** Adds all manifests and tags to `other`, where they replace tags of the same name. */
+  copyTo(other: PushedImages): void {
+    // P2: tags are read first and written last, so a push that runs meanwhile is left out or complete.
+    const records = ["tags", "manifests", "ports"].flatMap((kind) =>
+      this.repositories().flatMap((repository) =>
+        namesIn(`${this.#directoryOf(repository)}/${kind}`).map((name) => ({
+          path: `${other.#directoryOf(repository)}/${kind}/${name}`,
+          content: readIfPresent(`${this.#directoryOf(repository)}/${kind}/${name}`),
+        })),
+      ),
+    );
+    if (records.length === 0) return;
+    makeDirectory(`${other.#root}/blobs`, 0o755);
+    for (const digest of this.usedDigests()) shareBlob(this.blobPath(digest), other.blobPath(digest));
+    syncPath(`${other.#root}/blobs`);
+    for (const { path, content } of records.reverse()) {
+      if (content === undefined || content === readIfPresent(path)) continue;
+      makeDirectory(dirname(path), 0o755);
+      // No tag ends with this.
+      writeDurably(path, content, { mode: 0o644, draftSuffix: "~" });
+    }
+  }
+
+  /** The tags and manifests that cannot be pulled, each with the file at fault. Compares sizes and reads no layers. */
+  findDamaged(): { repository: string; reference: string; file: string }[] {
+    return this.repositories().flatMap((repository) => {
+      const directory = this.#directoryOf(repository);
+      const faultOf = (digest: string): string | undefined => {
+        const record = `${directory}/manifests/${fileNameOf(digest)}`;
+        if (!sizeOf(record)) return record;
+        try {
+          const parts = describedParts(this.readManifest(digest));
+          return parts.filter((part) => sizeOf(this.blobPath(part.digest)) !== part.size).map((part) => this.blobPath(part.digest))[0];
+        } catch {
+          return this.blobPath(digest);
+        }
+      };
+      return [...this.tags(repository), ...this.manifests(repository)].flatMap((reference) => {
+        const digest = isTag(reference) ? (readIfPresent(`${directory}/tags/${reference}`) ?? "") : reference;
+        const file = isDigest(digest) ? faultOf(digest) : `${directory}/tags/${reference}`;
+        return file === undefined ? [] : [{ repository, reference, file }];
+      });
+    });
+  }
+
+  /** Removes what {@link findDamaged} finds, so that it can be pushed again. Returns what was removed. */
+  async repair(): Promise<{ repository: string; reference: string; file: string }[]> {
+    const blobs = `${this.#root}/blobs`;
+    if ((await removeCorrupt(blobs, "empty")).length === 0 && this.findDamaged().length === 0) return [];
+    await removeCorrupt(blobs, "all");
+    // A manifest may state a wrong size for a blob that is intact.
+    const damaged = this.findDamaged().filter(({ file }) => !file.startsWith(blobs) || !existsSync(file));
+    for (const { repository, reference } of damaged)
+      removeDurably(`${this.#directoryOf(repository)}/${isTag(reference) ? `tags/${reference}` : `manifests/${fileNameOf(reference)}`}`);
+    return damaged;
+  }
+
   #removeUntagged(repository: string, candidates: readonly string[]): string[] {
     const tagged = this.#reachable(repository, this.tags(repository));
     const removed = candidates.filter((digest) => !tagged.has(digest));
@@ -181,8 +241,8 @@ export class PushedImages {
     return `${this.#root}/repositories/${repository.replaceAll("/", "+")}`;
   }
 
-  #move(upload: string, file: string): void {
-    mkdirSync(dirname(file), { recursive: true });
-    renameSync(this.uploadPath(upload), file);
+  async #move(upload: string, file: string): Promise<void> {
+    makeDirectory(dirname(file), 0o755);
+    await publishTree(this.uploadPath(upload), file);
   }
 }

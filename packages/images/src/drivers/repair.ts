@@ -1,0 +1,61 @@
+// Finds and removes images whose files are damaged, as a power cut left them in earlier releases.
+//
+// R1. An intact registry costs one stat call for each blob. Blobs are read only after something was found.
+import { existsSync } from "node:fs";
+import { isDamaged, renameDurably } from "@lenj/base/durable";
+import { PushedImages } from "../local-registry/drivers/pushed-images.js";
+import { namesIn, removeCorrupt, sizeOf } from "./blob-files.js";
+import { type Descriptor, ImageStore, isBuiltIn, type Manifest } from "./image-store.js";
+
+/** The first blob of an image that has another size than its descriptor states. An index may lack other platforms. */
+function findWrongBlob(store: ImageStore, manifest: Descriptor): string | undefined {
+  const file = store.blobPath(manifest.digest);
+  if (!existsSync(file) || isDamaged(file)) return file;
+  const { config, layers = [], manifests = [] } = JSON.parse(store.readBlob(manifest.digest).toString("utf8")) as Manifest;
+  const isWrong = ({ digest, size }: Descriptor): boolean => (sizeOf(store.blobPath(digest)) ?? size) !== size;
+  const wrong = [...(config === undefined ? [] : [config]), ...layers].find(isWrong);
+  if (wrong !== undefined) return store.blobPath(wrong.digest);
+  return manifests.flatMap((entry) => (store.hasBlob(entry.digest) ? (findWrongBlob(store, entry) ?? []) : []))[0];
+}
+
+/** A file of a named image that is damaged, or the names' file if a blob is missing. */
+function findFault(store: ImageStore): string | undefined {
+  if (isDamaged(store.namesFile)) return store.namesFile;
+  const faultOf = (image: Descriptor): string | undefined =>
+    findWrongBlob(store, image) ?? (store.manifestsOf(image.digest) === undefined ? `${store.folder}/blobs` : undefined);
+  return Object.values(store.names()).flatMap((image) => faultOf(image) ?? [])[0];
+}
+
+export const looksIntact = (store: ImageStore): boolean =>
+  findFault(store) === undefined &&
+  namesIn(`${store.folder}/blobs`).every((name) => !/^[0-9a-f]{64}$/.test(name) || sizeOf(`${store.folder}/blobs/${name}`) !== 0);
+
+/** A damaged file in a lab's registry directory, or in a copy of one. Changes nothing. */
+export const findDamagedImageFile = (directory: string): string | undefined =>
+  findFault(new ImageStore(directory)) ?? new PushedImages(directory).findDamaged()[0]?.file;
+
+/** Removes what cannot be pulled any more from a lab's registry directory. Returns a line for the user about each loss. */
+export async function repairImages(directory: string): Promise<string[]> {
+  const store = new ImageStore(directory);
+  const pushed = await new PushedImages(directory).repair();
+  const lines = pushed
+    .filter(({ reference }) => !reference.includes(":"))
+    .map(({ repository, reference, file }) => `${file} was damaged: push ${repository}:${reference} again`);
+  if (looksIntact(store)) return lines;
+  if (isDamaged(store.namesFile)) {
+    renameDurably(store.namesFile, `${store.namesFile}.damaged`);
+    lines.push(`${store.namesFile} was damaged: repeat \`lenj image load\` and \`lenj image pull\` for the images that you need`);
+  }
+  const faults = new Map(Object.entries(store.names()).map(([name, image]) => [name, findWrongBlob(store, image)]));
+  await removeCorrupt(`${directory}/blobs`, "all");
+  const lost = Object.entries(store.names()).filter(([, { digest }]) => store.manifestsOf(digest) === undefined);
+  store.updateNames(() => Object.fromEntries(lost.map(([name]) => [name, undefined])));
+  // The others come back by themselves.
+  const added = lost.filter(
+    ([name, image]) => image.origin !== "cache" && !isBuiltIn(name, image) && !name.startsWith("registry.k8s.io/pause:"),
+  );
+  return [
+    ...lines,
+    ...added.map(([name]) => `${faults.get(name) ?? `a file in ${directory}/blobs`} was damaged or missing: load or pull ${name} again`),
+  ];
+}
