@@ -6,10 +6,11 @@ import { rewindContainers } from "@lenj/lab/backends/compose/drivers/snapshots";
 import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
 import { run } from "@lenj/lab/host/drivers/run";
 import { forkState, listSnapshots, readFacts, removeSnapshot, rewindState, saveSnapshot } from "@lenj/lab/snapshots/drivers/snapshots";
-import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab, updateLab } from "@lenj/lab/state/drivers/lab-state";
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
 import { startProgress } from "../drivers/follow-start.js";
+import { withAuditLogsIn } from "../lab-file/components.js";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf } from "../up-options.js";
 import { down } from "./down.js";
@@ -91,5 +92,8 @@ export async function fork(name: string, { state, target }: StateOption & { read
     throw new Error("Cannot fork a Compose lab: Docker can run only one at a time. Use `lenj rewind`.");
   say(`Making a lab of ${name} in ${target}`);
   await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) });
+  const { config, paths } = readOwnLab(target);
+  if (config.components !== undefined)
+    updateLab(paths, { components: withAuditLogsIn(config.components, paths.state, (path) => say(`Its audit log is ${path}`)) });
   await up({ state: target });
 }

@@ -55,12 +55,7 @@ export function resolveValues(components: Components, takesText: (component: str
     const isRespelled = ["number", "boolean"].includes(typeof value) && String(value) !== flagValueOf(arg);
     return isRespelled && !takesText(name, flag) ? `--${flag}=${value}` : arg;
   };
-  return Object.fromEntries(
-    Object.entries(components).map(([name, settings]) => [
-      name,
-      { ...settings, args: (settings.args ?? []).map((arg) => resolve(name, arg)) },
-    ]),
-  );
+  return mapArgs(components, resolve);
 }
 
 export function mergeComponents(...layers: readonly (Components | undefined)[]): Components {
@@ -81,3 +76,19 @@ export function mapPaths(components: Components, resolve: (path: string) => stri
     ]),
   );
 }
+
+/** Moves audit log files to `directory`, so that a fork does not write to the original's. `onMoved` gets each new path. */
+export function withAuditLogsIn(components: Components, directory: string, onMoved: (path: string) => void): Components {
+  const move = (name: string, arg: string): string => {
+    if (flagOf(arg) !== "audit-log-path" || ["", "-"].includes(flagValueOf(arg))) return arg;
+    const path = `${directory}/${name}-audit.log`;
+    onMoved(path);
+    return `--audit-log-path=${path}`;
+  };
+  return mapArgs(components, move);
+}
+
+const mapArgs = (components: Components, map: (component: string, arg: string) => string): Components =>
+  Object.fromEntries(
+    Object.entries(components).map(([name, settings]) => [name, { ...settings, args: (settings.args ?? []).map((arg) => map(name, arg)) }]),
+  );
