@@ -1,7 +1,9 @@
 // Locks and elections at real members: the server-side services by bare gRPC, the client-side ones of Debian's etcdctl.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { type ClientUnaryCall, credentials, type ServiceError } from "@grpc/grpc-js";
+import { itNeeding } from "@lenj/base/testing";
 import { etcdserverpb, v3electionpb, v3lockpb } from "@lenj/proto/etcd";
 import { eventually, StoreCluster } from "./testing/index.js";
 
@@ -162,7 +164,7 @@ describe("locks and elections", () => {
     observer.cancel();
   });
 
-  it("work for etcdctl, which waits by itself", async () => {
+  itNeeding(["etcdctl"], "work for etcdctl, which waits by itself", async () => {
     const etcdctl = (...args: string[]): { process: ChildProcess; text: () => string } => {
       const child = spawn("etcdctl", ["--endpoints", new URL(cluster.endpoints[0] ?? "").host, ...args], {
         env: { ...process.env, ETCDCTL_API: "3" },

@@ -1,4 +1,5 @@
 // Three real members on loopback, driven by our client and by Debian's etcdctl.
+import { describeNeeding } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient, prefixEnd } from "@lenj/etcd-client";
 import { eventually, StoreCluster } from "./testing/index.js";
 
@@ -29,7 +30,7 @@ async function expectEqualMembers(cluster: StoreCluster): Promise<void> {
   }, 60_000);
 }
 
-describe("a cluster of three", () => {
+describeNeeding(["etcdctl"], "a cluster of three", () => {
   let cluster: StoreCluster;
   let client: EtcdClient;
 

@@ -1,10 +1,12 @@
 // Clients of other processes and languages on a cluster in a test.
+
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { itNeeding } from "@lenj/base/testing";
 import { type Cluster, startCluster } from "../index.js";
 
 const manifest = `
@@ -40,33 +42,43 @@ describe("a cluster's HTTPS endpoint, in real time", () => {
     return (await promisify(execFile)("kubectl", args, { env })).stdout;
   };
 
-  it("serves kubectl, which sees what the test sees", async () => {
-    expect(await kubectl("apply", "-f", `${folder}/web.yaml`)).toBe("deployment.apps/web created\n");
-    expect(await kubectl("rollout", "status", "deployment/web", "--timeout=50s")).toContain("successfully rolled out");
-    expect(await cluster.pods("default")).toHaveLength(2);
-    expect(cluster.decisions.some(({ verb, resource }) => verb === "bind" && resource === "pods")).toBe(true);
-  }, 60_000);
+  itNeeding(
+    ["kubectl"],
+    "serves kubectl, which sees what the test sees",
+    async () => {
+      expect(await kubectl("apply", "-f", `${folder}/web.yaml`)).toBe("deployment.apps/web created\n");
+      expect(await kubectl("rollout", "status", "deployment/web", "--timeout=50s")).toContain("successfully rolled out");
+      expect(await cluster.pods("default")).toHaveLength(2);
+      expect(cluster.decisions.some(({ verb, resource }) => verb === "bind" && resource === "pods")).toBe(true);
+    },
+    60_000,
+  );
 
-  it("lets an operator bring its own kinds, which kubectl knows at once", async () => {
-    const manifests = fileURLToPath(new URL("../../../../examples/custom-resource.yaml", import.meta.url));
-    // The kinds that follow a definition are there when it is established.
-    await kubectl("apply", "-f", manifests).catch(() => "not yet");
-    await kubectl("wait", "--for=condition=established", "crd/crontabs.stable.example.com", "--timeout=30s");
-    await kubectl("apply", "-f", manifests);
-    expect((await kubectl("get", "ct", "--field-selector", "spec.schedule=0 3 * * *", "--no-headers")).split(/\s+/).slice(0, 6)).toEqual([
-      ...["nightly", "0", "3", "*", "*", "*"],
-    ]);
-    expect(await kubectl("explain", "crontab.spec.schedule")).toContain("When it runs");
-    await kubectl("scale", "ct/nightly", "--replicas=4");
-    expect(await kubectl("get", "crontabs.v1alpha1.stable.example.com", "nightly", "-o", "jsonpath={.apiVersion} {.spec.replicas}")).toBe(
-      "stable.example.com/v1alpha1 4",
-    );
-    await expect(kubectl("patch", "ct/nightly", "--type=merge", "-p", '{"spec":{"replicas":11}}')).rejects.toThrow(
-      "replicas must not exceed maxReplicas",
-    );
-    expect(await kubectl("get", "all", "-l", "team=night", "-o", "name")).toBe("crontab.stable.example.com/nightly\n");
-    await kubectl("delete", "-f", manifests, "--ignore-not-found", "--timeout=30s");
-  }, 60_000);
+  itNeeding(
+    ["kubectl"],
+    "lets an operator bring its own kinds, which kubectl knows at once",
+    async () => {
+      const manifests = fileURLToPath(new URL("../../../../examples/custom-resource.yaml", import.meta.url));
+      // The kinds that follow a definition are there when it is established.
+      await kubectl("apply", "-f", manifests).catch(() => "not yet");
+      await kubectl("wait", "--for=condition=established", "crd/crontabs.stable.example.com", "--timeout=30s");
+      await kubectl("apply", "-f", manifests);
+      expect((await kubectl("get", "ct", "--field-selector", "spec.schedule=0 3 * * *", "--no-headers")).split(/\s+/).slice(0, 6)).toEqual([
+        ...["nightly", "0", "3", "*", "*", "*"],
+      ]);
+      expect(await kubectl("explain", "crontab.spec.schedule")).toContain("When it runs");
+      await kubectl("scale", "ct/nightly", "--replicas=4");
+      expect(await kubectl("get", "crontabs.v1alpha1.stable.example.com", "nightly", "-o", "jsonpath={.apiVersion} {.spec.replicas}")).toBe(
+        "stable.example.com/v1alpha1 4",
+      );
+      await expect(kubectl("patch", "ct/nightly", "--type=merge", "-p", '{"spec":{"replicas":11}}')).rejects.toThrow(
+        "replicas must not exceed maxReplicas",
+      );
+      expect(await kubectl("get", "all", "-l", "team=night", "-o", "name")).toBe("crontab.stable.example.com/nightly\n");
+      await kubectl("delete", "-f", manifests, "--ignore-not-found", "--timeout=30s");
+    },
+    60_000,
+  );
 
   it("lets nobody in without its certificate", async () => {
     const { url } = await cluster.listen();

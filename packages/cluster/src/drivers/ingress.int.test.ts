@@ -1,7 +1,9 @@
 // The ingress proxy on a cluster in the same process: real connections from a client to pods that are small servers of the test.
+
 import { createServer, request, type Server } from "node:http";
 import { connect as connectHTTP2 } from "node:http2";
 import { get as getSecurely } from "node:https";
+import { describeNeeding } from "@lenj/base/testing";
 import type { KubeObject } from "@lenj/client";
 import type { Proxy } from "@lenj/ingress/assembly";
 import { type Cluster, resources } from "../index.js";
@@ -43,7 +45,7 @@ spec:
       http: { paths: [${path("/", "Prefix", "web")}, ${path("/admin", "Exact", "rest")}] }
 `;
 
-describe("the ingress proxy", () => {
+describeNeeding(["openssl"], "the ingress proxy", () => {
   let cluster: Cluster;
   let proxy: Proxy;
 

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { programOf } from "@lenj/base/programs";
+import { findProgram, programOf } from "@lenj/base/programs";
 import { freePort } from "@lenj/base/testing";
 
 const mainFile = programOf("store");
@@ -114,8 +114,12 @@ export class StoreCluster {
 
   /** Resolves once every member answers a linearizable read. Throws, with what they last said, when that does not come. */
   async becomeHealthy(): Promise<void> {
+    const isHealthy = async (): Promise<boolean> =>
+      findProgram("etcdctl") === undefined
+        ? (await Promise.all(this.endpoints.map((url) => fetch(`${url}/health`)))).every(({ ok }) => ok)
+        : this.etcdctl(["endpoint", "health"]).code === 0;
     try {
-      await eventually(() => Promise.resolve(this.etcdctl(["endpoint", "health"]).code === 0 ? true : undefined));
+      await eventually(async () => (await isHealthy()) || undefined);
     } catch (cause) {
       const said = this.addresses.map(({ name }) => `${name}: ${this.log(name).split("\n").slice(-linesShown).join("\n")}`);
       throw new Error(`the cluster did not become healthy\n${said.join("\n")}`, { cause });
