@@ -3,7 +3,7 @@
 #
 # Runs COMMAND as an ordinary user, in a fresh clone of this checkout, on a minimal Debian that holds only Node.js, git and the packages
 # that the install page names. The root is created in DIRECTORY unless it is there already. LENJ_DEBIAN_RELEASE selects another release.
-# It shares the host's kernel, network and download settings, and nothing else. Processes that outlive COMMAND are listed and fail it.
+# It shares the host's kernel, network and download settings, and nothing else. Processes that outlive COMMAND fail it, and are killed.
 set -euo pipefail
 checkout=$(cd "$(dirname "$0")/../.." && pwd)
 root=$(realpath -m "$1")
@@ -56,11 +56,10 @@ enter() {
     hash -r
     umount --lazy /mnt
     cd /home/user/lenj 2> /dev/null || cd /
-    status=0
-    setpriv --reuid user --regid user --init-groups env -i "$@" || status=$?
+    setpriv --reuid user --regid user --init-groups env -i "$@"
     for _ in {1..100}; do
       left=(/proc/[0-9]*)
-      [ ${#left[@]} -gt 1 ] || exit $status
+      [ ${#left[@]} -gt 1 ] || exit 0
       sleep 0.1
     done
     echo "[clean root] these processes were left running:" >&2
