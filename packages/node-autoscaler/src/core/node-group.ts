@@ -22,9 +22,9 @@ export { pretendLabel } from "@lenj/fake-nodes/labels";
 
 /** Labels of the group's nodes beside those that every node has. */
 export const labelsOf = ({ name, labels, isReal }: NodeGroup): Record<string, string> => ({
-  ...labels,
   ...(isReal === true ? {} : fakeNodeLabels),
   [groupLabel]: name,
+  ...labels,
 });
 
 const defaultCapacity = { cpu: "4", memory: "8Gi", pods: "110", "ephemeral-storage": "100Gi" };
