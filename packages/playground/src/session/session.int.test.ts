@@ -51,7 +51,7 @@ it.each([
   ["lenj why deployment/web", /3 of 3 pods/],
   [
     "kubectl config set-context --current --namespace=kube-public; lenj why deploy web; lenj pause pod/x; kubectl config set-context --current --namespace=default",
-    /No deployment "web" in namespace "kube-public".*kube-public\/x/s,
+    /No deployment "web" in namespace "kube-public".*"x" does not exist in namespace "kube-public"/s,
   ],
   ["kubectl get nodes -o yaml | lenj place - examples/pod.yaml", /node-\d/],
   ["lenj pause scheduler-1; lenj faults; lenj clear --all; lenj faults", /pause +scheduler-1.*No faults/s],
