@@ -1,5 +1,6 @@
 // Life of a process: flags, logger, health and metrics, signals, orderly stop.
-import { type Clock, FastClock, type Logger, parseClockSpeed, type Random, SystemClock, SystemRandom } from "@lenj/base";
+import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
+import { type Clock, FastClock, type Logger, parseClockSpeed, type Random, SystemClock, SystemRandom, slowHandshakes } from "@lenj/base";
 import { grpcDriverVariable, isGrpcDriverName, leanConnections } from "@lenj/grpc/driver-choice";
 import type { Registry } from "prom-client";
 import { boolFlag, type FlagSpecs, type FlagValues, formatUsage, type ParsedFlags, parseFlags, stringFlag } from "../flags.js";
@@ -71,6 +72,7 @@ export type PreparedComponent = (othersEnded: Promise<void>) => Promise<number>;
 /** As `runComponent`, for several in one process: when one ends, all do. None starts unless all could be prepared. */
 export async function runTogether(components: readonly (PreparedComponent | undefined)[]): Promise<void> {
   if (!components.every((run) => run !== undefined)) return;
+  setDefaultAutoSelectFamilyAttemptTimeout(slowHandshakes.autoSelectFamilyAttemptTimeout);
   let onEnded = (): void => {};
   const oneEnded = new Promise<void>((resolve) => {
     onEnded = resolve;

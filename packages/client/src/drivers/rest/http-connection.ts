@@ -11,7 +11,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { isIP } from "node:net";
 import type { Readable } from "node:stream";
 import { type ConnectionOptions, type TLSSocket, connect as tlsConnect } from "node:tls";
-import { type Clock, clientSecureContext, type Timer, type TLSMaterial } from "@lenj/base";
+import { type Clock, clientSecureContext, slowHandshakes, type Timer, type TLSMaterial } from "@lenj/base";
 import type { ClientConfig } from "../../config/client-config.js";
 
 const PING_EVERY_MS = 15_000;
@@ -126,7 +126,9 @@ export class HttpConnection {
 
   #sendHttp1(request: HttpRequest): Promise<HttpResponse> {
     const secure = this.#url.protocol === "https:";
-    this.#agent ??= secure ? new HttpsAgent({ keepAlive: true, ...this.#tls }) : new HttpAgent({ keepAlive: true });
+    this.#agent ??= secure
+      ? new HttpsAgent({ keepAlive: true, ...slowHandshakes, ...this.#tls })
+      : new HttpAgent({ keepAlive: true, ...slowHandshakes });
     const options: RequestOptions = {
       method: request.method,
       host: bareHost(this.#url),
@@ -176,7 +178,12 @@ function sendHttp2(session: ClientHttp2Session, request: HttpRequest, pathPrefix
 
 function openTls(options: ConnectionOptions & TLSMaterial, clock: Clock): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
-    const socket = tlsConnect({ ...options, secureContext: clientSecureContext(options), ALPNProtocols: ["h2", "http/1.1"] });
+    const socket = tlsConnect({
+      ...slowHandshakes,
+      ...options,
+      secureContext: clientSecureContext(options),
+      ALPNProtocols: ["h2", "http/1.1"],
+    });
     const timer = clock.after(CONNECT_WITHIN_MS, () => socket.destroy(new Error(`dial tcp ${options.host}:${options.port}: i/o timeout`)));
     socket.setNoDelay(true);
     socket.once("secureConnect", () => {

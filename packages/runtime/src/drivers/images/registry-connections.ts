@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { BlockList, isIP, type LookupFunction } from "node:net";
 import { createSecureContext, rootCertificates } from "node:tls";
 import { setFlagsFromString } from "node:v8";
+import { slowHandshakes } from "@lenj/base";
 import type { Dispatcher } from "undici";
 import { loadUndici } from "./http-library.js";
 
@@ -29,7 +30,7 @@ export function systemAuthorities(environment: Environment = process.env): reado
 
 /** The proxy for a URL, as HTTPS_PROXY, HTTP_PROXY and NO_PROXY, in capitals or not, say; undefined: none. */
 export function proxyFor(url: URL, environment: Environment = process.env): string | undefined {
-  const read = (name: string): string => environment[name] ?? environment[name.toLowerCase()] ?? "";
+  const read = (name: string): string => environment[name] || environment[name.toLowerCase()] || "";
   const proxy = read(url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY");
   if (proxy === "" || isExempt(url, read("NO_PROXY"))) return undefined;
   return proxy.includes("://") ? proxy : `http://${proxy}`;
@@ -90,7 +91,7 @@ export interface RegistryTLS {
 
 /** Connections of one pull. `authority` is the registry's own CA, PEM, trusted in addition to the host's CAs. */
 export class RegistryConnections {
-  readonly #plain = new (loadUndici().Agent)({ connect: { lookup: lookupHost } });
+  readonly #plain = new (loadUndici().Agent)({ connect: { lookup: lookupHost, ...slowHandshakes } });
   /** By the proxy that they go through; "" for none. */
   readonly #agents = new Map<string, Dispatcher>();
   /** Selects the proxy for each request, because a redirect may lead to a host with another one. */
@@ -127,7 +128,7 @@ export class RegistryConnections {
       ca: isInsecure && proxy === "" ? [] : [...systemAuthorities(environment), ...(authority === undefined ? [] : [authority])],
       ...client,
     });
-    const proxyTls = { secureContext };
+    const proxyTls = { secureContext, ...slowHandshakes };
     const tls = { ...proxyTls, rejectUnauthorized: !isInsecure, lookup: lookupHost };
     const { Agent, ProxyAgent } = loadUndici();
     // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.

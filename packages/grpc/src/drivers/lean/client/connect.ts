@@ -1,6 +1,6 @@
 import { connect as connectPlain, type Socket } from "node:net";
 import { connect as connectTLS } from "node:tls";
-import { clientSecureContext } from "@lenj/base";
+import { clientSecureContext, slowHandshakes } from "@lenj/base";
 import type { ClientTLS } from "../../../client-port.js";
 
 /** Of all connections: what is read leaves it before anything else is read. */
@@ -27,11 +27,12 @@ export function connectTo(target: string, tls: ClientTLS | undefined, onBytes: (
   if (target.startsWith("unix:")) return connectPlain({ path: target.slice("unix:".length), onread });
   const at = target.lastIndexOf(":");
   const [host, port] = [target.slice(0, at).replace(/^\[|\]$/g, ""), Number(target.slice(at + 1))];
-  if (tls === undefined) return connectPlain({ host, port, noDelay: true, onread });
+  if (tls === undefined) return connectPlain({ host, port, noDelay: true, onread, ...slowHandshakes });
   const { serverName, checkServerIdentity, isUnverified } = tls;
   const socket = connectTLS({
     host,
     port,
+    ...slowHandshakes,
     ALPNProtocols: ["h2"],
     // tls.connect() documents `onread`, but @types/node 20 declares it for net.connect() only.
     ...({ onread } as object),
