@@ -82,6 +82,11 @@ describeLab("images from a registry", () => {
         await reader.type(`skopeo copy --src-tls-verify=false --dest-tls-verify=false docker://${open.host}/built:1 docker://${image}`);
         expect(await outputOf(await start(image, "Always"))).toBe(says);
       }
+      // As a build in the cluster does.
+      const inside = /^hostFromClusterNetwork: "(.+)"$/m.exec(hosting)?.[1];
+      const copy = ["skopeo", "--insecure-policy", "copy", "--src-tls-verify=false", "--dest-tls-verify=false"];
+      await lab.mustLenj("shell", "node-1", "--", ...copy, `docker://${inside}/team/app:dev`, `docker://${inside}/team/built:1`);
+      expect(await outputOf(await start(`${registry}/team/built:1`, "Always"))).toBe("two");
       const pruned = await reader.type("lenj image prune");
       expect(pruned.split(`${registry}/team/app@sha256:`)).toHaveLength(2);
       expect(pruned).toContain(`${open.host}/app:dev`);

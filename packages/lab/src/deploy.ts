@@ -127,7 +127,7 @@ async function addAddons({ kubeconfig, state, waitFor }: { kubeconfig: string; s
   const { ingress, registry } = config?.ports ?? {};
   for (const entry of [...clusterObjects(), ...(ingress === undefined ? [] : ingressObjects())])
     await retry(`${entry.object.kind} ${entry.object.metadata?.name}`, () => ensureObject(client, entry));
-  if (registry !== undefined) await retry("ConfigMap local-registry-hosting", () => announceLocalRegistry(client, registry));
+  if (registry !== undefined) await retry("ConfigMap local-registry-hosting", () => announceLocalRegistry(client, registry, "10.200.0.5"));
   if (config !== undefined && !isStartedByCompose(config)) await retry("the list of nodes", () => deleteNodesAbove(client, config.nodes));
   await client.close();
   if (waitFor !== undefined) await retry(waitFor, async () => (await readPage(waitFor)) ?? Promise.reject(new Error("no response")));

@@ -8,6 +8,10 @@ export const runtimeFlags = {
   "streaming-port": intFlag("Port of the streaming server; 0 picks a free port", 0),
   "registry-mirror": listFlag("URLs of registry mirrors that are tried first for every image"),
   "registry-mirror-auth": boolFlag("Send each pull's credentials to the mirrors, and wait without a time limit while they pull the image"),
+  "docker-hub-mirror": listFlag("URLs of mirrors that are tried next, for images of Docker Hub only"),
+  "direct-registry": listFlag(
+    "Registries that are contacted when the mirrors fail, as host[:port] or CIDR, besides those on loopback; if empty, all are",
+  ),
   "registry-certs": stringFlag(
     "Directory of registries' CA certificates (<host[:port]>/*.crt) and client certificates (*.cert with *.key)",
     "/etc/containerd/certs.d",
@@ -38,8 +42,9 @@ export function validateRuntimeOptions(options: RuntimeProcessOptions): string[]
   ] as const) {
     if (!value.startsWith("/")) problems.push(`--${flag} must be an absolute path, got ${JSON.stringify(value)}`);
   }
-  for (const url of options.registryMirror)
-    if (!/^https?:\/\/[^/]+/.test(url)) problems.push(`--registry-mirror must be an http(s) URL, got ${JSON.stringify(url)}`);
+  for (const [flag, urls] of Object.entries({ "registry-mirror": options.registryMirror, "docker-hub-mirror": options.dockerHubMirror }))
+    for (const url of urls)
+      if (!/^https?:\/\/[^/]+/.test(url)) problems.push(`--${flag} must be an http(s) URL, got ${JSON.stringify(url)}`);
   for (const [flag, port] of [
     ["streaming-port", options.streamingPort],
     ["health-port", options.healthPort],

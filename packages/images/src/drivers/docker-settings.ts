@@ -1,27 +1,52 @@
-// How the host's docker reaches a registry: its certificates, and whether it may be insecure.
+// How the host's docker reaches a registry: its certificates, whether it may be insecure, and the mirrors of Docker Hub.
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import type { RegistrySettings } from "@lenj/runtime/registry";
 
-export const dockerDirectory = (environment: NodeJS.ProcessEnv): string =>
-  environment["DOCKER_CONFIG"] || `${environment["HOME"] ?? homedir()}/.docker`;
+const homeOf = (environment: NodeJS.ProcessEnv): string => environment["HOME"] ?? homedir();
 
-/** `server` is "host[:port]". The user's docker directory, which Docker Desktop uses, comes before the system's. */
+export const dockerDirectory = (environment: NodeJS.ProcessEnv): string => environment["DOCKER_CONFIG"] || `${homeOf(environment)}/.docker`;
+
+/** Those of Docker Desktop, a rootless daemon, the system's daemon and its snap. */
+const daemonDirectories = (environment: NodeJS.ProcessEnv): string[] => [
+  dockerDirectory(environment),
+  `${homeOf(environment)}/.docker`,
+  `${environment["XDG_CONFIG_HOME"] || `${homeOf(environment)}/.config`}/docker`,
+  "/etc/docker",
+  "/var/snap/docker/current/config",
+];
+
+const split = (list = ""): string[] => list.split(/[\s,]+/).filter((entry) => entry !== "");
+
+/** `server` is "host[:port]". */
 export function settingsFor(server: string, environment: NodeJS.ProcessEnv = process.env): RegistrySettings {
-  const directories = [dockerDirectory(environment), "/etc/docker"];
-  const named = (environment["LENJ_INSECURE_REGISTRIES"] ?? "").split(/[\s,]+/).filter((entry) => entry !== "");
+  const directories = daemonDirectories(environment);
   return {
     certificatesDirectory: directories.map((directory) => `${directory}/certs.d`).find((path) => existsSync(`${path}/${server}`)),
-    insecureRegistries: [...named, ...directories.flatMap((directory) => readInsecureRegistries(`${directory}/daemon.json`))],
+    insecureRegistries: [...split(environment["LENJ_INSECURE_REGISTRIES"]), ...readDaemonLists("insecure-registries", environment)],
   };
 }
 
-function readInsecureRegistries(file: string): string[] {
-  try {
-    const { "insecure-registries": list = [] } = JSON.parse(readFileSync(file, "utf8")) as { "insecure-registries"?: unknown[] };
-    return list.filter((entry) => typeof entry === "string");
-  } catch {
-    // Missing, or readable only by root. A file that docker cannot parse allows nothing either.
-    return [];
+/** Base URLs, in the order in which they are tried. Throws Error for an entry that is no HTTP URL, as docker does at its start. */
+export function dockerHubMirrors(environment: NodeJS.ProcessEnv = process.env): string[] {
+  const named = environment["LENJ_REGISTRY_MIRRORS"];
+  const mirrors = named === "none" ? [] : named ? split(named) : readDaemonLists("registry-mirrors", environment);
+  const wrong = mirrors.find((mirror) => !/^https?:\/\/[^/@?#]+(\/[^?#]*)?$/.test(mirror) || !URL.canParse(mirror));
+  if (wrong !== undefined) {
+    const source = named ? "LENJ_REGISTRY_MIRRORS" : "registry-mirrors of Docker's daemon.json";
+    throw new Error(`The mirror ${JSON.stringify(wrong.replace(/\/\/.*@/, "//"))} in ${source} must be an http(s) URL without credentials`);
   }
+  return [...new Set(mirrors.map((mirror) => mirror.replace(/(\/v2)?\/*$/, "")))];
+}
+
+function readDaemonLists(key: string, environment: NodeJS.ProcessEnv): string[] {
+  return daemonDirectories(environment).flatMap((directory) => {
+    try {
+      const { [key]: list = [] } = JSON.parse(readFileSync(`${directory}/daemon.json`, "utf8").trim()) as Record<string, unknown[]>;
+      return list.filter((entry) => typeof entry === "string");
+    } catch {
+      // Missing, or readable only by root. A file that docker cannot parse sets nothing either.
+      return [];
+    }
+  });
 }

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { pipeline } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type Descriptor, parseImageReference } from "@lenj/runtime/core";
-import { RegistryClient, resolveRemoteImage } from "@lenj/runtime/registry";
+import { RegistryClient, type RegistrySettings, resolveRemoteImage } from "@lenj/runtime/registry";
 import { FaultyProxy, makeCertificates, type PushedImage, RealRegistry, registryLogin } from "@lenj/runtime/testing";
 import { ImageStore } from "./image-store.js";
 import { findPreloaded } from "./manifest-lookup.js";
@@ -302,6 +302,57 @@ describe("TLS", () => {
     Object.assign(process.env, { HTTP_PROXY: address, HTTPS_PROXY: address, NO_PROXY: "" });
     return `registry.test:${port}`;
   };
+
+  it("is not needed by Docker's registry mirrors, which are tried in order, and only for Docker Hub", async () => {
+    const [{ digest }, own] = [await push("library/mirrored:1"), await push("own:1")];
+    // Docker Hub's name leads to a registry without TLS, so it fails.
+    const host = await reachByProxy(proxy.port);
+    const [broken, working] = [await front(open), await front(open)];
+    broken.fault = ({ url }) => (url.includes("/blobs/") ? { status: 404 } : undefined);
+    const mirrors = ["http://127.0.0.1:1", `http://${broken.host}/`, `http://${working.host}`];
+    process.env["XDG_CONFIG_HOME"] = directory;
+    mkdirSync(`${directory}/docker`);
+    writeFileSync(`${directory}/docker/daemon.json`, JSON.stringify({ "registry-mirrors": mirrors, "insecure-registries": [host] }));
+    expect(await pullOnNode("mirrored:1", { username: "me", password: "for-docker-hub" })).toBe(digest);
+    expect([broken, working].map(({ requests }) => requests.some(({ url }) => url.includes("/blobs/")))).toEqual([true, true]);
+    expect(working.requests.filter(({ headers }) => headers.authorization !== undefined)).toEqual([]);
+    working.requests.length = 0;
+    expect([await pullOnNode(`${host}/own:1`), working.requests]).toEqual([own.digest, []]);
+    await expect(pullByCommand("absent:1")).rejects.toThrow(
+      /registry-1\.docker\.io.*; mirror http:\/\/127\.0\.0\.1:1: .*absent.*not found/,
+    );
+  });
+
+  it("is not needed by a node's own mirrors of Docker Hub, and a node can be kept from contacting a registry", async () => {
+    const { digest } = await push("library/direct:1");
+    const host = await reachByProxy(proxy.port);
+    const hubMirror = await front(open);
+    const lookUp = (name: string, settings: RegistrySettings): Promise<string> => {
+      const client = RegistryClient.open(parseImageReference(name), undefined, { insecureRegistries: [host], ...settings });
+      return client
+        .manifest("1", signal)
+        .then((manifest) => manifest.digest)
+        .finally(() => client.close());
+    };
+    const settings = { mirrors: ["http://127.0.0.1:1"], dockerHubMirrors: [`http://${hubMirror.host}`] };
+    expect([await lookUp(`${host}/library/direct:1`, settings), hubMirror.requests]).toEqual([digest, []]);
+    expect(await lookUp("direct:1", settings)).toBe(digest);
+    await expect(lookUp(`${host}/library/direct:1`, { ...settings, directRegistries: ["10.200.0.0/16"] })).rejects.toThrow("127.0.0.1:1");
+  });
+
+  it("is not verified for an insecure mirror, which may have a path", async () => {
+    const { digest } = await push("library/below:1");
+    await reachByProxy(proxy.port);
+    const secure = await front(open, makeCertificates(directory).tls);
+    secure.fault = ({ url }) =>
+      url.startsWith("/hub/v2/") ? { status: 307, headers: { location: `http://${open.host}${url.slice(4)}` } } : { status: 404 };
+    process.env["LENJ_REGISTRY_MIRRORS"] = `https://${secure.host}/hub`;
+    await expect(pullByCommand("below:1")).rejects.toThrow("unable to verify the first certificate");
+    process.env["LENJ_INSECURE_REGISTRIES"] = secure.host;
+    expect(await pullOnNode("below:1")).toBe(digest);
+    process.env["LENJ_REGISTRY_MIRRORS"] = "mirror.test";
+    await expect(pullByCommand("below:1")).rejects.toThrow('The mirror "mirror.test" in LENJ_REGISTRY_MIRRORS must be an http(s) URL');
+  });
 
   it("is not needed by a registry below localhost", async () => {
     const { digest } = await push("local:1");

@@ -2,7 +2,7 @@
 import { parseImageReference } from "@lenj/runtime/core";
 import { RegistryClient, RegistryError, resolveRemoteImage, serverOf } from "@lenj/runtime/registry";
 import { loginFor } from "./docker-credentials.js";
-import { settingsFor } from "./docker-settings.js";
+import { dockerHubMirrors, settingsFor } from "./docker-settings.js";
 import { type Descriptor, type ImageStore, mediaTypes, type NamedImage, normalizeImageName } from "./image-store.js";
 import { hashLogin, type PodCredentials, type PullRequest, type PullResult } from "./pull-requests.js";
 
@@ -11,7 +11,7 @@ const blobsAtOnce = 3;
 const loginsMax = 100;
 
 export { clearUserCache, openUserCache, userCacheDirectory } from "./user-cache.js";
-export { loginFor };
+export { dockerHubMirrors, loginFor };
 
 export interface PullOptions {
   readonly store: ImageStore;
@@ -24,7 +24,9 @@ export interface PullOptions {
 /** `lenj image pull`. Resolves with the image's full name. Throws Error with the registry's message. */
 export async function pullImage(name: string, options: PullOptions): Promise<string> {
   const full = normalizeImageName(name);
-  const manifest = await withClient(full, undefined, async (client) => download(client, await lookUp(client, full, options), options));
+  const manifest = await withClient(full, undefined, options, async (client) =>
+    download(client, await lookUp(client, full, options), options),
+  );
   options.store.setName(full, { ...manifest, origin: "pull" });
   await saveToCache(manifest, full, options);
   return full;
@@ -34,7 +36,7 @@ export async function pullImage(name: string, options: PullOptions): Promise<str
 export async function pullForNode({ name, login }: PullRequest, options: PullOptions): Promise<PullResult> {
   let isLookedUp = false;
   try {
-    const manifest = await withClient(name, login, async (client) => {
+    const manifest = await withClient(name, login, options, async (client) => {
       const found = await lookUp(client, name, options);
       isLookedUp = true;
       return download(client, found, options);
@@ -81,16 +83,35 @@ function recordPull(current: NamedImage | undefined, manifest: Descriptor, login
   return { ...manifest, origin, logins: [...new Set([hashLogin(login), ...(current?.logins ?? [])])].slice(0, loginsMax) };
 }
 
-/** A pod's credentials replace those of the host, so that wrong ones fail. */
-async function withClient<T>(name: string, login: PodCredentials | undefined, work: (client: RegistryClient) => Promise<T>): Promise<T> {
+/**
+ * As docker does, tries an image of Docker Hub at each mirror first, and goes on after any failure. A pod's credentials replace those of
+ * the host, so that wrong ones fail. Credentials for Docker Hub never go to a mirror.
+ */
+async function withClient<T>(
+  name: string,
+  login: PodCredentials | undefined,
+  { signal, onProgress }: PullOptions,
+  work: (client: RegistryClient) => Promise<T>,
+): Promise<T> {
   const reference = parseImageReference(name);
-  const credentials = login === undefined ? loginFor(reference.registry) : { ...login, identityToken: "", registryToken: "" };
-  const client = RegistryClient.open(reference, credentials, settingsFor(serverOf(reference.registry)));
-  try {
-    return await work(client);
-  } finally {
-    await client.close();
+  const use = (client: RegistryClient): Promise<T> => work(client).finally(() => client.close());
+  const failures: string[] = [];
+  for (const mirror of reference.registry === "docker.io" ? dockerHubMirrors() : []) {
+    const { host } = new URL(mirror);
+    try {
+      return await use(RegistryClient.openAt(mirror, reference, login === undefined ? loginFor(host) : undefined, settingsFor(host)));
+    } catch (error) {
+      signal.throwIfAborted();
+      const failure = `mirror ${mirror}: ${(error as Error).message}`;
+      failures.push(failure);
+      onProgress(failure);
+    }
   }
+  const credentials = login === undefined ? loginFor(reference.registry) : { ...login, identityToken: "", registryToken: "" };
+  return use(RegistryClient.open(reference, credentials, settingsFor(serverOf(reference.registry)))).catch((error: unknown) => {
+    if (error instanceof RegistryError) error.message = [error.message, ...failures].join("; ");
+    throw error;
+  });
 }
 
 /** Asks the registry what `name` is now, and stores that manifest. */

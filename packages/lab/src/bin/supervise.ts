@@ -1,6 +1,6 @@
 // Entry of the supervisor process, inside the lab's namespaces. `lenj up` starts it and hands it its listeners.
 
-import type { Server } from "node:net";
+import { createServer, type Server } from "node:net";
 import { SystemClock, SystemRandom } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
@@ -34,7 +34,7 @@ import { superviseMember } from "./supervise-member.js";
 
 const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
 
-/** The lab's nodes have no way out, so what is not here has to be brought. */
+/** For a lab that does not pull through. */
 const imageAdvice =
   "the lab's nodes reach no other registry; bring the image in with `lenj image pull NAME` or `lenj image load ARCHIVE` (from `docker save`)";
 
@@ -91,6 +91,9 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
         advice: imageAdvice,
         fetch: (request) => pullRequests.want(request),
       }),
+    );
+    supervisor.addCloser(
+      serveLocalRegistry(createServer().listen(addressPlan.registryPushPort, addressPlan.address), `${paths.state}/registry`),
     );
     const published = config.published ?? [];
     const ingress = new IngressOnDemand(supervisor.ingress, { client, clock, random: new SystemRandom(), logger });

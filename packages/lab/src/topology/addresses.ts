@@ -7,6 +7,8 @@ export const addressPlan = {
   prefixLength: 16,
   bridge: "br0",
   registryPort: 5000,
+  /** Where pods push images. */
+  registryPushPort: 5001,
   ingressAddress: "10.200.0.80",
   /** The ingress proxy gives each Gateway one of these addresses. */
   gatewayRange: "10.200.8.0/22",

@@ -11,6 +11,8 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
     layout: { root: options.root, state: options.state },
     mirrors: options.registryMirror,
     mirrorsForwardCredentials: options.registryMirrorAuth,
+    dockerHubMirrors: options.dockerHubMirror,
+    directRegistries: options.directRegistry,
     insecureRegistries: options.insecureRegistry,
     registryCertificates: options.registryCerts,
     sharedImageRoot: options.sharedImageRoot === "" ? undefined : options.sharedImageRoot,

@@ -40,6 +40,10 @@ export interface RuntimeOptions {
   readonly mirrors: readonly string[];
   /** The mirrors pull on the node's behalf and receive its credentials. */
   readonly mirrorsForwardCredentials?: boolean;
+  /** Tried after `mirrors`, for images of Docker Hub only. */
+  readonly dockerHubMirrors?: readonly string[];
+  /** If not empty, only these registries are contacted when the mirrors fail. */
+  readonly directRegistries?: readonly string[];
   /** Registries that may use plain HTTP or an unverified certificate. */
   readonly insecureRegistries?: readonly string[];
   /** Directory of registries' CA certificates. */
@@ -78,6 +82,8 @@ export class Runtime {
       userName: createHash("sha256").update(layout.root).digest("hex").slice(0, 16),
       mirrors: options.mirrors,
       mirrorsForwardCredentials: options.mirrorsForwardCredentials,
+      dockerHubMirrors: options.dockerHubMirrors,
+      directRegistries: options.directRegistries,
       insecureRegistries: options.insecureRegistries,
       certificatesDirectory: options.registryCertificates,
       privileges,

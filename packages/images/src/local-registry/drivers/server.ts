@@ -30,7 +30,11 @@ export function serveLocalRegistry(listener: Server, directory: string): () => v
   const sockets = new Set<Socket>();
   // A large layer may take any time.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
-    if (request.headers.origin !== undefined || loopbackPortOf(request.headers.host ?? "") === undefined)
+    const { origin, host = "" } = request.headers;
+    if (
+      origin !== undefined ||
+      (loopbackPortOf(host) === undefined && host !== `${request.socket.localAddress}:${request.socket.localPort}`)
+    )
       sendFailure(response, new DistributionError(403, "DENIED", "use this registry as localhost or 127.0.0.1, and not from a web page"));
     else route(images, request, response).catch((error: unknown) => sendFailure(response, error));
   });

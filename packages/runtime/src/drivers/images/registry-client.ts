@@ -41,6 +41,10 @@ export interface RegistrySettings {
   readonly mirrors?: readonly string[];
   /** The mirrors pull on the node's behalf and receive its credentials. */
   readonly mirrorsForwardCredentials?: boolean | undefined;
+  /** Tried after `mirrors`, for images of Docker Hub only. They receive no credentials. */
+  readonly dockerHubMirrors?: readonly string[] | undefined;
+  /** If not empty, only these registries ("host[:port]" or a CIDR) and those on loopback are contacted when the mirrors fail. */
+  readonly directRegistries?: readonly string[] | undefined;
   /** Holds a directory of certificates for each registry (registry-certificates.ts). */
   readonly certificatesDirectory?: string | undefined;
   /** Registries ("host[:port]" or a CIDR) that may use plain HTTP or an unverified certificate. */
@@ -96,14 +100,39 @@ export class RegistryClient {
   }
 
   static open(reference: ImageReference, credentials: RegistryCredentials | undefined, settings: RegistrySettings): RegistryClient {
-    const { mirrors = [], mirrorsForwardCredentials = false, certificatesDirectory, insecureRegistries = [] } = settings;
+    const {
+      mirrors = [],
+      mirrorsForwardCredentials = false,
+      certificatesDirectory,
+      insecureRegistries = [],
+      directRegistries = [],
+    } = settings;
     const { registry } = reference;
+    const hubMirrors = registry === "docker.io" ? (settings.dockerHubMirrors ?? []) : [];
     const hasCA = readRegistryCertificates(serverOf(registry), certificatesDirectory).ca !== undefined;
-    const hosts = hostsFor(registry, mirrors, hasCA).map((host) => {
-      if (host.isMirror) return { ...host, forwardsCredentials: mirrorsForwardCredentials };
+    const hosts = hostsFor(registry, [...mirrors, ...hubMirrors], hasCA).map((host, position) => {
+      if (host.isMirror) return { ...host, forwardsCredentials: mirrorsForwardCredentials && position < mirrors.length };
       return isListed(registry, insecureRegistries) ? { ...host, isInsecure: true } : host;
     });
-    return new RegistryClient(reference, hosts, credentials, certificatesDirectory);
+    const isDirect = directRegistries.length === 0 || isListed(registry, directRegistries) || isLoopback(new URL(`http://${registry}`));
+    return new RegistryClient(
+      reference,
+      hosts.filter(({ isMirror }) => isMirror || isDirect),
+      credentials,
+      certificatesDirectory,
+    );
+  }
+
+  /** A client of a registry that serves the images of another, as one of docker's registry-mirrors does. `base` is its URL. */
+  static openAt(
+    base: string,
+    reference: ImageReference,
+    credentials: RegistryCredentials | undefined,
+    settings: RegistrySettings,
+  ): RegistryClient {
+    const url = new URL(base);
+    const isInsecure = url.protocol === "https:" && isListed(url.host, settings.insecureRegistries ?? []);
+    return new RegistryClient(reference, [{ base, isMirror: false, isInsecure }], credentials, settings.certificatesDirectory);
   }
 
   /** The first host is a mirror, so a download is cheap to repeat. */

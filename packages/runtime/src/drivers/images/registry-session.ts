@@ -60,7 +60,7 @@ export class RegistrySession {
   ) {
     // As written: a URL would drop port 80 or 443, which matters for the other scheme and for the certificate directory.
     this.#host = host.base.split("/")[2] ?? "";
-    this.#base = host.isInsecure === true ? undefined : host.base;
+    this.#base = host.isInsecure === true ? undefined : host.base.split("/", 3).join("/");
     const basic = basicOf(credentials);
     if (host.forwardsCredentials === true && basic !== undefined) this.#authorizations.set(new URL(host.base).origin, basic);
   }
@@ -87,9 +87,10 @@ export class RegistrySession {
   }
 
   async #sendWithScheme(path: string, options: RegistryRequest): Promise<{ url: string; response: RegistryResponse }> {
+    const prefix = new URL(this.host.base).pathname.replace(/\/$/, "");
     const sendTo = async (base: string): Promise<{ url: string; response: RegistryResponse }> => ({
-      url: `${base}${path.split("?")[0]}`,
-      response: await this.#follow(new URL(`${base}${path}`), options, true),
+      url: `${base}${prefix}${path.split("?")[0]}`,
+      response: await this.#follow(new URL(`${base}${prefix}${path}`), options, true),
     });
     try {
       return await sendTo(this.#base ?? `https://${this.#host}`);
