@@ -35,6 +35,9 @@ x-node: &node
     <<: *healthy
     test: [CMD-SHELL, "node deploy/healthy.mjs node $$(hostname)"]
   depends_on: *api-ready
+  environment: &outbound
+    LENJ_EGRESS: ${LENJ_EGRESS:-}
+    LENJ_REGISTRY_MIRRORS: ${LENJ_REGISTRY_MIRRORS:-}
   cap_add: [SYS_ADMIN, NET_ADMIN, SYS_PTRACE]
   security_opt: [seccomp=unconfined, apparmor=unconfined]
   sysctls:
@@ -164,6 +167,7 @@ services:
       - --cluster-domain=cluster.local
       - --listen-address=10.200.0.53:53
       - --forward=/etc/resolv.conf
+    environment: *outbound
     networks: { fabric: { ipv4_address: 10.200.0.53 } }
     volumes: [credentials:/credentials:ro]
 

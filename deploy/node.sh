@@ -47,8 +47,19 @@ address=$(hostname -i)
   || node packages/lab/dist/deploy.js join --state=/credentials --name="$name" --address="$address"
 # The kubelet knows pods' names by the cluster's DNS; a packet from this host to a service needs a route before it is rewritten.
 ip route add 10.96.0.0/16 dev eth0 src "$address"
+ip route replace unreachable 169.254.0.0/16
+if [ -n "${LENJ_EGRESS:-}" ]; then
+  # Docker's gateway is the host.
+  gateway=$(ip route show default | cut -d ' ' -f 3)
+  [ -z "$gateway" ] || { ip route del default && ip route add unreachable "$gateway"; }
+fi
+# Docker injects the user's proxy into every container. The lab's own addresses are not behind it.
+export NO_PROXY="${NO_PROXY:-${no_proxy:-}},10.200.0.0/16,10.96.0.0/16,10.244.0.0/16"
+export no_proxy="$NO_PROXY"
 # Docker's resolver listens on this container's loopback interface, which pods cannot reach.
 echo 'nameserver 10.200.0.53' > /run/lenj/resolv.conf
+
+mirrors=${LENJ_REGISTRY_MIRRORS:-}
 
 stopping=
 keep() {
@@ -68,6 +79,7 @@ keep packages/runtime/dist/main.js \
   --root=/var/lib/lenj/runtime \
   --state=/run/lenj/runtime \
   --registry-mirror=http://10.200.0.5:5000 \
+  --docker-hub-mirror="${mirrors#none}" \
   --health-port=10351 &
 runtime=$!
 # The disk is the host's: how full it is must not evict pods.

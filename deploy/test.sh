@@ -62,6 +62,10 @@ say "image built: $(docker image inspect lenj:local --format '{{.Size}}' | awk '
 export COMPOSE_PROJECT_NAME=lenj LENJ_PORT=16443 LENJ_GRPC_PORT=16444
 export KUBECONFIG=$PWD/state/kubeconfig
 export LENJ_STATE=$PWD/state
+# The engine's network namespace has no route out, and its name server is this script's.
+export LENJ_EGRESS=
+# Docker puts these into every container, in upper and lower case. Nothing listens there.
+echo '{"proxies": {"default": {"httpProxy": "http://127.0.0.1:9", "httpsProxy": "http://127.0.0.1:9", "noProxy": "example.test"}}}' > "$HOME/.docker/config.json"
 wait=$(docker compose up --help | grep -o -e '--wait ' || true)
 expect "" docker compose up -d $wait
 say "containers started by $(docker compose version | head -n 1) $wait"
@@ -121,6 +125,8 @@ kill $!
 # The deprecated predecessor of the gateway still starts.
 expect "^10.200.2.[0-9]*:" docker run --rm --network=lenj_fabric --cap-add=NET_ADMIN --env=LENJ_ENTRANCE_SECRET=secret \
   --volume=lenj_credentials:/credentials:ro lenj:local packages/lab/dist/deploy.js entrance --state=/credentials
+expect "^http_proxy=" docker exec "$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)" env
+expect "^default" docker exec "$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)" ip route
 say "node port, Ingress and outside DNS"
 
 read_store() (
@@ -240,11 +246,16 @@ rm -r "$LENJ_STATE"
 mkdir "$work/a \$b"
 cd "$work/a \$b"
 unset LENJ_STATE
+export LENJ_EGRESS=off
 # A second build adds only time.
 [ "${LENJ_CONTRACT:-}" = 1 ] || export LENJ_IMAGE=lenj:local
 export KUBECONFIG="$PWD/.lenj/kubeconfig"
 expect "does not support --compact" fails lenj up --backend compose --compact
 expect "lab is ready" lenj up --backend compose --nodes 1 --store-replicas 1 --publish 8080:web
+node=$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)
+expect "^unreachable 169.254.0.0/16" docker exec "$node" ip route
+expect "" test -z "$(docker exec "$node" ip route show default)"
+expect " --forward=$" docker top "$(docker ps --quiet --filter=label=com.docker.compose.service=dns)"
 say "started by lenj up"
 
 # The user's own images: one pushed, one loaded from an archive.

@@ -1,6 +1,6 @@
 // Parsers for the arguments and options of `lenj`. Each throws InvalidArgumentError with what it expects.
 import { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "@lenj/lab/text/units";
-import type { NodeMount } from "@lenj/lab/topology/config";
+import type { HostPort, NodeMount } from "@lenj/lab/topology/config";
 import { nodesMax } from "@lenj/lab/topology/nodes";
 import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/published-port";
 import * as shared from "@lenj/lab-commands/parsers";
@@ -134,6 +134,15 @@ export function parsePublished(text: string, previous: readonly PublishedPort[] 
   if (published === undefined)
     throw new InvalidArgumentError("Must be PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:30080 or 8080:shop/web:80.");
   return [...previous, published];
+}
+
+/** "5432" or "8125/udp", collected from a repeated flag; "none" clears the list. */
+export function parseHostPorts(text: string, previous: readonly HostPort[] = []): HostPort[] {
+  if (text === "none") return [];
+  const [, digits, name = "tcp"] = /^(\d+)(?:\/(tcp|udp))?$/i.exec(text) ?? [];
+  const [port, protocol] = [Number(digits), name.toLowerCase() as HostPort["protocol"]];
+  if (!(port >= 1 && port <= 65_535)) throw new InvalidArgumentError("Must be a port from 1 to 65535, such as 5432 or 8125/udp.");
+  return [...previous.filter((other) => other.port !== port || other.protocol !== protocol), { port, protocol }];
 }
 
 /** "small,max=5,cpu=2", collected from a repeated flag; "none" clears the list. */

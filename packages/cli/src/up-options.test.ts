@@ -32,13 +32,21 @@ const everything: UpFlags = {
   publish: [{ port: 8080, target: { nodePort: 30_080 } }],
   ipFamilies: ["ipv4", "ipv6"],
   egress: true,
+  allowHostPort: [{ port: 5432, protocol: "tcp" }],
   grpcDriver: "grpc-js",
   clock: 60,
 };
 
 describe("the configuration of a lab", () => {
-  it("has no keys for defaults", () => {
-    expect(planConfig({}, undefined, host)).toStrictEqual({ nodes: 3, storeReplicas: 3, containerRuntime: "embedded" });
+  it("has no keys for the defaults of earlier releases", () => {
+    expect(planConfig({}, undefined, host)).toStrictEqual({
+      nodes: 3,
+      storeReplicas: 3,
+      containerRuntime: "embedded",
+      egress: "default",
+      hasOutside: true,
+      usesSlirp: true,
+    });
     expect(planConfig({ compact: true }, undefined, host).storeReplicas).toBe(1);
   });
 
@@ -60,6 +68,8 @@ describe("the configuration of a lab", () => {
       published: everything.publish,
       hasIPv6: true,
       hasOutside: true,
+      usesSlirp: true,
+      allowedHostPorts: everything.allowHostPort,
       grpcDriver: "grpc-js",
       clock: { rate: 60, sinceMs: host.nowMs },
     }));
@@ -94,7 +104,7 @@ describe("the configuration of a lab", () => {
   );
 
   it.each<[UpFlags, Partial<UpHost>, string]>([
-    [{ egress: true }, { isRoot: false }, "--egress needs root"],
+    [{ egress: true }, { isRoot: false, slirpProblem: "slirp4netns not found" }, "--egress on: slirp4netns not found"],
     [{ nodeDisk: 2 ** 30 }, { isRoot: false }, "--node-disk needs root"],
     [{ nodeDisk: 2 ** 30 }, { hasMkfs: false }, "mkfs.ext4"],
     [{ nodeMemory: 2 ** 30 }, { controllers: [] }, "Cannot enforce --node-memory: no writable cgroup has the memory controller"],
@@ -129,7 +139,7 @@ describe("`lenj up` on a running lab", () => {
   it("accepts the flags that the lab was started with", () => expect(() => checkUnchanged(everything, labOf(everything))).not.toThrow());
 
   it.each(Object.entries(everything))("refuses a different %s", (flag, value) =>
-    expect(() => checkUnchanged({ [flag]: value }, labOf({}))).toThrow("cannot change while it runs"),
+    expect(() => checkUnchanged({ [flag]: value }, labOf({ egress: false }))).toThrow("cannot change while it runs"),
   );
 
   it("suggests `lenj scale` only if that is enough", () => {

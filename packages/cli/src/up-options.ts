@@ -1,12 +1,13 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
 import { plural } from "@lenj/lab/text/plural";
 import { runsEtcd } from "@lenj/lab/topology/component-settings";
-import type { Components, ContainerRuntime, LabConfig, NodeMount } from "@lenj/lab/topology/config";
+import type { Components, ContainerRuntime, HostPort, LabConfig, NodeMount } from "@lenj/lab/topology/config";
 import { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "@lenj/lab/topology/group-nodes";
+import { formatHostPort } from "@lenj/lab/topology/host-access";
 import { type ClockOptions, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
 import { formatPublishedPort, type PublishedPort } from "@lenj/lab/topology/published-port";
 import type { IPFamily } from "./arguments.js";
-import { type EgressHost, planEgress } from "./egress-options.js";
+import { type EgressHost, hasEgress, planEgress } from "./egress-options.js";
 import { mergeComponents } from "./lab-file/components.js";
 
 export type Backend = "namespaces" | "process" | "compose";
@@ -48,6 +49,7 @@ export interface UpFlags extends ClockOptions {
   readonly publish?: readonly PublishedPort[];
   readonly ipFamilies?: readonly IPFamily[];
   readonly egress?: boolean;
+  readonly allowHostPort?: readonly HostPort[];
   readonly grpcDriver?: LabConfig["grpcDriver"];
 }
 
@@ -103,7 +105,8 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["clock", isOtherClock(flags, config.clock), false, describeClock(config.clock)],
     ["compact", flags.compact, config.isCompact ?? false],
     ["chaos-mesh", flags.chaosMesh, config.hasChaosMesh ?? false, config.hasChaosMesh ? "--chaos-mesh" : "no --chaos-mesh"],
-    ["egress", flags.egress, config.hasOutside ?? false],
+    ["egress", flags.egress, hasEgress(config), `egress ${hasEgress(config) ? "on" : "off"}`],
+    ["allow-host-port", flags.allowHostPort?.map(formatHostPort).join(), (config.allowedHostPorts ?? []).map(formatHostPort).join()],
     ["grpc-driver", flags.grpcDriver, config.grpcDriver],
     ["pull-through", flags.pullThrough, config.pullThrough ?? true],
     ["eviction-after", flags.evictionAfter, config.evictionAfterSeconds],
@@ -139,6 +142,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const nodeGroups = flags.nodeGroup ?? last?.nodeGroups ?? [];
   const realGroups = realGroupsOf(nodeGroups);
   const backend = last === undefined ? flags.backend : backendOf(last);
+  const hostPorts = flags.allowHostPort ?? last?.allowedHostPorts ?? [];
   const egress = planEgress(flags.egress, last, backend ?? "namespaces", host);
   const config = withoutUndefined<PlannedConfig>({
     backend: backend === "process" ? backend : undefined,
@@ -161,6 +165,8 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     pullThrough: unless(true, flags.pullThrough ?? last?.pullThrough),
     egress: egress.egress,
     hasOutside: egress.hasOutside,
+    usesSlirp: egress.usesSlirp,
+    allowedHostPorts: hostPorts.length === 0 ? undefined : hostPorts,
     nodeGroups: nodeGroups.length === 0 ? undefined : nodeGroups,
     groupNodes: realGroups.length === 0 ? undefined : keptNodes(last?.groupNodes ?? [], realGroups),
     isCompact: isCompact || undefined,

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { type FlagValues, parseBindAddress, stringFlag } from "@lenj/component-base";
+import { type FlagValues, mapFlag, parseBindAddress, stringFlag } from "@lenj/component-base";
 import type { Upstream } from "./drivers/forwarder.js";
 
 export const dnsFlags = {
@@ -10,6 +10,7 @@ export const dnsFlags = {
     "Upstream servers for names outside the cluster: comma-separated addresses with optional ports, or a file such as /etc/resolv.conf; empty disables forwarding",
     "",
   ),
+  hosts: mapFlag("Further names to resolve, each with an IPv4 address, as NAME=ADDRESS"),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:8181"),
   "metrics-bind-address": stringFlag("Address and port of a second metrics server; empty for none", ""),
 } as const;
@@ -28,6 +29,9 @@ export function validateDNSOptions(options: DNSOptions): string[] {
     if (typeof upstreams === "string") problems.push(`--forward ${upstreams}`);
     else problems.push(...describeLoops(upstreams, options.listenAddress));
   }
+  for (const [name, address] of Object.entries(options.hosts))
+    if (!/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(name) || isIP(address) !== 4)
+      problems.push(`--hosts must have names in lower case and IPv4 addresses, got ${JSON.stringify(`${name}=${address}`)}`);
   for (const [flag, value] of [
     ["healthz-bind-address", options.healthzBindAddress],
     ["metrics-bind-address", options.metricsBindAddress],

@@ -86,9 +86,7 @@ describeLab("a node of another machine", () => {
       await machine.run("ip", "addr", "add", address, "dev", "eth0");
       await machine.run("ip", "link", "set", "eth0", "up");
     }
-    const options = ["--nodes", "1", "--store-replicas", "1", "--ip-families", "ipv4,ipv6", "--egress"];
-    const up = await home.run("env", "LENJ_EGRESS=", process.execPath, lenjProgram, "--state", home.state, "up", ...options);
-    expect(up).toMatchObject({ code: 0 });
+    await home.must("up", "--nodes", "1", "--store-replicas", "1", "--ip-families", "ipv4,ipv6");
   }, 300_000);
 
   afterAll(async () => {
@@ -178,15 +176,4 @@ describeLab("a node of another machine", () => {
         await eventually(`${host} to answer on-${from}`, async () => (await ask(`on-${from}`, host ?? "")).includes(`on-${to}`));
     }
   }, 240_000);
-
-  it("is reached by pods of a lab that was let out, as anything is that its machine reaches", async () => {
-    const program =
-      'require("node:http").createServer((request, response) => response.end(request.socket.remoteAddress)).listen(8000, "198.51.100.2")';
-    const server = far.spawn(process.execPath, "-e", program);
-    try {
-      await eventually("an answer from outside", async () => (await ask("on-node-1", "198.51.100.2:8000")) === "198.51.100.1");
-    } finally {
-      await stop(server);
-    }
-  }, 60_000);
 });

@@ -70,6 +70,7 @@ const requirements = () =>
     redis: programs("redis-server redis-cli", "redis-server"),
     script: programs("script", "bsdutils"),
     skopeo: programs("skopeo", "skopeo"),
+    slirp4netns: programs("slirp4netns", "slirp4netns"),
     strace: programs("strace", "strace"),
     systemd: programs("/lib/systemd/systemd dbus-daemon", "systemd", "dbus"),
     uidmap: programs("newuidmap newgidmap", "uidmap"),

@@ -1,12 +1,12 @@
 // `lenj doctor`: what this host supports, and how to add what it lacks.
 import { resolve } from "node:path";
 import { diagnose, diagnoseDocker, isBlocking } from "@lenj/lab/host/diagnosis";
-import { probeDocker, probeHost } from "@lenj/lab/host/drivers/probes";
+import { probeDocker, probeEgress, probeHost } from "@lenj/lab/host/drivers/probes";
 
 /** Resolves with the exit code. */
 export async function doctor({ state }: { readonly state: string }): Promise<number> {
   const [host, dockerError] = await Promise.all([probeHost(resolve(state)), probeDocker()]);
-  const checks = [...diagnose(host), diagnoseDocker(host, dockerError)];
+  const checks = [...diagnose(host), ...(host.platform === "linux" ? [probeEgress()] : []), diagnoseDocker(host, dockerError)];
   const lines = checks.flatMap(({ feature, problem }) =>
     problem === undefined
       ? `ok       ${feature}`

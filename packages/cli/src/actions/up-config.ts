@@ -14,6 +14,7 @@ import type { UpFlags } from "../up-options.js";
 const lists: Readonly<Record<string, Setting["list"]>> = {
   publish: "repeated",
   mount: "repeated",
+  "allow-host-port": "repeated",
   "node-group": "repeated",
   "ip-families": "joined",
 };

@@ -63,6 +63,7 @@ async function startOn(backend: Backend, { state, ...flags }: UpOptions, existin
   const host = {
     isRoot: isRoot(),
     isEgressOff: parseEgressVariable(process.env["LENJ_EGRESS"], flags.egress),
+    slirpProblem: backend === "namespaces" ? (await import("../launchers/egress.js")).slirpProblem() : undefined,
     hasMkfs: findProgram("mkfs.ext4") !== undefined,
     hasContainerd: findProgram("containerd") !== undefined,
     controllers,

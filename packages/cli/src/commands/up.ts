@@ -6,6 +6,7 @@ import {
   parseBytes,
   parseCPUs,
   parseGroups,
+  parseHostPorts,
   parseIPFamilies,
   parseMounts,
   parseNodeCount,
@@ -109,8 +110,16 @@ export function addUp(program: Command, context: ProgramContext): void {
       "IP families of nodes, pods and Services: ipv4 or ipv4,ipv6; fixed at creation (default: ipv4)",
       parseIPFamilies,
     )
-    .option("--egress", "allow outbound connections from pods and nodes, with NAT through the host and the host's DNS servers; needs root")
-    .option("--no-egress", "disable outbound network access (default)")
+    .option(
+      "--egress",
+      "let pods and nodes reach the host's networks, with the host's DNS servers; needs slirp4netns or root (default for a new lab)",
+    )
+    .option("--no-egress", "keep pods and nodes inside the lab; LENJ_EGRESS=off does so for one start")
+    .option(
+      "--allow-host-port <port>",
+      "let pods reach a port of the host's loopback at host.lenj.internal, such as 5432 or 8125/udp. Repeatable; `none` removes all",
+      parseHostPorts,
+    )
     .option(
       "--grpc-driver <name>",
       "gRPC transport of all components: lean (Lenj's own) or grpc-js (default: $LENJ_GRPC_DRIVER, or each component's default)",

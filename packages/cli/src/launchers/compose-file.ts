@@ -18,7 +18,7 @@ interface ComposeFile {
 const publish = (port: number | undefined, target: number): string => `127.0.0.1:${port ?? ""}:${target}`;
 
 /** The result needs no variables and no particular working directory. */
-export function planComposeFile(template: string, { config, paths }: Lab, image: string): string {
+export function planComposeFile(template: string, { config, paths }: Lab, image: string, mirrors: readonly string[]): string {
   const { services, networks } = parse(template, { merge: true }) as ComposeFile;
   const { ports, published = [], evictionAfterSeconds } = config;
   const replicas = (kind: string, count: number, addressOf: (n: number) => string, more?: (n: number) => Service): [string, Service][] =>
@@ -29,12 +29,13 @@ export function planComposeFile(template: string, { config, paths }: Lab, image:
     });
   const members = ordinals(config.storeReplicas).map((n) => `store-${n}=https://${storeAddress(n)}:${storePorts.peer}`);
   const servers = ordinals(config.storeReplicas).map((n) => `https://${storeAddress(n)}:${storePorts.client}`);
+  const outbound = { environment: { LENJ_EGRESS: config.hasOutside === true ? "" : "off", LENJ_REGISTRY_MIRRORS: mirrors.join() } };
   const stateful = [
     ...replicas("store", config.storeReplicas, storeAddress, (n) => ({
       environment: { LENJ_STORE_MEMBERS: members.join() },
       ports: [publish(ports.stores[n - 1], storePorts.client)],
     })),
-    ...replicas("node", config.nodes, nodeAddress),
+    ...replicas("node", config.nodes, nodeAddress, () => outbound),
   ];
   const taints = evictionAfterSeconds === undefined ? [] : ["not-ready", "unreachable"];
   const state = { type: "bind", source: paths.state.split("$").join("$$"), target: "/host" };
@@ -52,6 +53,7 @@ export function planComposeFile(template: string, { config, paths }: Lab, image:
       ],
       ports: [publish(ports.apiserver, apiserverPorts.rest), publish(ports.grpc, apiserverPorts.grpc)],
     },
+    dns: outbound,
     registry: { ports: [publish(ports.registry, 5001)], volumes: [state] },
     gateway: {
       command: ["packages/lab/dist/deploy.js", "gateway", "--state=/credentials"],

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { SystemClock } from "@lenj/base";
+import { dockerHubMirrors } from "@lenj/images/pull";
 import { withLab } from "@lenj/lab/api/drivers/connect";
 import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { ContainerEngine } from "@lenj/lab/backends/compose/drivers/engine";
@@ -36,6 +37,7 @@ const supportedFlags = [
   "ingressTlsPort",
   "publish",
   "evictionAfter",
+  "egress",
 ];
 /** Other flags are accepted with the value that every Compose lab has. */
 const fixedValues: Readonly<Record<string, unknown>> = {
@@ -46,7 +48,7 @@ const fixedValues: Readonly<Record<string, unknown>> = {
   chaosMesh: false,
   containerRuntime: "embedded",
   ipFamilies: ["ipv4"],
-  egress: true,
+  allowHostPort: [],
   isolateNodes: true,
   pullThrough: true,
 } satisfies UpFlags;
@@ -78,6 +80,7 @@ export const launcher: Launcher = {
 async function start(request: StartRequest): Promise<Lab> {
   const { flags, existing, say } = request;
   checkFlags(flags);
+  const mirrors = dockerHubMirrors();
   const compose = await findCompose();
   const image = process.env["LENJ_IMAGE"] || (await buildImage(say));
   if (existing !== undefined) await stop(existing, false);
@@ -89,9 +92,13 @@ async function start(request: StartRequest): Promise<Lab> {
   const lab = await saveLab({ ...request, config }, published);
   const file = join(lab.paths.hosts, "docker-compose.yml");
   mkdirSync(lab.paths.hosts, { recursive: true });
-  writeFileSync(file, planComposeFile(readFileSync(join(root, "deploy/docker-compose.yml"), "utf8"), lab, image));
+  writeFileSync(file, planComposeFile(readFileSync(join(root, "deploy/docker-compose.yml"), "utf8"), lab, image, mirrors));
   say(`starting the Compose project ${projectOf(lab.config)}`);
-  if (await succeeds([...compose, "--project-name", projectOf(lab.config), "--file", file, "up", "--detach"], startMsMax)) return lab;
+  if (await succeeds([...compose, "--project-name", projectOf(lab.config), "--file", file, "up", "--detach"], startMsMax)) {
+    if (lab.config.hasOutside === true)
+      say("egress: nodes are on Docker's network, with its routes to the outside (--no-egress turns this off)");
+    return lab;
+  }
   throw new Error(
     "Compose could not start the lab. Docker runs one lab at a time: if the network overlaps with another, " +
       "find that project with `docker compose ls --all`, and stop it with `docker compose -p NAME down`.",

@@ -6,7 +6,8 @@ import { isUp } from "@lenj/lab/api/drivers/connect";
 import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
 import { removeNamespaces, startNamespaces } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { closeOutside, openOutside, writeResolvConf } from "@lenj/lab/backends/namespaces/network/drivers/outside";
+import { writeResolvConf } from "@lenj/lab/backends/namespaces/network/drivers/lab-resolver";
+import { closeOutside, openOutside } from "@lenj/lab/backends/namespaces/network/drivers/outside";
 import { checkMounts } from "@lenj/lab/backends/namespaces/nodes/drivers/node-mounts";
 import { unfitFileSystemAt } from "@lenj/lab/backends/namespaces/nodes/drivers/runtime-storage";
 import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
@@ -16,6 +17,7 @@ import { groupByProcess } from "@lenj/lab/topology/compact";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { checkHost } from "../drivers/check-host.js";
 import { followStart, type Progress } from "../drivers/follow-start.js";
+import { reportEgress } from "./egress.js";
 import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
 
 /** After this time, whatever still runs is killed. */
@@ -39,10 +41,11 @@ async function start(request: StartRequest): Promise<Lab> {
     if (unfit !== undefined) say(`the state directory is on ${unfit}, so writable layers are kept in memory (choose another with --state)`);
     const processes = groupByProcess(planTopology(lab.config, lab.paths).processes);
     say(`starting ${processes.length} processes (a few seconds, longer on a busy host)`);
-    if (lab.config.hasOutside === true) writeResolvConf(lab.paths);
+    writeResolvConf(lab);
     await startNamespaces(lab, listeners);
-    if (lab.config.hasOutside === true) await openOutside(lab);
+    await openOutside(lab);
     startMachineHelper(lab);
+    await reportEgress(lab, say);
     if (lab.config.joinAddress !== undefined)
       await startJoinHelper(lab).catch((error: Error) => say(`nodes on remote hosts cannot connect: ${error.message}`));
     return lab;

@@ -33,6 +33,7 @@ function checkOptions({ config, flags }: StartRequest): void {
     "--registry-port": flags.registryPort,
     "--ip-families ipv4,ipv6": config.hasIPv6,
     "--egress": config.hasOutside,
+    "--allow-host-port": config.allowedHostPorts?.length,
     "--ingress-port": flags.ingressPort,
     "--ingress-tls-port": flags.ingressTlsPort,
     "--chaos-mesh": config.hasChaosMesh,

@@ -18,8 +18,14 @@ export interface Answer {
 /** Aliases that are followed for one question. */
 const aliasesMax = 8;
 
-/** `domain` without dots at its ends: "cluster.local". */
-export function answerQuestion(question: { name: string; type: string }, view: ClusterView, domain: string, serial: number): Answer {
+/** `domain` without dots at its ends: "cluster.local". `hosts`: further names, each with its IPv4 address. */
+export function answerQuestion(
+  question: { name: string; type: string },
+  view: ClusterView,
+  domain: string,
+  serial: number,
+  hosts?: ReadonlyMap<string, string>,
+): Answer {
   const soa: DNSRecord = { name: domain, ttl: ttlSeconds, type: "SOA", data: soaOf(domain, serial) };
   const aliases: DNSRecord[] = [];
   const seen = new Set<string>();
@@ -27,7 +33,9 @@ export function answerQuestion(question: { name: string; type: string }, view: C
   for (;;) {
     const name = asked.toLowerCase().replace(/\.$/, "");
     const isInZone = name === domain || name.endsWith(`.${domain}`);
-    const found = lookUp(name, isInZone, view, domain, question.type);
+    const fixed = hosts?.get(name);
+    const found: Found =
+      fixed === undefined ? lookUp(name, isInZone, view, domain, question.type) : { records: [{ type: "A", data: fixed }] };
     if (found === undefined && !isInZone)
       return { rcode: "NXDOMAIN", answers: aliases, authorities: [], additionals: [], outside: asked.replace(/\.$/, "") };
     if (found === undefined) return { rcode: "NXDOMAIN", answers: aliases, authorities: [soa], additionals: [] };
@@ -50,7 +58,7 @@ export function answerQuestion(question: { name: string; type: string }, view: C
     return {
       rcode: "NOERROR",
       answers: [...aliases, ...records],
-      authorities: records.length === 0 ? [soa] : [],
+      authorities: records.length === 0 && fixed === undefined ? [soa] : [],
       additionals: records.some((record) => record.type === "SRV") ? (found.additionals ?? []) : [],
     };
   }

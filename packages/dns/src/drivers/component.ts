@@ -37,6 +37,7 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const listen = parseBindAddress(options.listenAddress) ?? { address: "0.0.0.0", port: 53 };
   const upstreams = await readUpstreams(options);
   const forwarder = upstreams.length === 0 ? undefined : new Forwarder(upstreams, new AnswerCache(() => clock.monotonicMs()));
+  const hosts = new Map(Object.entries(options.hosts));
   let turn = 0;
   const ready = new ReadyAnswers();
   /** Replies that the cluster alone decides, with the state that they were made from. */
@@ -44,7 +45,7 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const answer = async (query: Query): Promise<Reply | Buffer> => {
     // Before the first complete state a missing name would be a lie.
     if (!informers.hasSynced) return { rcode: "SERVFAIL" };
-    const found = answerQuestion(query, view, options.clusterDomain, serial);
+    const found = answerQuestion(query, view, options.clusterDomain, serial, hosts);
     if (found.outside === undefined) {
       const reply = { ...found, answers: rotateAddresses(found.answers, turn++) };
       versions.set(reply, serial);

@@ -1,15 +1,25 @@
-// The lab's helper on the machine's side: pulls images that nodes ask for, and listens for Services. `lenj up` starts it; it ends with the
-// supervisor.
+// The lab's helper on the host: pulls images that nodes ask for, listens for Services, and carries the lab's egress. `lenj up` starts it;
+// it ends with the supervisor.
 import { LabChannel } from "../api/drivers/lab-channel.js";
 import { pullWanted } from "../backends/namespaces/drivers/serve-pull-requests.js";
+import { bindHostRelays, serveHostRelays } from "../backends/namespaces/network/drivers/host-relays.js";
 import { listenForServices } from "../backends/namespaces/network/drivers/service-listeners.js";
+import { keepSlirp } from "../backends/namespaces/network/drivers/slirp.js";
 import { readLab } from "../state/drivers/lab-state.js";
 
-const { config, paths } = readLab(process.argv[2] ?? "");
-const channel = new LabChannel(paths);
+const [node = "", program = "", state = "", mode] = process.argv;
+const lab = readLab(state);
 const say = (text: string): void => void process.stdout.write(`${new Date().toISOString()} ${text}\n`);
 
-const jobs = [listenForServices(channel), ...(config.pullThrough === false ? [] : [pullWanted(channel, say)])];
-// However the supervisor ends, its connections do, too.
-await Promise.race(jobs).catch((error: unknown) => say(String(error)));
+async function serve(): Promise<void> {
+  const channel = new LabChannel(lab.paths);
+  const report = (error: unknown): void => say(String(error));
+  // If one of these fails, `lenj status` shows it, and pulls still work.
+  serveHostRelays(lab, [node, program, state, "bind"]).catch(report);
+  if (lab.config.usesSlirp === true) keepSlirp(lab).catch(report);
+  // However the supervisor ends, its connections do, too.
+  await Promise.race([listenForServices(channel), ...(lab.config.pullThrough === false ? [] : [pullWanted(channel, say)])]);
+}
+
+await (mode === "bind" ? bindHostRelays(lab) : serve()).catch((error: unknown) => say(String(error)));
 process.exit(0);

@@ -32,9 +32,9 @@ export const isBlocking = ({ problem }: Check): boolean => problem?.effect === b
 
 const check = (feature: string, cause: string | undefined | false, effect: string, fix: string): Check =>
   cause === undefined || cause === false ? { feature } : { feature, problem: { cause, effect, fix } };
-const install = (host: HostFacts, commands: readonly string[]): string =>
+const install = (host: Installer, commands: readonly string[]): string =>
   installCommand(host, commands) ?? `install ${commands.join(", ")}`;
-const sudo = (host: HostFacts, command: string): string => (host.isRoot ? command : `sudo ${command}`);
+const sudo = (host: Installer, command: string): string => (host.isRoot ? command : `sudo ${command}`);
 
 /** Features that cannot be tried because an earlier one is missing are left out. */
 export function diagnose(host: HostFacts): Check[] {
@@ -105,6 +105,15 @@ function cgroupsFix({ isRoot, hasCgroup2, hasSystemd, isWSL, controllers }: Host
   if (!controllers.includes("memory")) return 'sudo loginctl enable-linger "$(id -un)" && export XDG_RUNTIME_DIR="/run/user/$(id -u)"';
   const file = "/etc/systemd/system/user@.service.d/delegate.conf";
   return `printf '[Service]\\nDelegate=cpu cpuset io memory pids\\n' | sudo install -Dm644 /dev/stdin ${file} && sudo systemctl daemon-reload`;
+}
+
+/** `tunError`: why /dev/net/tun cannot be opened. */
+export function diagnoseEgress(host: Installer & Pick<HostFacts, "missingCommands">, tunError: string | undefined): Check {
+  const [feature, effect] = ["slirp4netns with /dev/net/tun", "pods cannot reach anything outside the lab"];
+  if (host.missingCommands.includes("slirp4netns")) return check(feature, "slirp4netns not found", effect, install(host, ["slirp4netns"]));
+  const fix =
+    tunError === "EACCES" ? sudo(host, "chmod 666 /dev/net/tun") : `${sudo(host, "modprobe tun")} (in a container: --device /dev/net/tun)`;
+  return check(feature, tunError !== undefined && `cannot open /dev/net/tun (${tunError})`, effect, fix);
 }
 
 export function diagnoseDocker({ platform }: HostFacts, error: string | undefined): Check {

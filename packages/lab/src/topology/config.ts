@@ -57,6 +57,10 @@ export interface LabConfig {
   readonly egress?: "on" | "default" | "off";
   /** In this start, pods and nodes reach what the host reaches. */
   readonly hasOutside?: true;
+  /** It does so through slirp4netns. Absent: through a veth pair, or Docker's network. */
+  readonly usesSlirp?: true;
+  /** Ports of the host's loopback that pods reach at host.lenj.internal. */
+  readonly allowedHostPorts?: readonly HostPort[];
   /** The gRPC transport of all components. Undefined: the default of each. */
   readonly grpcDriver?: "lean" | "grpc-js";
   /** Nodes see none of the user's directories except `mounts`. */
@@ -71,6 +75,11 @@ export interface LabConfig {
   readonly joinAddress?: { readonly address: string; readonly port: number };
   /** It is no lab of its own: this host has one node of another host's. */
   readonly member?: Member;
+}
+
+export interface HostPort {
+  readonly port: number;
+  readonly protocol: "tcp" | "udp";
 }
 
 /** By kind ("kubelet") or by process name ("node-1/kubelet"). */
@@ -128,7 +137,7 @@ export interface LabPaths {
   readonly sockets: string;
 }
 
-/** The name servers that the host asks, for a lab with a way out. */
+/** The resolv.conf of the nodes, in a lab that reaches its host. */
 export const resolvConfOf = ({ state }: Pick<LabPaths, "state">): string => `${state}/resolv.conf`;
 
 /** The lab API and the supervisor's internal service, both gRPC. */

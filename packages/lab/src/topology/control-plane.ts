@@ -20,8 +20,9 @@ import {
   storeAddress,
   storePorts,
 } from "./addresses.js";
-import { apiSocketOf, type LabConfig, type LabPaths, resolvConfOf } from "./config.js";
+import { apiSocketOf, type LabConfig, type LabPaths } from "./config.js";
 import { realGroupsOf } from "./group-nodes.js";
+import { hostDNSArgsOf } from "./host-access.js";
 import type { ProcessSpec } from "./spec.js";
 
 /** Where hosts and nodes find the lab's volumes; on the host they are in hosts/volumes of the state directory. */
@@ -191,7 +192,7 @@ export function dnsProcess(ordinal: number, config: LabConfig, paths: LabPaths):
       `--cluster-domain=${addressPlan.clusterDomain}`,
       `--healthz-bind-address=${address}:${dnsHealthPort}`,
       `--metrics-bind-address=${address}:${dnsMetricsPort}`,
-      ...(config.hasOutside === true ? [`--forward=${resolvConfOf(paths)}`] : []),
+      ...hostDNSArgsOf(config),
     ],
   };
 }

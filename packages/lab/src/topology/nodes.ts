@@ -10,8 +10,9 @@ import {
   ordinals,
   podRangesOf,
 } from "./addresses.js";
-import type { LabConfig, LabPaths } from "./config.js";
+import { type LabConfig, type LabPaths, resolvConfOf } from "./config.js";
 import { kubeletArgsOf, realGroupsOf } from "./group-nodes.js";
+import { reachesHost } from "./host-access.js";
 import type { Host, ProcessSpec } from "./spec.js";
 
 export const nodeName = (ordinal: number): string => `node-${ordinal}`;
@@ -39,6 +40,8 @@ export const shutdownSeconds = { total: 30, critical: 10 } as const;
 
 export const containerdSocket = "unix:///run/containerd/containerd.sock";
 
+const labRanges = [`${addressPlan.address}/${addressPlan.prefixLength}`, addressPlan.serviceCIDR, addressPlan.widePodCIDR, "fd00:10::/32"];
+
 export function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, paths: LabPaths): ProcessSpec[] {
   const folder = `${paths.hosts}/${name}`;
   const embedded: ProcessSpec = {
@@ -52,6 +55,8 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       "--state=/run/lenj/runtime",
       `--registry-mirror=http://${addressPlan.address}:${addressPlan.registryPort}`,
       "--registry-mirror-auth",
+      // Otherwise a node with egress would pull by itself what the lab does not have.
+      ...(config.hasOutside === true && config.pullThrough === false ? [`--direct-registry=${labRanges.join()}`] : []),
       `--shared-image-root=${paths.hosts}/images`,
       `--cni-conf-dir=${paths.state}/cni`,
       "--health-port=10351",
@@ -73,6 +78,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       `--tls-private-key-file=${paths.pki}/${name}.key`,
       `--cluster-dns=${addressPlan.dnsServiceIP}`,
       `--cluster-domain=${addressPlan.clusterDomain}`,
+      ...(reachesHost(config) ? [`--resolv-conf=${resolvConfOf(paths)}`] : []),
       `--pod-manifest-path=${folder}/manifests`,
       "--node-status-update-frequency=5s",
       `--shutdown-grace-period=${shutdownSeconds.total}s`,

@@ -1,13 +1,13 @@
 // Tries the features that labs use. Kernel features are tried in temporary namespaces, so nothing on the host changes.
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+import { closeSync, existsSync, openSync } from "node:fs";
 import { release } from "node:os";
 import { findProgram } from "@lenj/base/programs";
 import { inNewNamespaces } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { bridgeTable } from "../../backends/namespaces/network/filter-rules.js";
 import { probeControllers } from "../../backends/namespaces/nodes/drivers/cgroups.js";
 import { unfitFileSystemAt } from "../../backends/namespaces/nodes/drivers/runtime-storage.js";
-import type { HostFacts, KernelFeature } from "../diagnosis.js";
+import { type Check, diagnoseEgress, type HostFacts, type KernelFeature } from "../diagnosis.js";
 import { requiredCommands } from "../requirements.js";
 import { freeIDRange } from "../subordinate-ids.js";
 import { systemPath, tryRun } from "./run.js";
@@ -34,7 +34,7 @@ const firstLine = (text: string): string => text.trim().split("\n")[0] || "faile
 /** `state` is the absolute path of a state directory to check too. */
 export async function probeHost(state?: string): Promise<HostFacts> {
   const isLinux = process.platform === "linux";
-  const commands = isLinux ? [...requiredCommands, "conntrack", ...(isRoot() ? [] : ["newuidmap"])] : [];
+  const commands = isLinux ? [...requiredCommands, "conntrack", "slirp4netns", ...(isRoot() ? [] : ["newuidmap"])] : [];
   const ids = isLinux && !isRoot() ? probeSubordinateIDs() : undefined;
   return {
     platform: process.platform,
@@ -67,6 +67,18 @@ async function probeKernel(): Promise<HostFacts["errors"]> {
   const { code, stdout, stderr } = await tryRun(...inNewNamespaces(["sh", "-c", script]), { env: { ...process.env, PATH: systemPath() } });
   if (code !== 0) return { namespaces: firstLine(stderr) };
   return Object.fromEntries([...stdout.matchAll(/^(\w+) (?:.*Error: )?(.*)$/gm)].map(([, name, error = ""]) => [name, firstLine(error)]));
+}
+
+/** Whether slirp4netns can give a lab egress. */
+export function probeEgress(): Check {
+  const missingCommands = findProgram("slirp4netns") === undefined ? ["slirp4netns"] : [];
+  const host = { isRoot: isRoot(), osRelease: readSystemFile("/etc/os-release"), missingCommands };
+  try {
+    closeSync(openSync("/dev/net/tun", "r+"));
+    return diagnoseEgress(host, undefined);
+  } catch (error) {
+    return diagnoseEgress(host, (error as NodeJS.ErrnoException).code ?? "failed");
+  }
 }
 
 /** Resolves with the reason if Docker or Compose cannot be used. */

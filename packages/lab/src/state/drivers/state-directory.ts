@@ -10,7 +10,7 @@ import { asLabRoot } from "../../host/drivers/user-namespace.js";
 const ownEntry =
   /^(pki|kubeconfigs|registry|hosts(\.rewound|\.before)?|store-founded|forwarding-was-off|world\.pid|resolv\.conf|(kubeconfig|store-revision|(lab|faults|machines|merged-kubeconfig|lenj-learn)\.json)(\.tmp)?)$/;
 const ownLog =
-  /^(supervisor|events|images|machines|ingress|pretend-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
+  /^(supervisor|events|images|egress|machines|ingress|pretend-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
 
 export const isOwnLog = (name: string): boolean => ownLog.test(name);
 

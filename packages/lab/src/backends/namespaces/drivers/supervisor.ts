@@ -23,6 +23,7 @@ import { Hardships } from "../faults/drivers/process-faults.js";
 import { Gateway } from "../network/drivers/gateway.js";
 import { ingressArgs, ingressProcess } from "../network/drivers/ingress.js";
 import { BridgeNetwork } from "../network/drivers/lab-network.js";
+import { mountResolvConf } from "../network/drivers/lab-resolver.js";
 import { type CgroupLayout, detectCgroups, recordHierarchies } from "../nodes/drivers/cgroups.js";
 import { writeContainerdConfig } from "../nodes/drivers/containerd.js";
 import { prepareNodeDisk } from "../nodes/drivers/node-disk.js";
@@ -85,6 +86,7 @@ export class Supervisor extends LabSupervisor {
     // A private /run: the namespaces named in /run/netns are this lab's alone and go with it.
     await run("mount", ["-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"]);
     for (const directory of ["/run/netns", volumeDirectory, `${this.paths.hosts}/volumes`]) mkdirSync(directory, { recursive: true });
+    await mountResolvConf(this);
     recordHierarchies(this.paths.hosts, this.#cgroups);
     discardSingleOwnerImages(this.paths.hosts);
     await run("mount", ["--bind", `${this.paths.hosts}/volumes`, volumeDirectory]);

@@ -1,10 +1,14 @@
 // The nftables rules for partitions and packet loss. Hosts are named by their ports on the bridge. Pure.
 //
 // Normally the bridge drops the packets. Kernels without the bridge family, such as WSL2's, have each receiver drop them by the sender's MAC address.
+import { addressPlan } from "../../../topology/addresses.js";
 import { formatLossRules, lossMatch } from "../../netem/link-plan.js";
 
 /** Stands for the bridge's own interface, where the ingress, load balancers and experiments send from. */
 export const bridgePort = "bridge";
+
+/** Of what passes the bridge's own interface, loss applies to egress and to the host's ports, but not to the registry or `lenj` commands. */
+const beyondLab = `!= { 10.200.0.0/31, 10.200.0.4-10.200.255.255, ${addressPlan.serviceCIDR}, ${addressPlan.widePodCIDR} }`;
 
 export interface Drops {
   readonly blocked: readonly (readonly [from: string, to: string])[];
@@ -16,9 +20,9 @@ export const bridgeTable = `table bridge lenj {
   set blocked { type ifname . ifname; }
   set unheard { type ifname; }
   set unreached { type ifname; }
-  chain input { type filter hook input priority -200; policy accept; iifname @unheard drop; }
-  chain output { type filter hook output priority -200; policy accept; oifname @unreached drop; }
   chain loss { }
+  chain input { type filter hook input priority -200; policy accept; iifname @unheard drop; ip daddr ${beyondLab} jump loss; }
+  chain output { type filter hook output priority -200; policy accept; oifname @unreached drop; ip saddr ${beyondLab} jump loss; }
   chain forward { type filter hook forward priority -200; policy accept; iifname . oifname @blocked drop; jump loss; }
 }`;
 
@@ -42,6 +46,10 @@ export function formatReceiverRules(receiver: string, { blocked, lossPercent }: 
     ...(receiver === bridgePort ? [] : [...lossPercent]).map(
       ([port, percent]) => `${port === receiver ? `!= ${macOf(bridgePort)}` : macOf(port)} ${lossMatch(percent)}`,
     ),
+    ...[...lossPercent].flatMap(([port, percent]) => {
+      if (receiver === bridgePort) return `${macOf(port)} ip daddr ${beyondLab} ${lossMatch(percent)}`;
+      return port === receiver ? `${macOf(bridgePort)} ip saddr ${beyondLab} ${lossMatch(percent)}` : [];
+    }),
   ];
   return [
     "add table inet lenj-faults",

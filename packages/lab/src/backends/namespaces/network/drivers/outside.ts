@@ -1,30 +1,42 @@
-// Opens and closes a lab's way out through the machine, on the machine's side. Nothing of it is there unless `lenj up --outside` asked for it.
+// Prepares a lab's network for egress and for the relays to its host, from the host's side.
 //
-// O1. What is changed here is undone by `lenj down`, after a crash too: a table of rules with the lab's name, and forwarding where it was off.
+// O1. Destinations that must not leave are unreachable before the lab has a default route.
+// O2. Only the veth link changes the host: a table of rules with the lab's name, and forwarding where it was off. `lenj down` undoes
+//     both, after a crash too.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { run, tryRun } from "../../../../host/drivers/run.js";
+import { run, systemPath, tryRun } from "../../../../host/drivers/run.js";
+import { readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { type Lab, readLabPid } from "../../../../state/drivers/lab-state.js";
-import { type LabPaths, resolvConfOf } from "../../../../topology/config.js";
+import type { LabConfig, LabPaths } from "../../../../topology/config.js";
+import { reachesHost } from "../../../../topology/host-access.js";
 import { insideNetwork } from "../../drivers/lab-namespaces.js";
-import { formatMasquerade, outsideLink, reachableServers } from "../outside.js";
+import { egressProblemOf, formatHostRoutes, formatMasquerade, outsideDevice, outsideLink } from "../outside.js";
 
 const forwarding = "/proc/sys/net/ipv4/ip_forward";
 /** Says that forwarding was off before the lab came. */
 const markOf = ({ state }: Pick<LabPaths, "state">): string => `${state}/forwarding-was-off`;
-const resolvers = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"];
+const usesVeth = ({ hasOutside, usesSlirp, containers }: LabConfig): boolean => hasOutside === true && !usesSlirp && !containers;
 
-/** For the cluster's DNS: the name servers that this machine asks. */
-export function writeResolvConf(paths: Pick<LabPaths, "state">): void {
-  const found = resolvers.map((file) => (existsSync(file) ? reachableServers(readFileSync(file, "utf8")) : ""));
-  writeFileSync(resolvConfOf(paths), found.find((servers) => servers !== "") ?? "");
+/** Runs a command in the bridge's namespace. */
+export async function runInside(lab: Lab, command: readonly string[], input: string): Promise<void> {
+  const [program = "", ...args] = insideNetwork(lab, command);
+  await run(program, args, { input, env: { ...process.env, PATH: systemPath() } });
 }
 
-/** The lab's world must be there. */
+/** The lab's namespaces must exist. The host helper then starts the relays and slirp4netns. */
 export async function openOutside(lab: Lab): Promise<void> {
+  if (!reachesHost(lab.config)) return;
+  await runInside(lab, ["ip", "-batch", "-"], formatHostRoutes(lab.config));
+  if (lab.config.hasOutside === true)
+    await runInside(lab, ["nft", "-f", "-"], formatMasquerade("lenj-outside", `oifname "${outsideDevice}"`));
+  if (usesVeth(lab.config)) await openVeth(lab);
+}
+
+async function openVeth(lab: Lab): Promise<void> {
   const { device, table, range, gateway, address } = outsideLink(lab.config.id);
   await run("ip", ["-batch", "-"], {
     input: [
-      `link add ${device} type veth peer name outside netns ${readLabPid(lab) ?? 0}`,
+      `link add ${device} type veth peer name ${outsideDevice} netns ${readLabPid(lab) ?? 0}`,
       `addr add ${gateway}/30 dev ${device}`,
       `link set ${device} up`,
       "",
@@ -35,18 +47,24 @@ export async function openOutside(lab: Lab): Promise<void> {
     writeFileSync(markOf(lab.paths), "");
     writeFileSync(forwarding, "1");
   }
-  const inside = async (command: readonly string[], input: string): Promise<void> => {
-    const [program = "", ...args] = insideNetwork(lab, command);
-    await run(program, args, { input });
-  };
-  await inside(["ip", "-batch", "-"], `addr add ${address}/30 dev outside\nlink set outside up\nroute add default via ${gateway}\n`);
-  await inside(["nft", "-f", "-"], formatMasquerade("lenj-outside", 'oifname "outside"'));
+  await routeOutside(lab, `${address}/30`, gateway);
 }
 
-/** The link itself goes with the lab's world. */
+export const routeOutside = (lab: Lab, address: string, gateway: string): Promise<void> =>
+  runInside(
+    lab,
+    ["ip", "-batch", "-"],
+    `addr add ${address} dev ${outsideDevice}\nlink set ${outsideDevice} up\nroute add default via ${gateway} dev ${outsideDevice} onlink\n`,
+  );
+
+/** The link itself goes with the lab's namespaces. */
 export async function closeOutside({ config, paths }: Lab): Promise<void> {
-  if (config.hasOutside !== true) return;
+  if (!usesVeth(config)) return;
   await tryRun("nft", ["delete", "table", "ip", outsideLink(config.id).table]);
   if (existsSync(markOf(paths))) writeFileSync(forwarding, "0");
   rmSync(markOf(paths), { force: true });
 }
+
+/** Why egress or the relays to the host do not work now. `pid` is a process in the bridge's namespace. */
+export const observeEgress = (config: LabConfig, pid: number | "self"): string | undefined =>
+  egressProblemOf(config, (name) => readSystemFile(`/proc/${pid}/net/${name}`));

@@ -11,6 +11,7 @@ import { quoteForShell } from "../../../../text/shell.js";
 import type { LabConfig, NodeMount } from "../../../../topology/config.js";
 import { volumeDirectory } from "../../../../topology/control-plane.js";
 import { containerdSocket, runtimeSocket } from "../../../../topology/nodes.js";
+import { resolvConfInRun } from "../../network/drivers/lab-resolver.js";
 import { hostLib } from "./node-lib.js";
 
 export type NodeFiles = Pick<LabConfig, "isolateNodes" | "mounts" | "containerRuntime">;
@@ -93,6 +94,7 @@ export function planMounts({ isolateNodes, mounts = [], containerRuntime }: Node
   const programs = [process.execPath, resolve(process.execPath, "../../lib"), installation].filter(
     (path) => isolateNodes && existsSync(path) && !isIn(systemDirectories, path),
   );
+  const resolvConf = resolvConfInRun();
   const isStateCovered = isolateNodes || isIn([...systemDirectories, ...mounts.map(({ nodePath }) => resolve(nodePath))], state);
   return [
     isolateNodes
@@ -105,6 +107,7 @@ export function planMounts({ isolateNodes, mounts = [], containerRuntime }: Node
     call("share", `${directory}/kubelet`, "/var/lib/kubelet"),
     `${call("share", `${directory}/manifests`, "/etc/kubernetes/manifests")} || true`,
     ...(containerRuntime === "embedded" ? [call("link", new URL(runtimeSocket).pathname, new URL(containerdSocket).pathname)] : []),
+    ...(resolvConf !== undefined && existsSync(resolvConf) ? [call("share_read_only", resolvConf, resolvConf)] : []),
     ...programs.map((path) => call("share_read_only", realpathSync(path), path)),
     ...[...mounts].sort((a, b) => a.nodePath.length - b.nodePath.length).flatMap(planMount),
     ...(isStateCovered ? [call("share", state, state)] : []),

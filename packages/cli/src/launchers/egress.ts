@@ -1,0 +1,34 @@
+// What `lenj up` says about egress and the host's ports, for a lab of the namespaces backend.
+import { setTimeout } from "node:timers/promises";
+import { observeEgress } from "@lenj/lab/backends/namespaces/network/drivers/outside";
+import { probeEgress } from "@lenj/lab/host/drivers/probes";
+import { type Lab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
+import { formatHostPort, hostName } from "@lenj/lab/topology/host-access";
+import type { Progress } from "../drivers/follow-start.js";
+
+const waitMsMax = 30_000;
+const pollMs = 25;
+
+/** Why slirp4netns cannot run here, and the fix. */
+export function slirpProblem(): string | undefined {
+  const { problem } = probeEgress();
+  return problem && `${problem.cause}. Fix: ${problem.fix}`;
+}
+
+/** Waits until the host helper has brought up what the configuration asks for. */
+export async function reportEgress(lab: Lab, say: Progress): Promise<void> {
+  const { egress, hasOutside, usesSlirp, allowedHostPorts = [] } = lab.config;
+  if (egress !== undefined && !hasOutside)
+    say(`egress is off in this start: ${process.env["LENJ_EGRESS"] === "off" ? "LENJ_EGRESS is off" : slirpProblem()}`);
+  const deadlineMs = performance.now() + waitMsMax;
+  for (;;) {
+    const pid = readLabPid(lab);
+    if (pid === undefined) return;
+    const problem = observeEgress(lab.config, pid);
+    if (problem === undefined) break;
+    if (performance.now() > deadlineMs) return say(problem);
+    await setTimeout(pollMs);
+  }
+  if (hasOutside) say(`egress: pods reach the host's networks through ${usesSlirp ? "slirp4netns" : "NAT"} (--no-egress turns this off)`);
+  if (allowedHostPorts.length > 0) say(`${hostName}: pods reach the host's loopback at ${allowedHostPorts.map(formatHostPort).join(", ")}`);
+}

@@ -1,0 +1,33 @@
+// What a lab reaches of its host through relays: the loopback ports that the user named, and the DNS servers. Pure.
+import type { HostPort, LabConfig } from "./config.js";
+
+/** A socket on the lab's network, and what it leads to: the same port on the host's loopback, or the host's nth DNS server. */
+export interface HostRelay extends HostPort {
+  readonly address: string;
+  readonly nameServer?: number;
+}
+
+export type HostAccess = Pick<LabConfig, "hasOutside" | "allowedHostPorts">;
+
+export const hostName = "host.lenj.internal";
+export const hostAddress = "10.200.0.2";
+export const forwarderAddress = "10.200.0.3";
+/** One for each server that resolv.conf(5) can name, so that cluster DNS can go on to the next. */
+const forwarderPorts = [53, 54, 55];
+
+export const formatHostPort = ({ port, protocol }: HostPort): string => (protocol === "tcp" ? `${port}` : `${port}/udp`);
+
+export function hostRelaysOf({ hasOutside, allowedHostPorts = [] }: HostAccess): HostRelay[] {
+  const forwarders = forwarderPorts.flatMap((port, nameServer) =>
+    (["udp", "tcp"] as const).map((protocol) => ({ address: forwarderAddress, port, protocol, nameServer })),
+  );
+  return [...(hasOutside === true ? forwarders : []), ...allowedHostPorts.map((port) => ({ ...port, address: hostAddress }))];
+}
+
+export const reachesHost = (config: HostAccess): boolean => hostRelaysOf(config).length > 0;
+
+/** Flags of cluster DNS. */
+export const hostDNSArgsOf = (config: HostAccess): string[] => [
+  ...(config.hasOutside === true ? [`--forward=${forwarderPorts.map((port) => `${forwarderAddress}:${port}`).join()}`] : []),
+  ...(reachesHost(config) ? [`--hosts=${hostName}=${hostAddress}`] : []),
+];
