@@ -84,7 +84,7 @@ function mountsBelow(path: string): string[] {
 function planMount({ hostPath, nodePath, readOnly }: NodeMount): string[] {
   const source = realpathSync(hostPath);
   if (!readOnly) return [call("share", source, nodePath)];
-  const below = mountsBelow(source).map((point) => `${call("share_read_only", point, nodePath + point.slice(source.length))} || true`);
+  const below = mountsBelow(source).map((point) => call("share_read_only", point, nodePath + point.slice(source.length)));
   return [call("share_read_only", source, nodePath), ...below];
 }
 
