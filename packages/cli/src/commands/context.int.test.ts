@@ -22,7 +22,7 @@ afterEach(() => {
 
 function lenj(...args: string[]): unknown {
   const main = fileURLToPath(new URL("../../dist/main.js", import.meta.url));
-  return spawnSync(process.execPath, [main, ...args], { cwd: `${top}/a/b`, env: { HOME: top }, encoding: "utf8" });
+  return spawnSync(process.execPath, [main, ...args], { cwd: `${top}/a/b`, env: { HOME: top, LENJ_EGRESS: "off" }, encoding: "utf8" });
 }
 
 it("finds the lab of a parent directory, and says so", () =>
@@ -36,6 +36,12 @@ it("does not delete the lab of a parent directory", () => {
   expect(lenj("down", "--purge")).toMatchObject({ status: 1, stderr: expect.stringContaining(`--state ${top}/.lenj down --purge`) });
   expect(findParentState(`${top}/a`)).toBe(`${top}/.lenj`);
 });
+
+it("plans a new lab in a subdirectory, as earlier releases did, and names the parent's", () =>
+  expect(lenj("up", "--backend", "process", "--allow-host-port", "1")).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/^Creating a lab in this directory. To start the lab in .*\n.*process backend.*--allow-host-port/),
+  }));
 
 it.each(["clone/src", "own"])("does not look above %s", (directory) => expect(findParentState(`${top}/${directory}`)).toBeUndefined());
 

@@ -150,7 +150,10 @@ export function addUp(program: Command, context: ProgramContext): void {
       const given = hasPaths ? (await import("../actions/up-config.js")).withAbsolutePaths(flags, ".") : flags;
       const fromEnvironment = process.env["LENJ_PULL_THROUGH"] === "off" ? { pullThrough: false } : {};
       const { up } = await importBundled("cli/dist/actions/up.js", () => import("../actions/up.js"));
-      await up({ ...fromEnvironment, ...fromFile, ...given, state: context.state() });
+      const parent = context.parentState();
+      if (parent !== undefined)
+        context.stderr(`Creating a lab in this directory. To start the lab in ${parent} instead, name it with --state.\n`);
+      await up({ ...fromEnvironment, ...fromFile, ...given, state: context.stateHere() });
     });
   addDeprecatedOptions(up);
 }
