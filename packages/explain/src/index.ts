@@ -4,6 +4,7 @@ import type { appsv1, autoscalingv2, batchv1, corev1 } from "@lenj/proto/k8s";
 import { byController, type Cause, conditionCause, conditionCauses, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
 import { daemonSetFit } from "./daemon-set.js";
+import { withFailingReconciles } from "./failing-reconciles.js";
 import { whyIngress } from "./ingress.js";
 import { whyNamespace } from "./namespace.js";
 import { unmeasuredCauses, whyNode } from "./node.js";
@@ -64,7 +65,7 @@ export function explain(about: string, namespace: string, view: ClusterView): Ca
     throw new Error(
       `No ${kind.names[0]} ${JSON.stringify(name)}${kind.isClusterScoped ? "" : ` in namespace ${JSON.stringify(namespace)}`}`,
     );
-  return kind.why(object as never, view);
+  return withFailingReconciles(kind.why(object as never, view), kind.names[0] ?? "", object, view);
 }
 
 function whyDeployment(deployment: appsv1.Deployment, view: ClusterView): Cause {
