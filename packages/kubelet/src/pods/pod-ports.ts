@@ -111,6 +111,8 @@ export interface PodFiles {
   heldContainers?(uid: string): readonly string[];
   /** Of a pod that is gone. */
   removeLogs(pod: PodIdentity): Promise<void>;
+  /** Also finds those of pods that the runtime never knew. */
+  removeOrphanedLogs?(isOrphan: (uid: string) => boolean): void;
 }
 
 export interface PulledImage {

@@ -153,7 +153,7 @@ export class PodWorkers {
   }
 
   async #removeOrphans(signal: AbortSignal): Promise<void> {
-    const { observer, volumes, devices, cgroups, logger } = this.ports;
+    const { observer, volumes, devices, files, cgroups, logger } = this.ports;
     const isOrphan = (uid: string): boolean =>
       !this.#workers.has(uid) && (observer.get(uid)?.containers ?? []).every((container) => container.state !== "running");
     for (const uid of (await volumes.present()).filter(isOrphan)) {
@@ -161,6 +161,11 @@ export class PodWorkers {
         .release(uid, signal)
         .then(() => volumes.remove(uid))
         .catch((error: unknown) => logger.warn("Failed to remove an orphaned pod directory", { uid, error: (error as Error).message }));
+    }
+    try {
+      files.removeOrphanedLogs?.(isOrphan);
+    } catch (error) {
+      logger.warn("Failed to remove an orphaned pod log directory", { error: (error as Error).message });
     }
     if (cgroups === undefined) return;
     for (const uid of [...(await cgroups.pods())].filter(isOrphan)) {

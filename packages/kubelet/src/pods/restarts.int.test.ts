@@ -66,6 +66,27 @@ describeNeeding([...nodeNeeds("lenj"), "procps"], "a node whose kubelet or runti
     expect(await state()).toEqual(before);
   });
 
+  it.each(["runs", "is down"])(
+    "removes the log directory of a pod without a sandbox that is deleted while the kubelet %s",
+    async (when) => {
+      const logs = async (): Promise<string> => (await node.run("find", node.directory, "-path", "*/log/pods/*", "-prune")).text;
+      await node.create<corev1.Pod>("pods", {
+        metadata: { name: "never-started", namespace: "default", uid: `uid-${when.replace(" ", "-")}` },
+        spec: {
+          nodeName: "n1",
+          terminationGracePeriodSeconds: 0,
+          containers: [{ name: "c", image, volumeMounts: [{ name: "absent", mountPath: "/absent" }] }],
+          volumes: [{ name: "absent", configMap: { name: "absent" } }],
+        },
+      });
+      await node.until(logs, (text) => text.includes("never-started"));
+      if (when === "is down") await node.call("leave");
+      await node.call("delete", "pods", "default", "never-started");
+      if (when === "is down") await node.call("restart");
+      expect(await node.until(logs, (text) => !text.includes("never-started"))).toContain("default_web_uid-web");
+    },
+  );
+
   it("keeps node and pods ready while the runtime comes back, twice in a row", async () => {
     const before = await state();
     await nextSecond();

@@ -32,6 +32,13 @@ it("removes a container's log with its link and its rotated parts, and no other'
   expect([readdirSync(directory), readdirSync(`${root}/links`)]).toEqual([["10.log"], ["web_default_c-id10.log"]]);
 });
 
+it("removes the log directories of orphans, and nothing that is no pod's", async () => {
+  await files.prepare({ ...pod, uid: "gone" });
+  mkdirSync(`${root}/logs/other`);
+  files.removeOrphanedLogs?.((uid) => uid !== pod.uid);
+  expect(readdirSync(`${root}/logs`)).toEqual(["default_web_u", "other"]);
+});
+
 it("removes links that pods have left, and keeps that of a container that has yet to start", async () => {
   await files.linkLog(pod, { name: "c", id: "new", attempt: 0 });
   await files.linkLog({ ...pod, name: "gone" }, { name: "c", id: "old", attempt: 0 });

@@ -75,6 +75,14 @@ export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logg
     },
     heldContainers,
     removeLogs: async (pod) => removeTree(logsOf(pod)),
+
+    // Upstream: evictPodLogsDirectories in pkg/kubelet/kuberuntime/kuberuntime_gc.go.
+    removeOrphanedLogs: (isOrphan) => {
+      for (const entry of readdirSync(podLogRoot, { withFileTypes: true })) {
+        const uid = /^[^_]+_[^_]+_(.+)$/.exec(entry.name)?.[1];
+        if (entry.isDirectory() && uid !== undefined && isOrphan(uid)) removeTree(join(podLogRoot, entry.name));
+      }
+    },
   };
 }
 
