@@ -60,6 +60,18 @@ describe("node groups", () => {
     await cluster.close();
   }, 120_000);
 
+  it("delete the Node of a stopped node although the first attempt fails", async () => {
+    const cluster = await startCluster({ nodes: 1, nodeGroups: ["pool,max=1,cpu=8"] });
+    await cluster.apply(deployment("web", 1, "6"));
+    await cluster.until("the pod", () => areRunning(cluster, 1));
+    const refusal = jest.fn(() => 500);
+    cluster.intercept({ verb: "delete", resource: "nodes" }, refusal, { times: 1 });
+    await cluster.apply(deployment("web", 0, "6"));
+    await cluster.until("the node to go", async () => (await nodesOf(cluster)).length === 1, "20m");
+    expect(refusal).toHaveBeenCalledTimes(1);
+    await cluster.close();
+  }, 120_000);
+
   it("keep their least size, and a node whose pods a budget protects", async () => {
     const cluster = await startCluster({ nodes: 1, nodeGroups: ["pool,min=1,max=3,cpu=2"] });
     await cluster.until("the first of the pool", async () => (await nodesOf(cluster)).includes("pool-1"));

@@ -57,6 +57,8 @@ export class Autoscaler {
   readonly #bell = new Doorbell();
   /** Nodes that the provider runs, by name. */
   readonly #running = new Map<string, NodeGroup>();
+  /** Nodes that do not run any more, until their Node objects are deleted. */
+  readonly #stopped = new Set<string>();
   readonly #unneededSinceMs = new Map<string, number>();
   /** What pods were told last, so that it is said once. */
   readonly #told = new Map<string, string>();
@@ -102,7 +104,7 @@ export class Autoscaler {
   async #run(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
     await this.#informers.waitForSync(signal);
-    await this.#resume(signal);
+    await this.#resume();
     for (let nextInMs: number | undefined = 0; ; await this.#bell.sleep(clock, nextInMs, signal)) {
       await delay(clock, lookMsMin, signal);
       try {
@@ -132,7 +134,7 @@ export class Autoscaler {
   }
 
   /** Nodes of an earlier start go on; those of groups that are no more, or are smaller or of the other kind now, go. */
-  async #resume(signal: AbortSignal): Promise<void> {
+  async #resume(): Promise<void> {
     const { groups, provider } = this.#options;
     for (const node of (await provider.list?.()) ?? []) {
       const group = groups.find(({ name }) => name === node.group);
@@ -144,12 +146,13 @@ export class Autoscaler {
       const isReal = !hasFakeNodeLabel(labels);
       const group = groups.find((one) => one.name === labels[groupLabel] && (one.isReal === true) === isReal);
       if (group !== undefined && this.#sizeOf(group) < group.max) await this.#add(group, name);
-      else await this.#removal.forget(name, signal);
+      else this.#stopped.add(name);
     }
   }
 
   async #look(signal: AbortSignal): Promise<void> {
     const { clock, groups, random } = this.#options;
+    await this.#deleteStopped(signal);
     for (const node of this.#ownNodes().filter(isLeaving)) {
       if (!(await this.#removal.goOn(node, this.#cache.podsOfNode(node.metadata?.name ?? ""), signal))) continue;
       await this.#remove(node.metadata?.name ?? "", signal);
@@ -268,8 +271,16 @@ export class Autoscaler {
   async #remove(name: string, signal: AbortSignal): Promise<void> {
     await this.#options.provider.remove(name);
     this.#running.delete(name);
-    await this.#removal.forget(name, signal);
-    this.#options.logger.info("Removed node", { node: name });
+    this.#stopped.add(name);
+    await this.#deleteStopped(signal);
+  }
+
+  async #deleteStopped(signal: AbortSignal): Promise<void> {
+    for (const name of this.#stopped) {
+      await this.#removal.forget(name, signal);
+      this.#stopped.delete(name);
+      this.#options.logger.info("Removed node", { node: name });
+    }
   }
 }
 
