@@ -58,7 +58,7 @@ export function diagnose(host: HostFacts): Check[] {
     commands,
     namespaces,
     check("bridge and veth interfaces", errors.links, blocks, sudo(host, "modprobe -a bridge veth")),
-    check("nftables with NAT", errors.nftables, blocks, sudo(host, "modprobe -a nf_tables nft_chain_nat nft_masq nft_numgen")),
+    check("nftables with NAT", errors.nftables, blocks, sudo(host, "modprobe -a nf_tables nft_chain_nat nft_masq")),
     check("overlay mounts", errors.overlay, blocks, `${sudo(host, "modprobe overlay")} (rootless labs need Linux 5.11)`),
     ...(host.isRoot ? [] : [check("subordinate IDs", errors.subordinateIDs, "runAsUser and images such as nginx fail", idsFix(host))]),
     check(

@@ -11,6 +11,7 @@ import {
   type MapName,
   masqueradeFromOutside,
   masqueradeMark,
+  oneIn,
   placeMap,
   placesMax,
   type RulePlanOptions,
@@ -101,7 +102,7 @@ class Planner {
       rules.push(
         ...(port.localEndpoints.length === 0
           ? ["drop"]
-          : choiceRules(this.#ip, port, port.localEndpoints, this.#affinity(port, port.localEndpoints))),
+          : choiceRules(this.options, port, port.localEndpoints, this.#affinity(port, port.localEndpoints))),
       );
       this.chains.set(chain, rules);
     } else {
@@ -113,7 +114,7 @@ class Planner {
   }
 
   #endpointChain(chain: string, port: ServicePort, endpoints: readonly Endpoint[], first: readonly string[]): string {
-    this.chains.set(chain, [...first, ...choiceRules(this.#ip, port, endpoints, this.#affinity(port, endpoints))]);
+    this.chains.set(chain, [...first, ...choiceRules(this.options, port, endpoints, this.#affinity(port, endpoints))]);
     return chain;
   }
 
@@ -132,24 +133,22 @@ class Planner {
 }
 
 /** Each rule takes its share of what the rules before it left. */
-function shares(endpoints: readonly Endpoint[]): [Endpoint, string][] {
-  return endpoints.map((endpoint, offset) => {
-    const left = endpoints.length - offset;
-    return [endpoint, left === 1 ? "" : ` numgen random mod ${left} 0`];
-  });
+function shares(endpoints: readonly Endpoint[], options: RulePlanOptions): [Endpoint, string][] {
+  return endpoints.map((endpoint, offset) => [endpoint, oneIn(endpoints.length - offset, options)]);
 }
 
 function choiceRules(
-  ip: "ip" | "ip6",
+  options: RulePlanOptions,
   port: ServicePort,
   endpoints: readonly Endpoint[],
   affinitySet: ((endpoint: Endpoint) => string) | undefined,
 ): string[] {
+  const { ip } = wordsOf[options.family ?? "IPv4"];
   const match = `meta l4proto ${port.protocol}`;
   if (affinitySet === undefined) {
     // A map of its own takes the kernel ten times as long to make as a rule.
-    if (endpoints.length <= placesMax)
-      return shares(endpoints).map(([endpoint, share]) => `${match}${share} dnat to ${formatEndpoint(endpoint)}`);
+    if (endpoints.length <= placesMax || options.hasNumgen === false)
+      return shares(endpoints, options).map(([endpoint, share]) => `${match}${share} dnat to ${formatEndpoint(endpoint)}`);
     const choices = endpoints.map((endpoint, offset) => `${offset} : ${endpoint.ip} . ${endpoint.port}`).join(", ");
     return [`${match} dnat ${ip} addr . port to numgen random mod ${endpoints.length} map { ${choices} }`];
   }
@@ -157,7 +156,7 @@ function choiceRules(
     (endpoint) =>
       `${match} ${ip} saddr @${affinitySet(endpoint)} update @${affinitySet(endpoint)} { ${ip} saddr } dnat to ${formatEndpoint(endpoint)}`,
   );
-  const fresh = shares(endpoints).map(
+  const fresh = shares(endpoints, options).map(
     ([endpoint, share]) => `${match}${share} update @${affinitySet(endpoint)} { ${ip} saddr } dnat to ${formatEndpoint(endpoint)}`,
   );
   return [...known, ...fresh];

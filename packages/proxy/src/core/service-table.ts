@@ -19,6 +19,14 @@ export interface RulePlanOptions {
   readonly nodeIPs: readonly string[];
   /** Of all addresses here; default: IPv4. */
   readonly family?: IPFamily;
+  /** Whether the kernel has nft_numgen; default: true. */
+  readonly hasNumgen?: boolean;
+}
+
+/** Matches one in `count` packets. `meta random` is part of nf_tables itself; iptables-translate uses it for `-m statistic`. */
+export function oneIn(count: number, { hasNumgen = true }: RulePlanOptions): string {
+  if (count === 1) return "";
+  return hasNumgen ? ` numgen random mod ${count} 0` : ` meta random & 2147483647 < ${Math.round(2 ** 31 / count)}`;
 }
 
 export type RuleSet = TableContent;
@@ -53,9 +61,9 @@ export function masqueradeFromOutside({ clusterCIDR, family = "IPv4" }: RulePlan
 }
 
 /** From the last place to the first. One that is empty passes the packet on; each other takes its share of what was left. */
-function sharedRules(protocol: Protocol): string[] {
+function sharedRules(protocol: Protocol, options: RulePlanOptions): string[] {
   const rule = (place: number): string =>
-    `meta l4proto ${protocol}${place === 1 ? "" : ` numgen random mod ${place} 0`} dnat IP addr . port to IP daddr . meta l4proto . th dport map @${placeMap(place)}`;
+    `meta l4proto ${protocol}${oneIn(place, options)} dnat IP addr . port to IP daddr . meta l4proto . th dport map @${placeMap(place)}`;
   // The first twice: on older kernels a lookup may find neither the old entry nor the new in the moment in which they change places.
   return [...places.map(rule).reverse(), rule(1)];
 }
@@ -117,7 +125,7 @@ function fixedParts(options: RulePlanOptions): string[] {
   const add = (kind: string, rest: string): string =>
     declare(layout, kind, rest.replaceAll(/\bADDRESS\b/g, addressType).replaceAll(/\bIP\b/g, ip));
   const shared = protocols.map(
-    (protocol) => [sharedChain(protocol), [...masqueradeFromOutside(options), ...sharedRules(protocol)]] as const,
+    (protocol) => [sharedChain(protocol), [...masqueradeFromOutside(options), ...sharedRules(protocol, options)]] as const,
   );
   const plain = [...Object.entries(plainChains), ...shared];
   const chains = plain.map(([name]) => add("chain", name));

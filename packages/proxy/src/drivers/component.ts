@@ -51,7 +51,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     systemPeers: systemPeersOf({ dns: listOf(options.dnsAddresses), ingress: listOf(options.ingressAddresses) }),
   });
   health.register("rules-synced", () => {
-    if (!loop.hasSynced) throw new Error("The kernel's rules were not written yet");
+    if (!loop.hasSynced) throw new Error("The kernel's rules are not up to date");
   }, ["readyz", "healthz"]);
   const servers = await Promise.all(
     [options.healthzBindAddress, options.metricsBindAddress].flatMap((text) => {

@@ -93,6 +93,26 @@ describeNeeding(["root", "ip", "nft", "conntrack"], "rules in the kernel", () =>
   });
 
   it.each([
+    ["IPv4", 4, two, "10.96.0.7"],
+    ["IPv4", 20, two, "10.96.0.7"],
+    ["IPv6", 4, twoOfIPv6, "fd00:96::7"],
+  ] as const)("spread %s connections evenly over %i endpoints without numgen", (family, length, pair, clusterIP) => {
+    const given = { clusterCIDR: "", nodeIPs: [], family, hasNumgen: false };
+    const clusterEndpoints = Array.from({ length }, (_, position) => pair[position % 4 === 1 ? 1 : 0] ?? []).flat();
+    const script = formatFullSync(planRules([port({ clusterIPs: [clusterIP], clusterEndpoints })], given), given);
+    expect(script).not.toContain("numgen");
+    const count = `async (ask) => { let hits = 0; for (let n = 0; n < 1000; n++) if (await ask("${clusterIP}", 80) === "${pair[1]?.ip}") hits++; return hits; }`;
+    expect(Math.abs((inNamespace([script], count) as number) - 250)).toBeLessThan(70);
+  });
+
+  it("keep a client with its endpoint without numgen", () => {
+    const given = { ...options, hasNumgen: false };
+    const script = formatFullSync(planRules([port({ clusterEndpoints: two, affinitySeconds: 60 })], given), given);
+    expect(script).not.toContain("numgen");
+    expect(inNamespace([script], askMany("10.96.0.7", 80, 30))).toEqual([expect.stringMatching(/^10\.244\.1\./)]);
+  });
+
+  it.each([
     [16, 17],
     [17, 16],
     [16, 1],

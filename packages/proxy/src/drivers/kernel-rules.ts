@@ -77,3 +77,11 @@ export class KernelRules {
 export async function removeServiceRules(): Promise<void> {
   await feed("nft", ["-f", "-"], kernelFamilies.map((family) => formatRemoval({ family: wordsOf[family].ip, name: tableName })).join(""));
 }
+
+/** Some kernels, such as Docker Desktop's, are built without nft_numgen. `--check` asks the kernel and changes nothing. */
+export function probeNumgen(): Promise<boolean> {
+  return feed("nft", ["--check", "-f", "-"], "table ip lenj-probe { chain probe { numgen random mod 2 0; }; }\n").then(
+    () => true,
+    () => false,
+  );
+}

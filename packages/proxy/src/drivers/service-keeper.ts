@@ -10,7 +10,7 @@ import { observeServicePorts, ownerKeyOf, type ProxiedNode, type ServicePort, se
 import { FlowCleaner } from "./flow-cleaner.js";
 import { HealthPorts } from "./health-ports.js";
 import { kernelFamilies } from "./kernel-families.js";
-import { KernelRules } from "./kernel-rules.js";
+import { KernelRules, probeNumgen } from "./kernel-rules.js";
 
 const zoneLabel = "topology.kubernetes.io/zone";
 const serviceIndex = "service";
@@ -41,6 +41,7 @@ export class ServiceKeeper {
   readonly #healthPorts: HealthPorts;
   readonly #services: Informer<corev1.Service>;
   readonly #slices: Informer<discoveryv1.EndpointSlice>;
+  readonly #hasNumgen = probeNumgen();
 
   constructor(readonly options: ServiceKeeperOptions) {
     const { informers, logger } = options;
@@ -56,11 +57,12 @@ export class ServiceKeeper {
   /** Brings the kernel to the services as they are. Rejects when it refused. */
   async sync(nodes: readonly corev1.Node[]): Promise<{ services: number; rulesChanged: boolean; flowsForgotten: number }> {
     const { nodeName, clusterCIDR } = this.options;
+    const hasNumgen = await this.#hasNumgen;
     const own = nodes.find((node) => node.metadata?.name === nodeName);
     const result = { services: 0, rulesChanged: false, flowsForgotten: 0 };
     for (const family of kernelFamilies) {
       const nodeIP = own && nodeInternalIP(own, family);
-      const options = { clusterCIDR: rangeOf(clusterCIDR, family), nodeIPs: nodeIP === undefined ? [] : [nodeIP], family };
+      const options = { clusterCIDR: rangeOf(clusterCIDR, family), nodeIPs: nodeIP === undefined ? [] : [nodeIP], family, hasNumgen };
       if (family === "IPv6" && options.clusterCIDR === "" && nodeIP === undefined) continue;
       const node = { name: nodeName, zone: own?.metadata?.labels?.[zoneLabel] ?? "" };
       const kept = this.#keptFor(family, node, options);

@@ -65,9 +65,9 @@ export class SyncLoop {
     });
   }
 
-  /** True once the kernel was brought to a complete state. */
+  /** True once the kernel was brought to a complete state, except while the latest sync has failed. */
   get hasSynced(): boolean {
-    return this.#syncedOnce;
+    return this.#syncedOnce && !this.#isFailing;
   }
 
   async run(signal: AbortSignal): Promise<void> {

@@ -56,7 +56,10 @@ it("has cuts and bad links in the host's own rules, both ways or one, and takes 
   expect(rulesOf("node-1")).toEqual(["said ip daddr ip-of-store-3 drop", "passed ip daddr ip-of-store-3 drop"]);
   expect(rulesOf("store-3")).toContain('heard iifname != "lo" drop');
   expect(rulesOf("node-2")).toEqual([
-    ...['arrives iifname "eth0" numgen random mod 10000 < 1250 drop', 'leaves oifname "eth0" numgen random mod 10000 < 1250 drop'],
+    ...[
+      'arrives iifname "eth0" meta random & 2147483647 < 268435456 drop',
+      'leaves oifname "eth0" meta random & 2147483647 < 268435456 drop',
+    ],
     'arrives iifname "eth0" limit rate over 125000 bytes/second burst 65536 bytes drop',
     'leaves oifname "eth0" limit rate over 125000 bytes/second burst 65536 bytes drop',
   ]);

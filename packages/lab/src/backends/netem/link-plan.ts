@@ -1,10 +1,9 @@
 // Commands that make a host's link worse, and restore it. Pure.
 import type { LinkQuality } from "@lenj/faults";
 
-/** Matches this share of packets. nft refuses a bound that is outside the range of the random number. */
+/** Matches this share of packets, as iptables-translate does for `-m statistic`. Unlike `numgen`, it needs no kernel module. */
 export function lossMatch(percent: number): string {
-  const bound = Math.round(percent * 100);
-  return `numgen random mod 10000 ${bound < 10_000 ? `< ${bound}` : ">= 0"}`;
+  return `meta random & 2147483647 < ${Math.round((percent / 100) * 2 ** 31)}`;
 }
 
 /** Loss that the bridge's rules make; in a chain of its own, written anew as a whole. */

@@ -17,7 +17,7 @@ const dockerMsMax = 30_000;
 
 const kernelProbes: Readonly<Record<Exclude<KernelFeature, "namespaces">, string>> = {
   links: "ip link add lenj-bridge type bridge && ip link add lenj-a type veth peer name lenj-b",
-  nftables: "echo 'table ip lenj { chain out { type nat hook postrouting priority 0; numgen random mod 2 0 masquerade; }; }' | nft -f -",
+  nftables: "echo 'table ip lenj { chain out { type nat hook postrouting priority 0; masquerade; }; }' | nft -f -",
   bridgeFamily: `echo '${bridgeTable}' | nft -f -`,
   overlay: "cd /run && mkdir lower upper work && mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work lenj-probe /run/lower",
 };
