@@ -1,10 +1,12 @@
+import { allowListeners, concurrentWaitsMax } from "@lenj/base/listeners";
+
 /**
  * Owner of background loops. Each task gets a signal of its own; `close()` aborts them all and waits for the tasks.
  * The first task that fails aborts the group, and `failed` resolves with its error (never rejects).
  */
 export class TaskGroup {
   readonly #abort = new AbortController();
-  /** A signal for each task: what waits on one is that task's alone, so that its listeners stay few and a leak shows. */
+  /** A signal for each task: what waits on one is that task's alone, so that a leak can be traced to it. */
   readonly #running = new Map<Promise<void>, AbortController>();
   readonly failed: Promise<Error>;
   #reportFailure!: (error: Error) => void;
@@ -23,6 +25,7 @@ export class TaskGroup {
   /** Starts `task` now. An error after the group was closed is the abort itself and is not reported. */
   run(name: string, task: (signal: AbortSignal) => Promise<void>): void {
     const own = new AbortController();
+    allowListeners(own.signal, concurrentWaitsMax);
     if (this.signal.aborted) own.abort(this.signal.reason);
     const promise = task(own.signal)
       .catch((cause: unknown) => {

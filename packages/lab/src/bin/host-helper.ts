@@ -1,6 +1,7 @@
 // The lab's helper on the host: pulls images that nodes ask for, listens for Services, and carries the lab's egress. `lenj up` starts it;
 // it ends with the supervisor.
 import { LabChannel } from "../api/drivers/lab-channel.js";
+import { LabDownError } from "../api/errors.js";
 import { pullWanted } from "../backends/namespaces/drivers/serve-pull-requests.js";
 import { bindHostRelays, serveHostRelays } from "../backends/namespaces/network/drivers/host-relays.js";
 import { listenForServices } from "../backends/namespaces/network/drivers/service-listeners.js";
@@ -21,5 +22,7 @@ async function serve(): Promise<void> {
   await Promise.race([listenForServices(channel), ...(lab.config.pullThrough === false ? [] : [pullWanted(channel, say)])]);
 }
 
-await (mode === "bind" ? bindHostRelays(lab) : serve()).catch((error: unknown) => say(String(error)));
+await (mode === "bind" ? bindHostRelays(lab) : serve()).catch((error: unknown) => {
+  if (!(error instanceof LabDownError)) say(String(error));
+});
 process.exit(0);
