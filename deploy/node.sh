@@ -110,7 +110,7 @@ keep packages/proxy/dist/main.js \
   --cluster-cidr=10.244.0.0/16 \
   --dns-addresses=10.200.0.53 \
   --ingress-addresses=10.200.0.80,10.200.8.0/22 \
-  --healthz-bind-address=127.0.0.1:10256 &
+  --healthz-bind-address=0.0.0.0:10256 &
 proxy=$!
 
 trap 'kill "$kubelet" "$proxy" "$runtime" 2> /dev/null || true' TERM INT

@@ -134,12 +134,14 @@ read_store() (
   etcdctl get --prefix --keys-only /registry/deployments | grep default/web
 )
 eventually "etcdctl to read the store" read_store
+# It exits with 1 while a fault keeps the lab from being ready.
+status_table() { lenj status | cat; }
 has_leader() { lenj status | grep leader; }
 eventually "a store leader" has_leader
 cat "$work/out"
 expect "store-1 killed with SIGKILL; it is started again" lenj kill store-1
 expect "partitioned from store-3" lenj partition store-2 store-3
-expect "store-2 *store-3" lenj status
+expect "store-2 *store-3" status_table
 expect "all cuts healed" lenj heal
 say "status, kill and partition by lenj"
 
@@ -160,7 +162,7 @@ slow=$(milliseconds_to http://127.0.0.1:9500/v2/)
 say "a slow link: $slow ms"
 expect "has its whole link again" lenj link registry
 expect "losing 10 %, at 1 Mbit/s" lenj link node-1 --loss 10% --rate 1mbit
-expect "node-1 *losing 10 %" lenj status
+expect "node-1 *losing 10 %" status_table
 expect "has its whole link again" lenj link node-1
 expect "paused until" lenj pause apiserver-1
 expect "resumed" lenj resume apiserver-1

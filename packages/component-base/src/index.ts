@@ -1,6 +1,7 @@
 export { handControllersDown } from "./drivers/cgroup-controllers.js";
 export { type ClientRequest, createClientMetrics } from "./drivers/client-metrics.js";
 export {
+  bystanderMessage,
   type ComponentContext,
   type ComponentDefinition,
   type PreparedComponent,

@@ -49,7 +49,7 @@ export function createControllerManager(
   ports: ControllerManagerPorts,
   config: ControllerManagerConfig,
   selection: readonly string[] = ["*"],
-): ControllerManager & { readonly journal: JournalReader<FailingReconcile> } {
+): ControllerManager & { readonly journal: JournalReader<FailingReconcile>; unsynced(): readonly string[] } {
   const { client, clientOf, discovery, clock, random, logger, queueMetrics, metrics, volumeFolders, notary } = ports;
   const informers = new InformerFactory({ client, clock, random, logger });
   const identities = new Identities({ clock, random, logger }, client, clientOf);
@@ -71,6 +71,7 @@ export function createControllerManager(
   return {
     failed: Promise.race([watchdogs.failed, informers.failed]),
     journal: failureJournal(() => controllers, clock),
+    unsynced: () => informers.unsynced(),
     start: () => {
       controllers = createControllers((account) => ({ ...context, ...identities.of(account) }), selection);
       informers.start();

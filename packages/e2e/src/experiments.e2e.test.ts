@@ -13,7 +13,7 @@ describeLab("experiments", () => {
     return ["experiment", "run", `${folder}/${name}.yaml`, "--seed", "7", "--report", `${folder}/${name}.xml`];
   };
   const run = (name: string, text: string) => lab.lenj(...argsOf(name, text));
-  const status = async () => JSON.parse(await lab.mustLenj("status", "-o", "json")) as { cuts: unknown[]; hardships: unknown[] };
+  const status = async () => JSON.parse(await lab.status("-o", "json")) as { cuts: unknown[]; hardships: unknown[] };
   const activeFaults = (): Promise<number> => status().then(({ cuts, hardships }) => cuts.length + hardships.length);
   const namespacesAreEnding = async (): Promise<boolean> =>
     (await lab.get<{ items: unknown[] }>("namespaces", "-l", "lenj.dev/experiment")).items.every(isEnding);
@@ -142,7 +142,7 @@ describeLab("experiments", () => {
       await lab.mustLenj("kill", "apiserver-1", "--hold");
       await stop(command, "SIGKILL");
       await eventually("the partition to end", async () => (await status()).cuts.length === 0);
-      await eventually("the failed undo to show", async () => /cannot undo "scheduler-1 is throttled/.test(await lab.mustLenj("status")));
+      await eventually("the failed undo to show", async () => /cannot undo "scheduler-1 is throttled/.test(await lab.status()));
     } finally {
       await stop(command, "SIGKILL");
       await lab.mustLenj("start", "apiserver-1");

@@ -19,7 +19,7 @@ describeLab("the gRPC driver", () => {
     const reader = new Reader();
     try {
       const lab = await reader.bringUp(["lenj up --grpc-driver grpc-js"], "--nodes 1");
-      const leader = await eventually("a leader", async () => /^(store-\d) +leader /m.exec(await lab.mustLenj("status"))?.[1]);
+      const leader = await eventually("a leader", async () => /^(store-\d) +leader /m.exec(await lab.status())?.[1]);
       await lab.mustLenj("kill", leader, "--hold");
       await eventually("a write", () => lab.apply("{ apiVersion: v1, kind: Namespace, metadata: { name: after } }").then(() => true));
       await lab.must(["create", "deployment", "web", "--image=lenj.local/web:1"]);

@@ -100,7 +100,7 @@ describeLab("the lab API", () => {
     await lab.mustLenj("clock-skew", kubelet, "-2s");
     const [, id = ""] = /^(\d+) +delay +node-1 /m.exec(await lab.mustLenj("faults")) ?? [];
     expect(await lab.mustLenj("clear", id)).toBe("node-1 has no network delay any more\n");
-    expect(JSON.parse(await lab.mustLenj("status", "-o", "json"))).toMatchObject({
+    expect(JSON.parse(await lab.status("-o", "json"))).toMatchObject({
       cuts: [[node, "store-1", "one-way"]],
       links: [],
       hardships: [[kubelet, "has a clock that is 2 s behind"]],

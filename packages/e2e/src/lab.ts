@@ -136,8 +136,15 @@ export class Lab {
     return run("sh", ["-c", `eval "$(${process.execPath} ${lenjProgram} --state ${this.state} env)" && ${command}`]);
   }
 
+  /** The output of `lenj status`, whether the lab is ready or not. */
+  async status(...args: string[]): Promise<string> {
+    const { stdout, stderr } = await this.lenj("status", ...args);
+    if (stdout === "") throw new Error(`lenj status failed: ${stderr}`);
+    return stdout;
+  }
+
   async processes(): Promise<ProcessStatus[]> {
-    return (JSON.parse(await this.mustLenj("status", "-o", "json")) as { processes: ProcessStatus[] }).processes;
+    return (JSON.parse(await this.status("-o", "json")) as { processes: ProcessStatus[] }).processes;
   }
 
   async process(name: string): Promise<ProcessStatus> {

@@ -140,7 +140,7 @@ describeLab("the manual", () => {
     expect(await reader.type("lenj resume apiserver-1")).toBe("apiserver-1 resumed\n");
     await wellAgain();
     expect(await reader.type("lenj kill store-1 --hold")).toContain("it stays down until `lenj start store-1`");
-    expect(await reader.type("lenj status")).toMatch(/Unhealthy:\n {2}store-1 is down/);
+    expect(await lab.status()).toMatch(/Unhealthy:\n {2}store-1 is down/);
     expect(await reader.type("lenj start store-1")).toBe("store-1 started by the user\n");
     expect(await reader.type("lenj power-off node-2")).toMatch(/^node-2 powered off\nIts pods are evicted after 5 min/);
     expect(await reader.type("lenj power on node-2")).toBe("node-2 powered on\n");
@@ -149,15 +149,12 @@ describeLab("the manual", () => {
     await reader.type("lenj delay node-1 50ms");
     await reader.type("lenj loss node-1 10%");
     await reader.type("lenj bandwidth node-1 1mbit");
-    expect(await reader.type("lenj status")).toMatch(/^store-1 +store-2$[\s\S]*^node-1 +50 ms slower, losing 10 %, at 1 Mbit\/s/m);
+    expect(await lab.status()).toMatch(/^store-1 +store-2$[\s\S]*^node-1 +50 ms slower, losing 10 %, at 1 Mbit\/s/m);
     const [, id = ""] = /^(\d+) +loss +node-1 /m.exec(await reader.type("lenj faults")) ?? [];
     expect(await reader.type("lenj clear ID", { ID: id })).toBe("node-1 has no packet loss any more\n");
     expect(await reader.type("lenj clear --all")).toContain("store-1 connected to store-2 again\n");
     expect(await reader.type("lenj io-fault store-1 --latency 200ms")).toBe("store-1 has a disk that takes 200 ms longer\n");
-    await eventually(
-      "the store to feel it",
-      async () => Number(/^store-1 .* ([\d.]+) ms +-$/m.exec(await reader.type("lenj status"))?.[1]) > 200,
-    );
+    await eventually("the store to feel it", async () => Number(/^store-1 .* ([\d.]+) ms +-$/m.exec(await lab.status())?.[1]) > 200);
     expect(await reader.type("lenj clear --all")).toBe("store-1 has no I/O fault any more\n");
     expect(await reader.type("lenj stress node-1 --cpu 2 --memory 512Mi")).toBe(
       "node-1 is under stress: 2 busy CPUs and 512 MiB less memory\n",
@@ -172,7 +169,7 @@ describeLab("the manual", () => {
     expect(await reader.type("lenj throttle scheduler-1")).toBe("scheduler-1 is throttled by the api-server\n");
     const asScheduler = `curl -s --cacert $LENJ_CACERT --cert $LENJ_CERT --key $LENJ_KEY -H 'Impersonate-User: system:kube-scheduler' `;
     const { ports } = JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")) as { ports: { apiserver: number } };
-    expect(await reader.type("lenj status")).toMatch(/^scheduler-1 +is throttled by the api-server$/m);
+    expect(await lab.status()).toMatch(/^scheduler-1 +is throttled by the api-server$/m);
     await eventually("it to be refused", async () =>
       (await lab.shell(`${asScheduler} https://127.0.0.1:${ports.apiserver}/api/v1/nodes`)).stdout.includes("Too many requests"),
     );

@@ -65,11 +65,11 @@ describeLab("a cut", () => {
     expect(await reaches("on-node-2", "on-node-1")).toBe(false);
     // exec itself went from the api-server to both nodes: only the two are cut off from each other.
     expect(await reaches("on-node-1", "on-node-1")).toBe(true);
-    expect(await lab.mustLenj("status")).toMatch(/^node-1 +node-2$/m);
+    expect(await lab.status()).toMatch(/^node-1 +node-2$/m);
     await lab.mustLenj("heal", "node-1", "node-2");
     await eventually("pods to reach each other again", () => reaches("on-node-1", "on-node-2"));
     await eventually("and the other way", () => reaches("on-node-2", "on-node-1"));
-    expect(await lab.mustLenj("status")).not.toContain("PARTITIONED");
+    expect(await lab.status()).not.toContain("PARTITIONED");
   }, 180_000);
 
   it("by a NetworkPolicy holds for the pods that it selects, until another one lets somebody in", async () => {

@@ -87,7 +87,7 @@ describeLab("faults on pods", () => {
     expect(await inPod(get("web-0"), "web-2")).toMatch(/unreachable/);
     expect(await onNode("busybox", "wget", "-Y", "off", "-qO-", `${(await statusOf()).podIP}`)).toBe("hello\n");
     expect(await inPod("cat /out")).toBe("before");
-    expect(await lab.mustLenj("status")).toMatch(/pod\/default\/web-0 +partitioned from all others/);
+    expect(await lab.status()).toMatch(/pod\/default\/web-0 +partitioned from all others/);
     await lab.mustLenj("heal");
     await until("cat /out", /during/);
   });

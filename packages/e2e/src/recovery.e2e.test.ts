@@ -35,9 +35,7 @@ describeLab("a lab recovers", () => {
     await lab.mustLenj("kill", name, "--hold");
     rmSync(`${lab.state}/hosts/${name}/member`, { recursive: true });
     await lab.mustLenj("start", name);
-    await eventually("the advice", async () =>
-      (await lab.mustLenj("status")).includes(`\`lenj replace ${name}\` replaces it with a new one`),
-    );
+    await eventually("the advice", async () => (await lab.status()).includes(`\`lenj replace ${name}\` replaces it with a new one`));
     const reader = new Reader(lab);
     await reader.type("lenj replace store-2", { "store-2": name });
     await reader.close();

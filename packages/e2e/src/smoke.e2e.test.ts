@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { describeNeeding, eventually, labNeeds, temporaryDirectory } from "@lenj/base/testing";
 import { createApiClient, loadKubeconfig, resources, type TypedApiClient } from "@lenj/client";
 import { parse } from "yaml";
+import { runFirstPod } from "./first-pod.js";
 import { Lab, repository } from "./lab.js";
 
 const namespace = "default";
@@ -36,6 +37,10 @@ describeNeeding(labNeeds, "a small lab", () => {
     await lab?.down();
   }, 120_000);
 
+  it("runs a pod that is created at once, which reaches a Service by name at its first attempt", async () => {
+    expect(lab && (await runFirstPod(lab))).toBe("HTTP 200");
+  }, 240_000);
+
   it("runs a Deployment, which another pod reaches by its Service's name", async () => {
     await client.create(resources.deployments, example("deployment"));
     await client.create(resources.services, example("service"));
@@ -44,7 +49,7 @@ describeNeeding(labNeeds, "a small lab", () => {
       metadata: { name: "client", namespace },
       spec: { restartPolicy: "Never", containers: [{ name: "client", image: "lenj.local/web:1", command: ["sh", "-c", script] }] },
     };
-    await eventually("the pod to be admitted", () => client.create(resources.pods, pod));
+    await client.create(resources.pods, pod);
     const readEnd = async () => (await client.get(resources.pods, pod.metadata)).status?.containerStatuses?.[0]?.state?.terminated;
     expect(await eventually("the pod to end", readEnd, 150_000)).toMatchObject({
       exitCode: 0,

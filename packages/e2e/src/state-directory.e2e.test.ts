@@ -106,7 +106,7 @@ describeLab("a lab in a user's directory", () => {
     let n = 0;
     await eventually("a write to fail", async () => (await write(`full-${n++}`)).code !== 0);
     await lab.mustLenj("kill", "apiserver-1");
-    expect(await lab.mustLenj("status")).toContain("the disk that holds the state directory is full");
+    expect(await lab.status()).toContain("the disk that holds the state directory is full");
     const up = await lab.lenj("up");
     expect(up.code).toBe(1);
     expect(up.stdout).not.toMatch(/api-server: serving|leader|is ready/);

@@ -157,7 +157,7 @@ describeLab("traffic", () => {
     expect(await reader.type("lenj pause node-2")).toBe("node-2 paused until `lenj resume node-2`\n");
     expect(await answers()).not.toContain("client");
     await eventually("the other node's pod to answer", async () => (await answers()).includes("server"));
-    expect(await lab.mustLenj("status")).toMatch(/^node-2 +is frozen$/m);
+    expect(await lab.status()).toMatch(/^node-2 +is frozen$/m);
     expect(await reader.type("lenj resume node-2")).toBe("node-2 resumed\n");
     await eventually("both to answer", async () => (await answers()).length === 2);
     expect(await field("pod/client", ".status.containerStatuses[0].restartCount")).toBe("0");

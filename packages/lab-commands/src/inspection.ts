@@ -5,7 +5,7 @@ const tail: OptionSyntax = { usage: "--tail <lines>", help: "number of recent li
 
 export const statusSyntax: CommandSyntax = {
   name: "status",
-  description: "show the lab's processes, store replicas, nodes and active faults",
+  description: "show the lab's processes, store replicas, nodes and active faults; exit with 1 unless it is ready",
   options: [
     { usage: "-o, --output <format>", help: "output format: text or json", default: "text" },
     { usage: "-w, --watch", help: "refresh every second until Ctrl-C", default: false },

@@ -2,7 +2,7 @@
 import type { LabStatus, ProcessStatus } from "@lenj/lab/api/control";
 import { describeLink } from "@lenj/lab/backends/netem/link-plan";
 import { formatFailingReconciles } from "@lenj/lab/status/failing-reconciles";
-import { problemsOf } from "@lenj/lab/status/problems";
+import { findProblems, isReady } from "@lenj/lab/status/problems";
 import type { LabContext } from "./context.js";
 import { formatTable } from "./table.js";
 
@@ -16,6 +16,7 @@ export interface StatusOptions {
 export async function showStatus(context: LabContext, read: () => Promise<LabStatus>, options: StatusOptions): Promise<void> {
   const format = async (): Promise<string> => {
     const found = await read();
+    if (!options.watch && !isReady(found)) context.fail();
     return options.output === "json" ? `${JSON.stringify(found, null, 2)}\n` : formatStatus(found);
   };
   context.stdout(await format());
@@ -61,7 +62,8 @@ function formatStatus(found: LabStatus): string {
   const cuts = found.cuts.map(([a, b, isOneWay]) => [a, isOneWay === undefined ? b : `${b} (one way)`]);
   const links = found.links.map(({ host, ...quality }) => [host, describeLink(quality)]);
   const hardships = (found.hardships ?? []).map((hardship) => [...hardship]);
-  const problems = problemsOf(found);
+  const problems = findProblems(found);
+  const verdict = found.phase === "starting" ? "The lab is still starting.\n" : "The lab is not ready.\n";
   return [
     formatTable(["PROCESS", "STATE", "PID", "RESTARTS", "ROLE", "LAST EXIT"], processes),
     ...(stores.length === 0 ? [] : [formatTable(storeHeader, stores)]),
@@ -70,7 +72,8 @@ function formatStatus(found: LabStatus): string {
     ...(links.length === 0 ? [] : [formatTable(["HOST", "LINK"], links)]),
     ...(hardships.length === 0 ? [] : [formatTable(["TARGET", "FAULT"], hardships)]),
     ...formatFailingReconciles(found),
-    ...(problems.length === 0 ? [] : [`Unhealthy:\n${problems.map((text) => `  ${text}\n`).join("")}`]),
+    ...(problems.length === 0 ? [] : [`Unhealthy:\n${problems.map(({ text }) => `  ${text}\n`).join("")}`]),
+    ...(isReady(found) ? [] : [verdict]),
   ].join("\n");
 }
 

@@ -78,7 +78,7 @@ export async function rewind(name: string, { state }: StateOption): Promise<void
     const progress = startProgress();
     say(`Going back to ${name}`);
     await rewindContainers(lab, name);
-    return await (await launcherOf("compose")).waitUntilReady(lab, progress, false);
+    return await (await launcherOf("compose")).waitUntilReady(lab, progress, {});
   }
   await down({ state, purge: false });
   say(`Going back to ${name}`);

@@ -28,8 +28,9 @@ import { hasExamples } from "./examples.js";
 type UpOptions = UpFlags & { readonly state: string };
 
 /** Starts the lab and prints each step. Throws Error with what the user has to change if it cannot. */
-export async function up(options: UpOptions): Promise<void> {
+export async function up({ timeout, ...options }: UpOptions & { readonly timeout?: number }): Promise<void> {
   const say = startProgress();
+  const deadlineMs = timeout === undefined ? undefined : performance.now() + timeout * 1_000;
   const isEgressOff = parseEgressVariable(process.env["LENJ_EGRESS"], options.egress);
   const existing = findLab(options.state);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
@@ -41,7 +42,7 @@ export async function up(options: UpOptions): Promise<void> {
     say("lab is already up");
   }
   const lab = wasUp ? existing : await start(options, existing, say);
-  await (await launcherOf(backendOf(lab.config))).waitUntilReady(lab, say, wasUp);
+  await (await launcherOf(backendOf(lab.config))).waitUntilReady(lab, say, { wasUp, deadlineMs });
   printNextSteps(lab);
 }
 

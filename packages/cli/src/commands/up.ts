@@ -30,7 +30,8 @@ export function addUp(program: Command, context: ProgramContext): void {
     .description(
       "Start the lab, creating it if necessary, and wait until it is ready. Options are remembered for later starts. " +
         "`lenj doctor` shows what this host lacks.\n\n" +
-        "Exits with 1 if the API does not work, a required process keeps exiting, or the disk is full. The lab keeps trying until `lenj down`.",
+        "The lab is ready when a pod could run and reach a Service by name. Otherwise the command exits with 1 and quotes the last error " +
+        "of the process at fault. The lab keeps trying until `lenj down`.",
     )
     .option(
       "--config <file>",
@@ -41,6 +42,11 @@ export function addUp(program: Command, context: ProgramContext): void {
       "namespaces (Linux; real containers), process (any host; fake nodes) or compose (Docker; real containers); fixed at creation " +
         "(default: the first that works of namespaces, compose and process)",
       oneOf("namespaces", "process", "compose"),
+    )
+    .option(
+      "--timeout <duration>",
+      "give up if the lab is not ready after this time, such as 10m; not remembered (default: after 2m, plus 2s for each process, without progress)",
+      parseSeconds,
     )
     .optionsGroup("Size:")
     .option("--nodes <number>", "number of real nodes, up to 250 (default: 3)", parseNodeCount)

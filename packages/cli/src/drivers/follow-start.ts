@@ -1,14 +1,13 @@
-// Reports a lab's start step by step, and ends with what was observed: ready, working in part, or an error.
+// Reports a lab's start step by step, and ends with what was observed: ready, ready with warnings, or an error.
 import { setTimeout } from "node:timers/promises";
-import { SystemClock } from "@lenj/base";
+import type { LabStatus } from "@lenj/lab/api/control";
 import { openChannel } from "@lenj/lab/api/drivers/connect";
 import { createLabClient } from "@lenj/lab/api/drivers/grpc-lab-client";
 import { type LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-channel";
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import { messageOf } from "@lenj/lab/api/errors";
 import type { Lab } from "@lenj/lab/state/drivers/lab-state";
-import { lastingProblems } from "@lenj/lab/status/lasting-problems";
-import { problemsOf } from "@lenj/lab/status/problems";
-import { isServing, startBlocker } from "@lenj/lab/status/start-problems";
+import { isReady, needsCommand, problemsOf } from "@lenj/lab/status/problems";
+import { describeWait, StartWatch } from "@lenj/lab/status/start-problems";
 
 export type Progress = (text: string) => void;
 
@@ -18,59 +17,91 @@ export function startProgress(): Progress {
   return (text) => void process.stdout.write(`[${((performance.now() - startedMs) / 1000).toFixed(1).padStart(5)} s] ${text}\n`);
 }
 
-/** A node may be NotReady again for a moment after its kubelet has first reported. */
-const settlingMsMax = 15_000;
-const checkMs = 3_000;
-/** After this many checks without a step, the user is told what the start is waiting for. */
-const checksPerReport = 5;
-
-/** Throws Error if the lab cannot serve. The supervisor keeps trying, so the lab may still recover. */
-export async function followStart(lab: Lab, say: Progress, isRunning = false): Promise<void> {
-  const channel = await openChannel(lab);
-  const control = createLabClient(channel);
-  const fail = (reason: string): Error => new Error(`${reason}\nLogs: ${lab.paths.logs}`);
-  // A lab that became ready earlier has only outdated steps to report.
-  if (!isRunning || (await control.status()).phase !== "ready") {
-    const error = await followSteps(channel, control, say);
-    if (error !== undefined) throw fail(`The lab did not start: ${error}`);
-  }
-  const problems = await lastingProblems(control, new SystemClock(), settlingMsMax);
-  const listed = problems.map((text) => `\n          ${text}`).join("");
-  if (problems.length === 0) say("lab is ready");
-  else if (isServing(await control.status())) say(`lab works, but not all of it:${listed}`);
-  else throw fail(`The lab is running, but its API does not work:${listed}`);
+export interface FollowOptions {
+  /** This command did not start the lab. */
+  readonly wasUp?: boolean;
+  /** By `performance.now()`. It replaces the bound on the time without progress. */
+  readonly deadlineMs?: number | undefined;
 }
 
-/** Resolves with the reason if the start failed. */
-async function followSteps(channel: LabChannel, control: LabClient, say: Progress): Promise<string | undefined> {
+/** How long a warning gets to pass by itself. */
+const settlingMsMax = 15_000;
+/** A status is costly for processes that are starting. */
+const checkMs = { starting: 2_000, started: 250 };
+/** After this time without a step, the user is told what the start is waiting for. */
+const reportMs = 15_000;
+/** How long the supervisor may take to respond, with and without a deadline that has passed. */
+const statusMs = { min: 10_000, max: 120_000 };
+
+/** Throws Error unless the lab becomes ready. The supervisor keeps trying, so the lab may still recover. */
+export async function followStart(lab: Lab, say: Progress, { wasUp = false, deadlineMs }: FollowOptions = {}): Promise<void> {
+  const channel = await openChannel(lab);
   const done = new AbortController();
-  let steps = 0;
-  const follow = async (): Promise<string | undefined> => {
-    for await (const event of channel.stream(supervisorMethods.watchProgress, {}, done.signal)) {
-      if (event.type !== "step") return event.type === "failed" ? event.error : undefined;
-      steps += 1;
-      say(event.text ?? "");
-    }
-    return "it was stopped";
-  };
-  const watch = async (): Promise<string> => {
-    for (;;) {
-      await setTimeout(checkMs, undefined, { signal: done.signal });
-      const [before, step] = [await control.status(), steps];
-      for (let checks = 1; step === steps; checks++) {
-        await setTimeout(checkMs, undefined, { signal: done.signal });
-        const now = await control.status();
-        const blocker = startBlocker(before, now);
-        if (blocker !== undefined) return `${blocker}. The lab keeps trying until \`lenj down\`.`;
-        if (checks % checksPerReport === 0) say(`still waiting: ${problemsOf(now).slice(0, 3).join("; ") || "for the next step"}`);
-      }
-    }
-  };
+  const watch = new StartWatch(deadlineMs === undefined ? undefined : Number.POSITIVE_INFINITY);
+  // A lab that became ready earlier has only outdated steps to report, and a Compose lab has none.
+  let isStarting = lab.config.containers === undefined;
+  let saidMs = performance.now();
   try {
-    return await Promise.race([follow(), watch()]);
-  } catch {
-    return "its supervisor exited";
+    if (wasUp) isStarting = (await readStatus(channel, deadlineMs)).phase !== "ready";
+    const onStep = (text: string): void => {
+      saidMs = performance.now();
+      watch.onProgress(saidMs);
+      say(text);
+    };
+    const steps = (isStarting ? followSteps(channel, onStep, done.signal) : Promise.resolve()).then(() => (isStarting = false));
+    let readyMs: number | undefined;
+    for (await Promise.race([steps, pause(checkMs.starting, done)]); ; ) {
+      const [status, nowMs] = [await readStatus(channel, deadlineMs), performance.now()];
+      const isLate = nowMs > (deadlineMs ?? Number.POSITIVE_INFINITY);
+      if (isReady(status)) {
+        await steps;
+        readyMs ??= nowMs;
+        const warnings = problemsOf(status);
+        if (warnings.length === 0) return say("lab is ready");
+        if (isLate || warnings.some(needsCommand) || nowMs - readyMs > settlingMsMax)
+          return say(`lab works, but not all of it:${warnings.map((text) => `\n          ${text}`).join("")}`);
+      } else {
+        const reason = watch.onStatus(status, nowMs) ?? (isLate ? `--timeout has passed: ${describeWait(status)}` : undefined);
+        if (reason !== undefined) throw new Error(`${reason}\nThe lab keeps trying until \`lenj down\`.`);
+        if (nowMs - saidMs >= reportMs) {
+          saidMs = nowMs;
+          say(`still waiting: ${describeWait(status).split("\n  ").slice(0, 3).join("; ")}`);
+        }
+      }
+      await (isStarting ? Promise.race([steps, pause(checkMs.starting, done)]) : pause(checkMs.started, done));
+    }
+  } catch (error) {
+    const verdict = isStarting ? "The lab did not start" : "The lab is not ready";
+    throw new Error(`${verdict}: ${messageOf(error)}\nLogs: ${lab.paths.logs}`, { cause: error });
   } finally {
     done.abort();
   }
+}
+
+const pause = (durationMs: number, { signal }: AbortController): Promise<void> =>
+  setTimeout(durationMs, undefined, { signal }).catch(() => {});
+
+async function readStatus(channel: LabChannel, deadlineMs = Number.POSITIVE_INFINITY): Promise<LabStatus> {
+  const waitMs = Math.min(statusMs.max, Math.max(statusMs.min, deadlineMs - performance.now()));
+  const answered = new AbortController();
+  const status = await Promise.race([createLabClient(channel).status(), pause(waitMs, answered)])
+    .catch((cause: unknown) => Promise.reject(new Error(`its supervisor exited or failed (${messageOf(cause)})`, { cause })))
+    .finally(() => answered.abort());
+  if (status === undefined) throw new Error("its supervisor is not responding");
+  return status;
+}
+
+/** Resolves when the supervisor has finished the start. */
+async function followSteps(channel: LabChannel, onStep: Progress, signal: AbortSignal): Promise<void> {
+  let failure = "it was stopped";
+  try {
+    for await (const event of channel.stream(supervisorMethods.watchProgress, {}, signal)) {
+      if (event.type === "ready") return;
+      if (event.type === "step") onStep(event.text ?? "");
+      else failure = event.error ?? failure;
+    }
+  } catch {
+    failure = "its supervisor exited";
+  }
+  throw new Error(failure);
 }

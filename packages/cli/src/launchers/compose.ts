@@ -6,16 +6,13 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { SystemClock } from "@lenj/base";
 import { dockerHubMirrors } from "@lenj/images/pull";
-import { withLab } from "@lenj/lab/api/drivers/connect";
 import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { ContainerEngine } from "@lenj/lab/backends/compose/drivers/engine";
 import { FaultFile } from "@lenj/lab/backends/compose/drivers/fault-file";
 import { isStartedByCompose, lasting, projectOf } from "@lenj/lab/backends/compose/status";
 import { run, tryRun } from "@lenj/lab/host/drivers/run";
 import { type Lab, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
-import { lastingProblems } from "@lenj/lab/status/lasting-problems";
 import { followStart, type Progress } from "../drivers/follow-start.js";
 import type { UpFlags } from "../up-options.js";
 import { planComposeFile } from "./compose-file.js";
@@ -24,6 +21,7 @@ import { type Launcher, openListeners, type StartRequest, saveLab } from "./laun
 /** The checkout or the installed package. */
 const root = fileURLToPath(new URL("../../../../", import.meta.url));
 const startMsMax = 600_000;
+const gatewayMsMax = 120_000;
 const pollMs = 500;
 
 const supportedFlags = [
@@ -67,12 +65,13 @@ export const launcher: Launcher = {
     return states.includes("running") && !states.includes("created");
   },
   start,
-  waitUntilReady: async (lab, say) => {
-    const engine = new ContainerEngine(lab);
-    const deadlineMs = performance.now() + startMsMax;
-    while ((await engine.ids("status=running", "health=starting")).length > 0 && performance.now() < deadlineMs) await setTimeout(pollMs);
-    await withLab(lab, (client) => lastingProblems(client, new SystemClock(), 60_000));
-    await followStart(lab, say, true);
+  waitUntilReady: async (lab, say, options) => {
+    // Published ports and Ingresses go through the gateway, which pods do not need.
+    const [engine, gateway] = [new ContainerEngine(lab), "label=com.docker.compose.service=gateway"];
+    const deadlineMs = Math.min(performance.now() + gatewayMsMax, options.deadlineMs ?? Number.POSITIVE_INFINITY);
+    while ((await engine.ids(gateway, "status=running", "health=starting")).length > 0 && performance.now() < deadlineMs)
+      await setTimeout(pollMs);
+    await followStart(lab, say, options);
   },
   stop,
 };

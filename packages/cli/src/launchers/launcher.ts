@@ -10,7 +10,7 @@ import { ordinals } from "@lenj/lab/topology/addresses";
 import type { LabConfig } from "@lenj/lab/topology/config";
 import { publishedListener } from "@lenj/lab/topology/published-port";
 import { refreshKubeconfig } from "../actions/kubeconfig.js";
-import type { Progress } from "../drivers/follow-start.js";
+import type { FollowOptions, Progress } from "../drivers/follow-start.js";
 import type { PlannedConfig, UpFlags } from "../up-options.js";
 
 export interface Launcher {
@@ -19,8 +19,8 @@ export interface Launcher {
   isUp(lab: Lab): Promise<boolean>;
   /** Starts a lab that is new, stopped or crashed. Throws Error, before writing anything, for an option that the backend does not support. */
   start(request: StartRequest): Promise<Lab>;
-  /** Resolves when the lab serves. `wasUp`: this command did not start it. */
-  waitUntilReady(lab: Lab, say: Progress, wasUp: boolean): Promise<void>;
+  /** Resolves when the lab is ready. */
+  waitUntilReady(lab: Lab, say: Progress, options: FollowOptions): Promise<void>;
   /** Removes everything that runs, also after a crash. With `purge`, also deletes the lab's data outside its state directory. */
   stop(lab: Lab, purge: boolean): Promise<void>;
 }

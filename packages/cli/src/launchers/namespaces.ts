@@ -16,7 +16,7 @@ import { type Lab, readLabPid, refuseContainers } from "@lenj/lab/state/drivers/
 import { groupByProcess } from "@lenj/lab/topology/compact";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { checkHost } from "../drivers/check-host.js";
-import { followStart, type Progress } from "../drivers/follow-start.js";
+import { type FollowOptions, followStart, type Progress } from "../drivers/follow-start.js";
 import { reportEgress } from "./egress.js";
 import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
 
@@ -54,11 +54,11 @@ async function start(request: StartRequest): Promise<Lab> {
   }
 }
 
-async function waitUntilReady(lab: Lab, say: Progress, wasUp: boolean): Promise<void> {
+async function waitUntilReady(lab: Lab, say: Progress, options: FollowOptions): Promise<void> {
   // The processes start without the images, so both happen at once.
   const built = await ensureBuiltInImages(new ImageStore(`${lab.paths.state}/registry`));
   if (built.length > 0) say(`built images from this host's binaries: ${built.join(", ")}`);
-  await followStart(lab, say, wasUp);
+  await followStart(lab, say, options);
 }
 
 async function stop(lab: Lab): Promise<void> {

@@ -1,6 +1,7 @@
 // Life of a process: flags, logger, health and metrics, signals, orderly stop.
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { type Clock, FastClock, type Logger, parseClockSpeed, type Random, SystemClock, SystemRandom, slowHandshakes } from "@lenj/base";
+import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { grpcDriverVariable, isGrpcDriverName, leanConnections } from "@lenj/grpc/driver-choice";
 import type { Registry } from "prom-client";
 import { boolFlag, type FlagSpecs, type FlagValues, formatUsage, type ParsedFlags, parseFlags, stringFlag } from "../flags.js";
@@ -42,6 +43,8 @@ export interface ComponentDefinition<F extends FlagSpecs> {
   readonly validate?: (options: FlagValues<F>, given: ReadonlySet<string>) => readonly string[];
   /** What flags of the component's own say about logging. Default: `--v` decides, and lines go to standard error. */
   readonly logging?: (options: FlagValues<F>) => LoggingChoice;
+  /** Prints what is wrong with the flags. Default: to standard error. */
+  readonly reportProblems?: (text: string) => void;
   readonly start: (options: FlagValues<F>, context: ComponentContext) => Promise<RunningComponent>;
 }
 
@@ -54,6 +57,9 @@ const commonFlags = {
   ),
   version: boolFlag("Print the version and exit"),
 } as const;
+
+/** What the components of a combined process log when one of the others has ended it. */
+export const bystanderMessage = "Stopping: another component of this process has exited";
 
 /** Accepted work gets this long to finish after SIGTERM; then the process ends with exit code 1. */
 const closeTimeoutMs = 30_000;
@@ -98,7 +104,8 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
   const options = parsed.values as unknown as FlagValues<F>;
   const problems = [...parsed.problems, ...commonProblems(common), ...validationProblems(definition, options, parsed)];
   if (problems.length > 0) {
-    process.stderr.write(`${problems.map((problem) => `Error: ${problem}`).join("\n")}\n`);
+    const { reportProblems = (text) => process.stderr.write(text) } = definition;
+    reportProblems(`${problems.map((problem) => `Error: ${problem}`).join("\n")}\n`);
     process.exitCode = 2;
     return undefined;
   }
@@ -111,6 +118,7 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
     level: Number(common.v) >= 4 ? "debug" : (logging.level ?? "info"),
   });
   redirectConsole(logger);
+  allowConcurrentWaits();
   logFirstLeanConnection(logger);
   const speed = parseClockSpeed(common.clockSpeed);
   const clock = speed === undefined ? new SystemClock() : new FastClock(new SystemClock(), speed);
@@ -168,7 +176,7 @@ async function runUntilStopped<F extends FlagSpecs>(
     process.on("SIGINT", onSignal);
     void othersEnded.then(() => {
       if (stop.signal.aborted) return;
-      logger.warn("Stopping: another component of this process has exited");
+      logger.warn(bystanderMessage);
       stop.abort(new Error("Another component has exited"));
       resolve("signal");
     });

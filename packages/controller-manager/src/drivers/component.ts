@@ -50,6 +50,11 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
     configOf(options),
     options.controllers,
   );
+  health.register("informer-sync", () => {
+    // Other resources may be unavailable for good, such as one whose conversion webhook is down.
+    const unsynced = manager.unsynced().filter((resource) => ["pods", "nodes", "services", "namespaces"].includes(resource));
+    if (unsynced.length > 0) throw new Error(`Not synced: ${unsynced.join(", ")}`);
+  }, ["readyz"]);
   const server =
     options.securePort === 0
       ? undefined

@@ -27,6 +27,21 @@ export interface NodeStatus {
   readonly address: string;
 }
 
+/** Something that a pod needs in order to run and reach a Service. */
+export interface Condition {
+  /** "Scheduler", "Controllers", "ServiceAccount", "RootCA", "Node", "Proxy", "DNS", "DNSService" or "Started". */
+  readonly type: string;
+  /** The process or node that has to meet it. */
+  readonly subject: string;
+  readonly isMet: boolean;
+  /** Why it is not met. */
+  readonly message: string;
+  /** The lab can be ready without it, for example because a flag disables its controller. */
+  readonly isOptional?: boolean;
+  /** Of the process that is at fault, since it was last started. `time` is in the format of its log. */
+  readonly lastError?: { readonly process: string; readonly text: string; readonly time: string };
+}
+
 export interface ActiveFault {
   readonly id: string;
   readonly fault: Fault;
@@ -63,6 +78,12 @@ export interface LabStatus {
   readonly hosts?: readonly string[];
   /** One sentence for each fault whose undo failed and is being retried. */
   readonly failedUndos?: readonly string[];
+  /** Absent while the api-server does not respond, and where the backend does not observe them. */
+  readonly conditions?: readonly Condition[];
+  /** Whether a pod could run and reach a Service now. */
+  readonly isReady?: boolean;
+  /** One sentence for each thing that is wrong. In a lab that is ready, they are warnings. */
+  readonly problems?: readonly string[];
   /** From the controller manager's journal. `lenj status` adds it; `LabClient.status()` does not. */
   readonly failingReconciles?: readonly FailingReconcile[];
   /** Why that journal could not be read. */

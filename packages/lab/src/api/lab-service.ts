@@ -20,6 +20,7 @@ import {
 } from "@lenj/faults";
 import type { LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../backends/backend.js";
 import type { EventFeed } from "../events/event-feed.js";
+import { isReady, problemsOf } from "../status/problems.js";
 import type { ActiveFault, LabStatus } from "./control.js";
 import { LabError, messageOf, unknownName } from "./errors.js";
 import { type Effect, FaultKeeper } from "./fault-keeper.js";
@@ -61,7 +62,8 @@ export class LabService implements LabClient {
 
   async status(): Promise<LabStatus> {
     const [status, faults] = await Promise.all([this.backend.status(), this.faults()]);
-    return { ...status, backend: this.backend.name, faults, failedUndos: this.#keeper.failures };
+    const found = { ...status, backend: this.backend.name, faults, failedUndos: this.#keeper.failures };
+    return { ...found, isReady: isReady(found), problems: problemsOf(found) };
   }
 
   async capabilities(): Promise<Capabilities> {

@@ -48,15 +48,18 @@ export function encodeStatus(status: LabStatus): wire.LabStatus {
     links: [...status.links],
     hosts: [...(status.hosts ?? [])],
     failedUndos: [...(status.failedUndos ?? [])],
+    conditions: (status.conditions ?? []).map((condition) => ({ ...condition, lastError: condition.lastError })),
+    problems: [...(status.problems ?? [])],
   };
 }
 
-export function decodeStatus({ isDiskFull, hosts, ...message }: wire.LabStatus): LabStatus {
+export function decodeStatus({ isDiskFull, hosts, conditions, ...message }: wire.LabStatus): LabStatus {
   const faults = message.faults.map(decodeActiveFault);
   return {
     ...defined(message),
     ...(isDiskFull && { isDiskFull }),
     ...(hosts.length > 0 && { hosts }),
+    ...(conditions.length > 0 && { conditions: conditions.map(defined) }),
     processes: message.processes.map(({ pid = null, store, ...process }) => ({
       ...defined(process),
       pid,

@@ -20,7 +20,7 @@ export interface LabBackend {
 }
 
 /** The rest of the status is derived from the active faults. */
-export type BackendStatus = Omit<LabStatus, "backend" | "faults" | "hardships" | "failedUndos">;
+export type BackendStatus = Omit<LabStatus, "backend" | "faults" | "hardships" | "failedUndos" | "isReady" | "problems">;
 
 export type FaultHandlers = { readonly [T in FaultType]?: FaultHandler<T> };
 

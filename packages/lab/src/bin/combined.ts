@@ -1,4 +1,5 @@
 // Several components in one process, for compact labs. Its argument is their list as JSON; each keeps its own flags, identity and log.
+import { appendFileSync } from "node:fs";
 import { type ComponentDefinition, type FlagSpecs, type PreparedComponent, prepareComponent, runTogether } from "@lenj/component-base";
 import type { ColocatedComponent, ColocatedKind } from "../topology/compact.js";
 
@@ -6,7 +7,12 @@ type Prepare = (lodger: ColocatedComponent) => Promise<PreparedComponent | undef
 
 function from<F extends FlagSpecs>(load: () => Promise<{ readonly component: ComponentDefinition<F> }>): Prepare {
   return async ({ args, logFile }) =>
-    prepareComponent({ ...(await load()).component, commandLine: args, logging: () => ({ outputs: [logFile] }) });
+    prepareComponent({
+      ...(await load()).component,
+      commandLine: args,
+      logging: () => ({ outputs: [logFile] }),
+      reportProblems: (text) => appendFileSync(logFile, text),
+    });
 }
 
 const preparers: Readonly<Record<ColocatedKind, Prepare>> = {

@@ -1,18 +1,16 @@
 // The supervisor of a machine that has a node of another machine's lab: its world holds that node alone.
-import { delay, SystemClock } from "@lenj/base";
-import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
+import { SystemClock } from "@lenj/base";
+import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
-import type { corev1 } from "@lenj/proto/k8s";
-import type { LabStatus } from "../api/control.js";
 import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
-import { isNodeReady, Progress } from "../backends/namespaces/drivers/bring-up.js";
+import { holdsFor, until } from "../backends/namespaces/drivers/bring-up.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
+import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
+import { Progress } from "../backends/supervision/drivers/progress.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import type { Lab } from "../state/drivers/lab-state.js";
 import type { Member } from "../topology/config.js";
-
-const pollMs = 200;
 
 /** `onListening`: the command may ask from then on. */
 export async function superviseMember({ config, paths }: Lab, onListening: () => void): Promise<void> {
@@ -24,19 +22,14 @@ export async function superviseMember({ config, paths }: Lab, onListening: () =>
   const supervisor = new Supervisor(config, paths, events);
   const progress = new Progress(clock);
   const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/${name}`), { clock });
-  const readNode = (): Promise<corev1.Node | undefined> =>
-    client.get<corev1.Node>(resources.nodes, { name }, { signal: AbortSignal.timeout(2_000) }).catch(() => undefined);
-  const status = async (): Promise<LabStatus> => {
-    const node = await readNode();
-    return supervisor.status(progress.phase, new Map(), node && new Set(isNodeReady(node) ? [name] : []));
-  };
+  const observer = new StatusObserver(supervisor, client, progress);
   const stop = new AbortController();
   const closeControl = await serveSupervisor({
     supervisor,
     client,
     clock,
     progress,
-    status,
+    status: observer.status,
     stop: () => stop.abort(new Error("Stop requested")),
   });
   endInOrder(stop, { supervisor, client, closeControl, events, logger });
@@ -45,8 +38,7 @@ export async function superviseMember({ config, paths }: Lab, onListening: () =>
     await supervisor.buildWorld();
     supervisor.startAll();
     progress.step(`created the network and ${name}`);
-    for (let node = await readNode(); node === undefined || !isNodeReady(node); node = await readNode())
-      await delay(clock, pollMs, stop.signal);
+    await until({ clock, signal: stop.signal }, () => holdsFor({ observer, supervisor, progress }, () => true));
     progress.ready();
     events.add("lab", "is ready");
   } catch (error) {

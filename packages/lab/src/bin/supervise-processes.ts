@@ -2,22 +2,24 @@
 import { spawn } from "node:child_process";
 import type { Server } from "node:net";
 import { SystemClock } from "@lenj/base";
+import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
-import type { LabStatus, SupervisorStart } from "../api/control.js";
+import type { SupervisorStart } from "../api/control.js";
 import { messageOf } from "../api/errors.js";
-import { bringUp, Progress, readReadyNodes, readStores } from "../backends/namespaces/drivers/bring-up.js";
+import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
 import { Throttles } from "../backends/namespaces/faults/drivers/throttle.js";
 import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
 import { ProcessSupervisor } from "../backends/process/drivers/process-supervisor.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
+import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
+import { Progress } from "../backends/supervision/drivers/progress.js";
 import { serveBackend } from "../backends/supervision/drivers/serve-backend.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
-import { nodesOf } from "../topology/nodes.js";
 
 const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
 
@@ -34,6 +36,7 @@ function killChildrenOnExit(): void {
 
 async function main(start: SupervisorStart, listeners: readonly Server[]): Promise<void> {
   killChildrenOnExit();
+  allowConcurrentWaits();
   const clock = new SystemClock();
   const lab = readLab(start.state);
   const { config, paths } = lab;
@@ -45,11 +48,8 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const stop = new AbortController();
   const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/admin-inside`), { clock });
   const throttles = new Throttles(client);
-  const status = async (): Promise<LabStatus> => {
-    const names = nodesOf(supervisor.config).map(({ name }) => name);
-    const [stores, nodes] = await Promise.all([readStores(config), readReadyNodes(client, `kubernetes.io/hostname in (${names.join()})`)]);
-    return supervisor.status(progress.phase, stores, nodes);
-  };
+  const observer = new StatusObserver(supervisor, client, progress);
+  const { status, summary } = observer;
   const closeControl = await serveBackend({
     name: "process",
     supervisor,
@@ -61,8 +61,8 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     stop: () => stop.abort(new Error("Asked to stop")),
     throttles,
     operations: {
-      scale: async (nodes) => ({ subject: "lab", text: await scaleNodes({ supervisor, client, clock }, nodes) }),
-      ...snapshotOperations(paths, client, status),
+      scale: async (nodes) => ({ subject: "lab", text: await scaleNodes({ supervisor, client, clock, status }, nodes) }),
+      ...snapshotOperations(paths, client, summary),
     },
     listener: listeners[start.listeners.indexOf("lab-api")],
   });
@@ -75,8 +75,11 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
 
   try {
     supervisor.startAll();
-    await Promise.all([bringUp({ supervisor, config, client, clock, progress, signal: stop.signal }), throttles.clear(stop.signal)]);
-    supervisor.addCloser(recordAnswers({ status, client, clock, events }));
+    await Promise.all([
+      bringUp({ supervisor, observer, config, client, clock, logger, progress, signal: stop.signal }),
+      throttles.clear(stop.signal),
+    ]);
+    supervisor.addCloser(recordAnswers({ status: summary, client, clock, events }));
     progress.ready();
     events.add("lab", "is ready");
   } catch (error) {

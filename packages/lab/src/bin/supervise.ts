@@ -2,20 +2,20 @@
 
 import { createServer, type Server } from "node:net";
 import { SystemClock, SystemRandom } from "@lenj/base";
+import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
 import { PullRequestQueue, serveLocalRegistry, serveRegistry } from "@lenj/images";
-import type { LabStatus, SupervisorStart } from "../api/control.js";
+import type { SupervisorStart } from "../api/control.js";
 import { LabError } from "../api/errors.js";
 import type { Change } from "../api/lab-client.js";
 import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
-import { bringUp, Progress, readReadyNodes, readStores } from "../backends/namespaces/drivers/bring-up.js";
+import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
 import { groupNodeHandlers, portHandlers, pullHandlers } from "../backends/namespaces/drivers/helper-service.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
 import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
 import { Throttles } from "../backends/namespaces/faults/drivers/throttle.js";
-import { keepDNSEndpoints } from "../backends/namespaces/network/drivers/dns-endpoints.js";
 import { IngressOnDemand } from "../backends/namespaces/network/drivers/ingress.js";
 import { LoadBalancerPorts } from "../backends/namespaces/network/drivers/load-balancer-ports.js";
 import { publishedAddress } from "../backends/namespaces/network/drivers/published-services.js";
@@ -23,6 +23,8 @@ import { relay } from "../backends/namespaces/network/drivers/relay.js";
 import { GroupNodes } from "../backends/namespaces/nodes/drivers/group-nodes.js";
 import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
+import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
+import { Progress } from "../backends/supervision/drivers/progress.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
@@ -53,10 +55,8 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/admin-inside`), { clock });
 
   const throttles = new Throttles(client);
-  const status = async (): Promise<LabStatus> => {
-    const [stores, nodes] = await Promise.all([readStores(config), readReadyNodes(client, "lenj.dev/pretend!=true")]);
-    return supervisor.status(progress.phase, stores, nodes);
-  };
+  const observer = new StatusObserver(supervisor, client, progress);
+  const { status, summary } = observer;
   const pullRequests = new PullRequestQueue();
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
   supervisor.addCloser(() => ports.close());
@@ -64,7 +64,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const scale = async (nodes: number): Promise<Change> => {
     if (nodes < 1 || nodes > nodesMax) throw new LabError("INVALID_ARGUMENT", `The number of nodes must be from 1 to ${nodesMax}`);
     if (progress.phase !== "ready") throw new Error("The lab is not ready yet: `lenj status` says what is missing");
-    return { subject: "lab", text: await scaleNodes({ supervisor, client, clock }, nodes) };
+    return { subject: "lab", text: await scaleNodes({ supervisor, client, clock, status }, nodes) };
   };
   const closeControl = await serveSupervisor({
     supervisor,
@@ -74,7 +74,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     status,
     stop: () => stop.abort(new Error("Asked to stop")),
     throttles,
-    operations: { scale, ...snapshotOperations(paths, client, status) },
+    operations: { scale, ...snapshotOperations(paths, client, summary) },
     internal: { ...pullHandlers(pullRequests), ...portHandlers(ports, events), ...groupNodeHandlers(groupNodes) },
     listener: listeners[start.listeners.indexOf("lab-api")],
   });
@@ -110,13 +110,15 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     });
     progress.step(`created the network and ${plural(nodesOf(config).length, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
     supervisor.startAll();
-    await Promise.all([bringUp({ supervisor, config, client, clock, progress, signal: stop.signal }), throttles.clear(stop.signal)]);
+    await Promise.all([
+      bringUp({ supervisor, observer, config, client, clock, logger, progress, signal: stop.signal }),
+      throttles.clear(stop.signal),
+    ]);
     if (published.length > 0) {
       await supervisor.gateway.acquire();
       progress.step(`published on 127.0.0.1: ${published.map(formatPublishedPort).join(", ")}`);
     }
-    supervisor.addCloser(recordAnswers({ status, client, clock, events, logs: paths.logs }));
-    void keepDNSEndpoints(config.dnsReplicas ?? 1, { client, clock, logger, signal: stop.signal });
+    supervisor.addCloser(recordAnswers({ status: summary, client, clock, events, logs: paths.logs }));
     progress.ready();
     groupNodes.start().catch((error: unknown) => logger.warn("Nodes of groups that were ended stay in the cluster", { error }));
     ingress.watch();
@@ -132,4 +134,5 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
 
 process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));
 process.on("unhandledRejection", (error) => logger.error("Unexpected rejection", { error }));
+allowConcurrentWaits();
 await main(...(await receiveStart()));

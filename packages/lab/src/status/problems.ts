@@ -1,27 +1,114 @@
-// What is wrong with a lab now, in words, with the command that helps. Pure.
-import type { LabStatus, ProcessStatus } from "../api/control.js";
+// What is wrong with a lab now, in words, with the command that helps, and whether the lab is ready all the same. Pure.
+//
+// A lab is ready if a pod could run in it and reach a Service. `lenj up`, `lenj status` and the lab API all decide that here.
+import type { Condition, LabStatus, NodeStatus, ProcessStatus } from "../api/control.js";
 import { reconcileProblems } from "./failing-reconciles.js";
 
+export interface Problem {
+  readonly text: string;
+  /** Whether it keeps the lab from being ready. Otherwise it is a warning. */
+  readonly isBlocking: boolean;
+  /** The unmet condition that it describes. */
+  readonly condition?: Condition;
+}
+
+export const diskFullText = "the disk that holds the state directory is full";
+
 /** One sentence a problem; empty when all is well. */
-export function problemsOf({ processes, nodes, apiAnswers, isDiskFull, failedUndos = [], failingReconciles }: LabStatus): string[] {
+export const problemsOf = (status: LabStatus): string[] => findProblems(status).map(({ text }) => text);
+
+export const isReady = (status: LabStatus): boolean =>
+  status.phase === "ready" && !findProblems(status).some(({ isBlocking }) => isBlocking);
+
+export function findProblems(status: LabStatus): Problem[] {
+  const { processes, nodes, apiAnswers, isDiskFull, conditions = [], failedUndos = [] } = status;
+  const blocking = (text: string): Problem => ({ text, isBlocking: true });
   const off = new Set(nodes.filter(({ power }) => power === "off").map(({ name }) => name));
-  const alarms = new Set(processes.flatMap(({ store }) => store?.alarms ?? []));
+  const down = new Map(processes.map((process) => [process.name, off.has(hostOf(process.name)) ? undefined : problemOf(process)]));
+  const unmet = conditions.filter(({ isMet }) => !isMet);
+  const isRequired = requirementsOf(status);
+  const ofCondition = (condition: Condition): Problem => {
+    const { message, subject, isOptional, lastError } = condition;
+    const text = lastError === undefined ? message : `${message} (last error of ${lastError.process}: ${lastError.text})`;
+    return { text, condition, isBlocking: isRequired.node(hostOf(subject)) ?? isOptional !== true };
+  };
+  const ofNode = ({ name, power, ready }: NodeStatus): Problem[] => {
+    const isBlocking = isRequired.node(name) === true;
+    if (power === "off") return [{ text: `${name} is powered off: \`lenj power on ${name}\``, isBlocking }];
+    const condition = unmet.find(({ subject }) => subject === name);
+    if (condition !== undefined && down.get(`${name}/kubelet`) === undefined) return [ofCondition(condition)];
+    return ready || !apiAnswers ? [] : [{ text: `${name} is not Ready`, isBlocking }];
+  };
   return [
-    ...(isDiskFull === true ? ["the disk that holds the state directory is full: free some space, and the lab recovers by itself"] : []),
-    ...[...alarms].map((alarm) => `the store has raised the alarm ${alarm}`),
-    ...processes.filter(({ name }) => !off.has(name.split("/")[0] ?? "")).flatMap((process) => problemOf(process) ?? []),
-    ...(apiAnswers ? [] : ["the api-server is not responding"]),
-    ...nodes.flatMap(({ name, power, ready }) =>
-      power === "off" ? [`${name} is powered off: \`lenj power on ${name}\``] : ready || !apiAnswers ? [] : [`${name} is not Ready`],
+    ...(isDiskFull === true ? [blocking(`${diskFullText}: free some space, and the lab recovers by itself`)] : []),
+    ...[...new Set(processes.flatMap(({ store }) => store?.alarms ?? []))].map((alarm) =>
+      blocking(`the store has raised the alarm ${alarm}`),
     ),
-    ...failedUndos,
-    ...reconcileProblems(failingReconciles),
+    ...processes.flatMap((process) => {
+      const text = down.get(process.name);
+      return text === undefined ? [] : [{ text, isBlocking: isRequired.process(process) }];
+    }),
+    ...(apiAnswers ? [] : [blocking("the api-server is not responding")]),
+    ...nodes.flatMap(ofNode),
+    // A process that is down explains its conditions.
+    ...unmet.filter(({ subject }) => down.get(subject) === undefined && !nodes.some(({ name }) => name === subject)).map(ofCondition),
+    ...[...failedUndos, ...reconcileProblems(status.failingReconciles)].map((text) => ({ text, isBlocking: false })),
   ];
+}
+
+const hostOf = (name: string): string => name.split("/")[0] ?? "";
+
+/** A joined node has no store of its own. */
+const hasStoreLeader = ({ processes }: LabStatus): boolean =>
+  processes.every(({ kind }) => kind !== "store") || processes.some(({ role }) => role === "leader");
+
+interface Requirements {
+  /** Undefined if this is not a node. */
+  node(name: string): boolean | undefined;
+  /** Whether the lab cannot be ready while this process is down. */
+  process(process: ProcessStatus): boolean;
+}
+
+export function requirementsOf(status: LabStatus): Requirements {
+  const { processes, nodes, conditions, apiAnswers } = status;
+  const isUp = ({ state }: ProcessStatus): boolean => state === "running";
+  const isWorking = ({ name, power, ready }: NodeStatus): boolean =>
+    power === "on" &&
+    ready &&
+    processes.every((process) => hostOf(process.name) !== name || isUp(process)) &&
+    (conditions ?? []).every(({ subject, isMet }) => hostOf(subject) !== name || isMet);
+  const hasWorkingNode = nodes.some(isWorking);
+  // Nodes on other hosts have no conditions here.
+  const isOwn = (name: string): boolean => conditions?.some(({ subject, isOptional }) => subject === name && !isOptional) ?? true;
+  const required = new Map(
+    nodes.map((node) => [node.name, (apiAnswers && !hasWorkingNode) || (isOwn(node.name) && !isTakenOut(node, status))]),
+  );
+  return {
+    node: (name) => required.get(name),
+    process: ({ name, kind }) => {
+      if (kind === "store") return !hasStoreLeader(status);
+      if (kind === "apiserver" || kind === "balancer") return !apiAnswers;
+      if (kind === "dns") return !processes.some((other) => other.kind === kind && other.name !== name && isUp(other));
+      return required.get(hostOf(name)) ?? (kind === "scheduler" || kind === "controller-manager");
+    },
+  };
+}
+
+/** Whether the user has powered the node off, stopped it, or impaired its network. */
+function isTakenOut({ name, power }: NodeStatus, { processes, cuts, links, faults = [] }: LabStatus): boolean {
+  const parts = [name, `${name}/kubelet`, `${name}/runtime`];
+  return (
+    power === "off" ||
+    cuts.some((cut) => cut.includes(name)) ||
+    links.some(({ host }) => host === name) ||
+    faults.some(({ fault }) => parts.includes(fault.target)) ||
+    processes.some((process) => parts.includes(process.name) && (process.state === "held" || process.state === "paused"))
+  );
 }
 
 /** Whether it stays until somebody types the command that it names; the others pass by themselves. */
 export function needsCommand(problem: string): boolean {
-  return problem.includes("`lenj ");
+  return problem.includes("`lenj ") || problem.includes("--controllers disables");
 }
 
 function problemOf({ name, kind, state, lastExit, store }: ProcessStatus): string | undefined {

@@ -1,28 +1,113 @@
-import type { LabStatus } from "../api/control.js";
-import { isServing, startBlocker } from "./start-problems.js";
+import type { Condition, LabStatus, ProcessStatus } from "../api/control.js";
+import { isReady } from "./problems.js";
+import { bystanderExit, StartWatch, stallMsOf } from "./start-problems.js";
 
-const names = ["store-1", "store-2", "store-3", "apiserver-1"];
-const status = (restarts: Record<string, number> = {}, more = {}) =>
-  ({
+const names = ["store-1", "store-2", "store-3", "apiserver-1", "controller-manager-1", "scheduler-1", "dns-1", "dns-2", "chaos-mesh"];
+const nodes = ["node-1", "node-2"];
+
+/** A ready lab, but for these changes. */
+function lab(
+  changes: Record<string, Partial<ProcessStatus>> = {},
+  unmet: Partial<Condition>[] = [],
+  more: Partial<LabStatus> = {},
+): LabStatus {
+  const processOf = (name: string): ProcessStatus => ({
+    name,
+    kind: name.replace(/^.*\/|-\d$/, ""),
+    state: "running",
+    pid: 7,
+    restarts: 0,
+    lastExit: "exit code 1: no key",
+    ...(name.startsWith("store") && { role: name === "store-1" ? "leader" : "follower", store: { hasLeader: true, alarms: [] } as never }),
+    ...changes[name],
+  });
+  const conditions = [...nodes, ...nodes.map((node) => `${node}/proxy`), "scheduler-1"].map((subject): Condition => {
+    const change = unmet.find((one) => one.subject === subject);
+    return { type: "Any", subject, isMet: change === undefined, message: `${subject} fails`, ...change };
+  });
+  return {
+    id: "x",
+    phase: "ready",
     apiAnswers: true,
-    processes: names.map((name) => ({ name, kind: name.split("-")[0], restarts: restarts[name] ?? 0, lastExit: "exit code 1: no key" })),
+    cuts: [],
+    links: [],
+    conditions,
+    processes: [...names, ...nodes.flatMap((node) => [`${node}/kubelet`, `${node}/proxy`])].map(processOf),
+    nodes: nodes.map((name) => ({ name, power: "on", ready: true, address: "" })),
     ...more,
-  }) as unknown as LabStatus;
+  };
+}
+
+const held = { state: "held" } as const;
+const off = (name: string) => ({ name, power: "off", ready: false, address: "" }) as const;
+const on = { name: "node-1", power: "on", ready: true, address: "" } as const;
+
+it.each<[string, boolean, LabStatus]>([
+  ["nothing wrong", true, lab()],
+  ["a store member down", true, lab({ "store-2": held })],
+  ["a DNS replica down", true, lab({ "dns-2": held })],
+  ["Chaos Mesh down", true, lab({ "chaos-mesh": held })],
+  ["a node powered off", true, lab({}, [], { nodes: [on, off("node-2")] })],
+  ["a kubelet held", true, lab({ "node-2/kubelet": held }, [{ subject: "node-2" }])],
+  ["a node partitioned", true, lab({}, [{ subject: "node-2" }], { cuts: [["node-2", "apiserver-1"]] })],
+  ["an optional condition unmet", true, lab({}, [{ subject: "scheduler-1", isOptional: true }])],
+  ["its start unfinished", false, lab({}, [], { phase: "starting" })],
+  ["no store leader", false, lab({ "store-1": { role: "follower", store: { hasLeader: false } as never } })],
+  ["no API", false, lab({}, [], { apiAnswers: false })],
+  ["the scheduler down", false, lab({ "scheduler-1": held })],
+  ["a scheduler that does not lead", false, lab({}, [{ subject: "scheduler-1" }])],
+  ["all DNS replicas down", false, lab({ "dns-1": held, "dns-2": held })],
+  ["a proxy down", false, lab({ "node-2/proxy": held })],
+  ["a proxy that fails", false, lab({}, [{ subject: "node-2/proxy" }])],
+  ["a node that fails by itself", false, lab({}, [{ subject: "node-2" }])],
+  ["all nodes powered off", false, lab({}, [], { nodes: nodes.map(off) })],
+])("a lab with %s: ready is %s", (_, expected, status) => expect(isReady(status)).toBe(expected));
+
+/** The verdict on the last of these statuses, which are `stepMs` apart. */
+function verdictOf(statuses: readonly LabStatus[], stepMs = 2_000): string | undefined {
+  const watch = new StartWatch();
+  return statuses.map((status, position) => watch.onStatus(status, position * stepMs)).at(-1);
+}
+
+const starting = (changes: Record<string, Partial<ProcessStatus>> = {}): LabStatus => lab(changes, [], { phase: "starting" });
 
 it("gives up on a process that keeps exiting, with its last words", () => {
-  expect(startBlocker(status(), status({ "apiserver-1": 2 }))).toBeUndefined();
-  expect(startBlocker(status({ "apiserver-1": 30 }), status({ "apiserver-1": 31 }))).toBeUndefined();
-  expect(startBlocker(status(), status({ "apiserver-1": 6 }))).toBe("apiserver-1 keeps exiting (exit code 1: no key)");
+  expect(verdictOf([starting(), starting({ "apiserver-1": { restarts: 2 } })])).toBeUndefined();
+  expect(verdictOf([lab({ "apiserver-1": { restarts: 30 } }), lab({ "apiserver-1": { restarts: 31 } })])).toBeUndefined();
+  expect(verdictOf([starting(), starting({ "apiserver-1": { restarts: 6 } })])).toBe("apiserver-1 keeps exiting (exit code 1: no key)");
+});
+
+it("blames the component that ends a combined process", () => {
+  const bystander = { restarts: 6, lastExit: bystanderExit("exit code 1", "scheduler-1") };
+  expect(verdictOf([starting(), starting({ "controller-manager-1": bystander, "scheduler-1": { restarts: 6 } })])).toMatch(/^scheduler-1 /);
 });
 
 it("waits while the store has a quorum", () => {
-  expect(startBlocker(status(), status({ "store-2": 9 }))).toBeUndefined();
-  expect(startBlocker(status(), status({ "store-2": 9, "store-3": 9 }))).toContain("store-2 keeps exiting");
+  expect(verdictOf([starting(), starting({ "store-2": { restarts: 9 } })])).toBeUndefined();
+  expect(verdictOf([starting(), starting({ "store-2": { restarts: 9 }, "store-3": { restarts: 9 } })])).toContain("store-2 keeps exiting");
 });
 
-it("gives up on a full disk", () => expect(startBlocker(status(), status({}, { isDiskFull: true }))).toContain("is full"));
+it("gives up at once on a full disk, and on a process that only the user can start", () => {
+  expect(verdictOf([lab({}, [], { isDiskFull: true })])).toContain("is full");
+  expect(verdictOf([lab({ "scheduler-1": held })])).toContain("`lenj start scheduler-1`");
+  expect(verdictOf([lab({ "store-1": { ...held, role: "unknown" } })])).toBeUndefined();
+});
 
-it("does not count a lab without a store leader as serving", () => {
-  const led = { processes: [{ kind: "store", role: "leader" }] };
-  expect([status(), status({}, led), status({}, { ...led, apiAnswers: false })].map(isServing)).toEqual([false, true, false]);
+it("gives up on an error that repeats, unless it is of a kind that passes", () => {
+  const failing = (text: string, times: string) =>
+    [...times].map((time) => lab({}, [{ subject: "node-1/proxy", lastError: { process: "node-1/proxy", text, time } }]));
+  expect(verdictOf(failing("no such rule", "123456"))).toBe("node-1/proxy fails (last error of node-1/proxy: no such rule)");
+  expect(verdictOf(failing("no such rule", "111111"))).toBeUndefined();
+  expect(verdictOf(failing("request timed out", "123456"))).toBeUndefined();
+});
+
+it("gives up without progress, and a condition that flaps is no progress", () => {
+  const stuck = (...subjects: string[]) =>
+    lab(
+      {},
+      ["node-1", ...subjects].map((subject) => ({ subject })),
+    );
+  const stepMs = stallMsOf(lab()) / 2;
+  expect(verdictOf([stuck("node-2"), stuck(), stuck()], stepMs)).toBeUndefined();
+  expect(verdictOf([stuck(), stuck("node-2"), stuck()], stepMs)).toBe("no progress for 146 s: node-1 fails");
 });

@@ -32,7 +32,8 @@ const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
     // Its host has no proxy, so it must call the endpoints of webhooks directly.
     added: () => ["--allow-privileged", "--enable-aggregator-routing"],
   },
-  scheduler: { without: [], added: () => [] },
+  // Upstream's flag would override `leaderElect: false` in a configuration file.
+  scheduler: { without: ["leader-elect"], added: () => [] },
   "controller-manager": {
     without: ["load-balancer-range", "volume-folder"],
     added: (directory) => [`--flex-volume-plugin-dir=${directory}/volume-plugins`],
@@ -79,6 +80,6 @@ export function mergeSettings(base: ComponentSettings = {}, added: ComponentSett
 /** kube-proxy creates no routes to the pods of other nodes. */
 function routesProcess(proxy: ProcessSpec): ProcessSpec {
   const health = "127.0.0.1:10356";
-  const args = ["--proxy-mode=routes", `--healthz-bind-address=${health}`, "--metrics-bind-address=127.0.0.1:10349"];
+  const args = ["--proxy-mode=routes", "--healthz-bind-address=0.0.0.0:10356", "--metrics-bind-address=127.0.0.1:10349"];
   return { ...proxy, name: `${proxy.host}/routes`, health, args: overrideArgs(proxy.args, args) };
 }

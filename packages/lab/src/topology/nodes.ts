@@ -103,7 +103,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       `--cluster-cidr=${podRangesOf(config)}`,
       `--dns-addresses=${ordinals(dnsAddressCount).map(dnsAddress).join()}`,
       `--ingress-addresses=${[...ingressAddressesOf(config), addressPlan.gatewayRange].join()}`,
-      "--healthz-bind-address=127.0.0.1:10256",
+      "--healthz-bind-address=0.0.0.0:10256",
     ],
   };
   const containerd: ProcessSpec = {

@@ -2,8 +2,10 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { parseYAML } from "@lenj/apimachinery/yaml";
+import { forbiddenLabels } from "@lenj/apiserver/node-labels";
 import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { flagValue } from "@lenj/lab/status/component-flags";
 import { flagOf, isReplaceable, kindOfComponent } from "@lenj/lab/topology/component-settings";
 import type { ComponentSettings, Components } from "@lenj/lab/topology/config";
 import type { ProcessSpec } from "@lenj/lab/topology/spec";
@@ -31,7 +33,7 @@ export function checkComponents(components: Components, processes: readonly Proc
   const check = ([name, settings]: [string, ComponentSettings]): [string, ComponentSettings] => {
     try {
       const matching = processes.filter((spec) => spec.name === name || spec.kind === name);
-      return [name, checkComponent(name, settings, matching)];
+      return [name, checkComponent(name, settings, matching, processes)];
     } catch (error) {
       const hint = "Settings are remembered until `lenj up --reset-components`.";
       throw new Error(`Cannot configure ${name}: ${(error as Error).message}. ${hint}`, { cause: error });
@@ -40,7 +42,12 @@ export function checkComponents(components: Components, processes: readonly Proc
   return Object.fromEntries(Object.entries(components).map(check));
 }
 
-function checkComponent(name: string, settings: ComponentSettings, matching: readonly ProcessSpec[]): ComponentSettings {
+function checkComponent(
+  name: string,
+  settings: ComponentSettings,
+  matching: readonly ProcessSpec[],
+  all: readonly ProcessSpec[],
+): ComponentSettings {
   const { args = [], binary } = settings;
   const [spec] = matching;
   if (spec === undefined) throw new Error("the lab has no such process");
@@ -56,8 +63,32 @@ function checkComponent(name: string, settings: ComponentSettings, matching: rea
     if (isPathFlag(flag) && /(file|config)$/.test(flag) && value !== "" && !existsSync(value))
       throw new Error(`the file of --${flag} does not exist: ${value}`);
   }
+  if (spec.kind === "kubelet") checkNodeLabels(args, all);
+  if (spec.kind === "scheduler") checkSchedulerFile(spec);
   const file = flagValueOf(args.findLast((arg) => flagOf(arg) === "config") ?? "");
   if (spec.kind !== "kubelet" || file === "") return settings;
   const fields = Object.keys(mappingOf(parseYAML(readUserText(file)).value));
   return { ...settings, omittedFlags: fields.flatMap((field) => kubeletFlagOf(field) ?? []) };
+}
+
+/** The NodeRestriction admission plugin would refuse the node for good. */
+function checkNodeLabels(args: readonly string[], all: readonly ProcessSpec[]): void {
+  if (!all.some((spec) => flagValue(spec, "enable-admission-plugins")?.split(",").includes("NodeRestriction"))) return;
+  const pairs = args.filter((arg) => flagOf(arg) === "node-labels").flatMap((arg) => flagValueOf(arg).split(","));
+  const [label] = forbiddenLabels(Object.fromEntries(pairs.map((pair) => [pair.split("=")[0]?.trim() ?? "", ""])), {});
+  if (label !== undefined)
+    throw new Error(
+      `a kubelet may not set the label ${label} on its own node. Remove it, and add it after the start with \`kubectl label node\``,
+    );
+}
+
+/** The file's kubeconfig overrides the lab's. kubeadm's path is absent on most hosts, and leads to another cluster on the rest. */
+function checkSchedulerFile(spec: ProcessSpec): void {
+  const [file, own] = [flagValue(spec, "config"), flagValue(spec, "kubeconfig")];
+  if (!file) return;
+  const path = String(mappingOf(mappingOf(parseYAML(readUserText(file)).value)["clientConnection"])["kubeconfig"] ?? "");
+  const isUpstream = spec.program !== undefined;
+  if (path === own || (path === "" ? !isUpstream : existsSync(path) && !path.startsWith("/etc/kubernetes/"))) return;
+  const problem = path === "" ? "is missing, and kube-scheduler ignores --kubeconfig" : `is ${path}, which is not this lab's kubeconfig`;
+  throw new Error(`clientConnection.kubeconfig in ${file} ${problem}. ${isUpstream ? "Set" : "Remove the field, or set"} it to ${own}`);
 }

@@ -1,7 +1,10 @@
 // The containers of a Compose lab (deploy/docker-compose.yml), and the lab's status derived from them. Pure.
+import type { Fault } from "@lenj/faults";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../../api/control.js";
+import type { Component } from "../../status/component-flags.js";
 import type { StoreStatus } from "../../status/store-status.js";
 import type { LabConfig } from "../../topology/config.js";
+import { withSkew } from "../namespaces/faults/skewed-clock.js";
 import type { ProcessPhase } from "../namespaces/process-state.js";
 
 export interface ComposeConfig extends LabConfig {
@@ -21,8 +24,13 @@ export const gatewayPorts = { http: 20080, https: 20443, tunnel: 20000, firstPub
 export interface Container {
   readonly Id: string;
   readonly RestartCount: number;
-  readonly State: { readonly Status: string; readonly Pid: number; readonly ExitCode: number };
-  readonly Config: { readonly Image: string; readonly Hostname: string; readonly Labels: Readonly<Record<string, string>> };
+  readonly State: { readonly Status: string; readonly Pid: number; readonly ExitCode: number; readonly StartedAt?: string };
+  readonly Config: {
+    readonly Image: string;
+    readonly Hostname: string;
+    readonly Cmd?: readonly string[] | null;
+    readonly Labels: Readonly<Record<string, string>>;
+  };
   readonly Mounts: readonly { readonly Name?: string; readonly Source?: string; readonly Destination: string }[];
   readonly NetworkSettings: {
     readonly Networks: Readonly<Record<string, { readonly IPAddress?: string }>>;
@@ -81,6 +89,21 @@ export function statusOfContainers(id: string, { containers, stores, readyNodes,
     return { name, power, ready: readyNodes?.has(name) === true, address: addressOf(container) };
   });
   return { id, phase: "ready", processes, nodes, apiAnswers: readyNodes !== undefined, cuts, links };
+}
+
+/** A node's kubelet and proxy run in its container, with the flags of deploy/node.sh. */
+export function componentsOfContainers(containers: readonly Container[], faults: readonly Fault[]): Component[] {
+  return lasting(containers).flatMap((container) => {
+    const { State, Config } = container;
+    const host = nameOf(container);
+    const component = (name: string, kind: string, args: readonly string[]): Component => {
+      const [skewMs] = faults.flatMap((fault) => (fault.type === "clock-skew" && fault.target === name ? fault.skewMs : []));
+      const startedAtMs = State.Status === "running" ? Date.parse(State.StartedAt ?? "") : undefined;
+      return { name, kind, args: withSkew(args, skewMs), address: addressOf(container), isUpstream: false, startedAtMs };
+    };
+    if (!isNode(container)) return [component(host, host.replace(/-\d+$/, ""), Config.Cmd ?? [])];
+    return ["running", "paused"].includes(State.Status) ? ["kubelet", "proxy"].map((kind) => component(`${host}/${kind}`, kind, [])) : [];
+  });
 }
 
 function phaseOf(status: string): ProcessPhase {

@@ -7,7 +7,7 @@ import { type Clock, SystemRandom } from "@lenj/base";
 import { type ApiClient, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { LabStatus } from "../../api/control.js";
-import { isNodeReady } from "../../backends/namespaces/drivers/bring-up.js";
+import { isNodeReady } from "../../status/node-ready.js";
 import { changeOf, toldReasons } from "../cluster-events.js";
 import { changesBetween } from "../status-changes.js";
 import type { EventLog } from "./event-log.js";

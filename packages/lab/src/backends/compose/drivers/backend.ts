@@ -3,13 +3,14 @@ import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Change } from "../../../api/lab-client.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
+import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { readPage } from "../../../status/drivers/read-page.js";
+import { isNodeReady } from "../../../status/node-ready.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { storePorts } from "../../../topology/addresses.js";
 import type { FaultHandlers, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
-import { isNodeReady } from "../../namespaces/drivers/bring-up.js";
 import { Throttles } from "../../namespaces/faults/drivers/throttle.js";
 import { withSkew } from "../../namespaces/faults/skewed-clock.js";
 import { canThrottle } from "../../namespaces/faults/throttled-users.js";
@@ -20,6 +21,7 @@ import { ContainerEngine } from "./engine.js";
 import { FaultFile } from "./fault-file.js";
 import { FaultHelpers, straceArguments, stressArguments } from "./fault-helpers.js";
 import { ContainerNetwork } from "./network.js";
+import { observeConditions, withLastWords } from "./observe-conditions.js";
 import { PodAgents } from "./pod-agents.js";
 import { snapshotOperations } from "./snapshots.js";
 import { componentOf, Targets } from "./targets.js";
@@ -35,12 +37,14 @@ export class ComposeBackend implements LabBackend {
   readonly operations: LabBackend["operations"];
   readonly network: ContainerNetwork;
   readonly #engine: ContainerEngine;
+  readonly #conditions: ConditionObserver;
 
   constructor(
     readonly lab: Lab,
     readonly client: ApiClient,
   ) {
     this.#engine = new ContainerEngine(lab);
+    this.#conditions = new ConditionObserver(client);
     this.network = new ContainerNetwork(this.#engine, new FaultFile(lab.paths.state));
     const targets = new Targets(this.#engine, this.network);
     this.faults = { ...lifecycleFaults(targets), ...this.#networkFaults(targets), ...this.#componentFaults(targets) };
@@ -55,12 +59,18 @@ export class ComposeBackend implements LabBackend {
 
   readonly status: LabBackend["status"] = async () => {
     const containers = await this.#engine.containers();
-    const [stores, nodes] = await Promise.all([
+    const listed = this.client.list<corev1.Node>(resources.nodes, { signal: AbortSignal.timeout(apiMsMax) }).then(
+      ({ items }) => items,
+      () => undefined,
+    );
+    const [stores, nodes, conditions] = await Promise.all([
       this.#readStores(containers),
-      this.client.list<corev1.Node>(resources.nodes, { signal: AbortSignal.timeout(apiMsMax) }).catch(() => undefined),
+      listed,
+      observeConditions(this.#conditions, this.lab.paths, containers, listed),
     ]);
-    const readyNodes = nodes && new Set(nodes.items.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
-    return statusOfContainers(this.lab.config.id, { containers, stores, readyNodes, ...this.network.faults });
+    const readyNodes = nodes && new Set(nodes.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
+    const status = statusOfContainers(this.lab.config.id, { containers, stores, readyNodes, ...this.network.faults });
+    return { ...status, conditions, processes: await Promise.all(status.processes.map((process) => withLastWords(containers, process))) };
   };
 
   readonly deleteObject: LabBackend["deleteObject"] = (object) => deleteObject(this.client, object);

@@ -6,8 +6,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname } from "node:path";
+import { bystanderMessage } from "@lenj/component-base";
+import { lastWords } from "../../../status/log-errors.js";
+import { bystanderExit } from "../../../status/start-problems.js";
 import type { ProcessSpec } from "../../../topology/spec.js";
-import { lastWords } from "../exit-reason.js";
 import { childrenOf, observeProcess } from "../nodes/drivers/node-sandbox.js";
 import { applyExit, applyStart, isKilledByUser, newRecord, type ProcessPhase, type ProcessRecord } from "../process-state.js";
 
@@ -30,6 +32,8 @@ export interface ProcessOptions {
   readonly signals?: Signals | undefined;
   readonly spec: Pick<ProcessSpec, "name">;
   readonly logFile: string;
+  /** The logs of the other components of a combined process, by their names. */
+  readonly colocatedLogs?: ReadonlyMap<string, string>;
   /** The command that runs the process where it belongs; asked anew at every start. Throws while its node is off. */
   readonly command: () => { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean };
   /** Told of every start and end, in words. */
@@ -43,12 +47,29 @@ export class SupervisedProcess {
   #entersPidNamespace = false;
   #stopping = false;
   #restart: NodeJS.Timeout | undefined;
-  #logOffset = 0;
+  readonly #logFiles: ReadonlyMap<string, string>;
+  /** The size of each log at the last start. */
+  readonly #logOffsets = new Map<string, number>();
+  /** How it last exited, if one of its components gave a reason. */
+  #failure: { readonly exit: string; readonly culprit: string } | undefined;
+  #startedAtWallMs = 0;
   #isPaused = false;
   readonly #signals: Signals;
 
   constructor(readonly options: ProcessOptions) {
     this.#signals = options.signals ?? linuxSignals;
+    this.#logFiles = new Map([[options.spec.name, options.logFile], ...(options.colocatedLogs ?? [])]);
+  }
+
+  /** By the host's wall clock. */
+  get startedAtWallMs(): number {
+    return this.#startedAtWallMs;
+  }
+
+  /** `record.lastExit` for one of its components. */
+  lastExitOf(name: string): string | undefined {
+    const failure = this.#failure;
+    return failure === undefined || failure.culprit === name ? this.#record.lastExit : bystanderExit(failure.exit, failure.culprit);
   }
 
   get record(): ProcessRecord {
@@ -99,6 +120,7 @@ export class SupervisedProcess {
     const { program, args, env, entersPidNamespace } = this.options.command();
     this.#entersPidNamespace = entersPidNamespace;
     const log = this.#openLog();
+    this.#startedAtWallMs = Date.now();
     const child = spawn(program, args, { stdio: ["ignore", log, log], env, cwd: "/", windowsHide: true });
     if (log !== "ignore") closeSync(log);
     this.#child = child;
@@ -199,8 +221,9 @@ export class SupervisedProcess {
     this.#isPaused = false;
     const nowMs = performance.now();
     const isAsked = this.#stopping || isKilledByUser(this.#record, nowMs);
-    const reason = isAsked ? undefined : this.#lastWords();
-    const described = reason === undefined ? exit : `${exit}: ${reason}`;
+    const culprit = isAsked ? undefined : this.#findCulprit(exit);
+    this.#failure = culprit && { exit, culprit: culprit.name };
+    const described = culprit === undefined ? exit : `${exit}: ${culprit.reason}`;
     const { record, restartInMs } = applyExit(this.#record, described, nowMs, this.#stopping);
     this.#record = record;
     this.options.onEvent(
@@ -217,12 +240,24 @@ export class SupervisedProcess {
     }, restartInMs);
   }
 
-  #lastWords(): string | undefined {
-    const { logFile } = this.options;
-    const size = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
-    if (size < this.#logOffset) this.#logOffset = 0; // It was rotated.
-    const bytes = Buffer.alloc(Math.min(size - this.#logOffset, lastWordsBytesMax));
-    if (bytes.length === 0) return undefined;
+  /** The component that ended a combined process is the one that did not stop because of another. */
+  #findCulprit(exit: string): { name: string; reason: string } | undefined {
+    const names = exit.startsWith("exit code") ? [...this.#logFiles.keys()] : [this.options.spec.name];
+    return names.flatMap((name) => {
+      const log = this.readLog(name);
+      const reason = log.includes(bystanderMessage) ? undefined : lastWords(log);
+      return reason === undefined ? [] : [{ name, reason }];
+    })[0];
+  }
+
+  /** The end of what one of its components has logged since the last start. */
+  readLog(name: string): string {
+    const logFile = this.#logFiles.get(name) ?? this.options.logFile;
+    const size = sizeOf(logFile);
+    if (size < (this.#logOffsets.get(logFile) ?? 0)) this.#logOffsets.set(logFile, 0); // It was rotated.
+    const offset = this.#logOffsets.get(logFile) ?? 0;
+    const bytes = Buffer.alloc(Math.min(size - offset, lastWordsBytesMax));
+    if (bytes.length === 0) return "";
     const log = openSync(logFile, "r");
     try {
       readSync(log, bytes, 0, bytes.length, size - bytes.length);
@@ -230,8 +265,7 @@ export class SupervisedProcess {
       closeSync(log);
     }
     const text = bytes.toString("utf8");
-    const isWhole = size - bytes.length <= this.#logOffset;
-    return lastWords(isWhole ? text : text.slice(text.indexOf("\n") + 1));
+    return size - bytes.length <= offset ? text : text.slice(text.indexOf("\n") + 1);
   }
 
   /** A process runs without a log rather than not at all. */
@@ -239,7 +273,7 @@ export class SupervisedProcess {
     const { logFile } = this.options;
     try {
       mkdirSync(dirname(logFile), { recursive: true });
-      this.#logOffset = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0;
+      for (const file of this.#logFiles.values()) this.#logOffsets.set(file, sizeOf(file));
       return openSync(logFile, "a");
     } catch (error) {
       this.options.onEvent(`has no log: ${(error as Error).message}`);
@@ -247,6 +281,8 @@ export class SupervisedProcess {
     }
   }
 }
+
+const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
 function hasExited(child: ChildProcess): boolean {
   return child.exitCode !== null || child.signalCode !== null || child.pid === undefined;

@@ -4,6 +4,8 @@ import type { Server } from "node:net";
 import type { SupervisorStart } from "../../../api/control.js";
 import type { LabPaths } from "../../../topology/config.js";
 
+const handOverMsMax = 180_000;
+
 /** Resolves when the supervisor serves the lab API. */
 export async function handOver(
   child: ChildProcess,
@@ -12,6 +14,12 @@ export async function handOver(
 ): Promise<void> {
   const start: SupervisorStart = { type: "start", state: paths.state, listeners: listeners.map(({ name }) => name) };
   const received = new Promise<void>((resolve, reject) => {
+    const late = new Error(`The supervisor did not respond within ${handOverMsMax / 1_000} s: see ${paths.logs}/supervisor.log`);
+    setTimeout(() => {
+      child.unref();
+      if (child.connected) child.disconnect();
+      reject(late);
+    }, handOverMsMax).unref();
     child.once("message", () => resolve()).on("error", reject);
     child.once("exit", (code) => reject(new Error(`The supervisor ended at once with code ${code}: see ${paths.logs}/supervisor.log`)));
   });

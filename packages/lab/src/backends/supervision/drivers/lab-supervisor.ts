@@ -6,6 +6,7 @@ import { LabError } from "../../../api/errors.js";
 import type { EventLog } from "../../../events/drivers/event-log.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
 import { isDiskFull } from "../../../state/drivers/disk-space.js";
+import type { Component } from "../../../status/component-flags.js";
 import type { StoreStatus } from "../../../status/store-status.js";
 import { apiserverPorts, clusterAddress, storePorts } from "../../../topology/addresses.js";
 import { groupByProcess } from "../../../topology/compact.js";
@@ -77,6 +78,23 @@ export abstract class LabSupervisor {
 
   get processNames(): string[] {
     return [...this.#processes.keys()];
+  }
+
+  /** Whether the host at this address is partitioned from the supervisor too. */
+  isIsolated(address: string): boolean {
+    return this.hosts.some((host) => host.address === address && this.#isolated.has(host.name));
+  }
+
+  /** Except those of nodes that are powered off. */
+  get components(): Component[] {
+    return this.topology.processes.flatMap(({ name, kind, args, host: hostName, program, health }) => {
+      const [host, { phase, startedAtWallMs }] = [this.host(hostName), this.process(name)];
+      if (host.kind === "node" && !this.isPoweredOn(host.name)) return [];
+      // A component that a compact lab moves to another host keeps its address.
+      const address = host.aliases?.find((alias) => health.startsWith(`${alias}:`)) ?? host.address;
+      const startedAtMs = phase === "running" ? startedAtWallMs : undefined;
+      return { name, kind, address, startedAtMs, args: withSkew(args, this.skewsMs.get(name)), isUpstream: program !== undefined };
+    });
   }
 
   get apiServers(): ProcessSpec[] {
@@ -236,15 +254,15 @@ export abstract class LabSupervisor {
     const commit = Math.max(0, ...[...stores.values()].map((store) => store.commit));
     const processes = this.topology.processes.map((spec): ProcessStatus => {
       const process = this.process(spec.name);
-      const { record } = process;
+      const lastExit = process.lastExitOf(spec.name);
       return {
         name: spec.name,
         kind: spec.kind,
         state: process.phase,
         pid: process.pid() ?? null,
-        restarts: record.restarts,
+        restarts: process.record.restarts,
         ...(spec.kind === "store" ? storeFields(stores.get(spec.name), commit) : {}),
-        ...(record.lastExit === undefined ? {} : { lastExit: record.lastExit }),
+        ...(lastExit === undefined ? {} : { lastExit }),
       };
     });
     const nodes = this.hosts
@@ -289,6 +307,7 @@ export abstract class LabSupervisor {
       const supervised = new SupervisedProcess({
         spec,
         logFile: logFileOf(this.paths, spec.name),
+        colocatedLogs: new Map(others.map(({ name }) => [name, logFileOf(this.paths, name)])),
         command: () =>
           this.commandOf(
             spec,

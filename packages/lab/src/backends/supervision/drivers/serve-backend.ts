@@ -10,12 +10,12 @@ import { LabService } from "../../../api/lab-service.js";
 import type { BackendStatus, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
-import type { Progress } from "../../namespaces/drivers/bring-up.js";
 import type { Throttles } from "../../namespaces/faults/drivers/throttle.js";
 import { describeHeal } from "../../network-faults.js";
 import { apiFaultHandlers } from "./api-faults.js";
 import { commonFaultHandlers, type NodeFreezer } from "./fault-handlers.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
+import type { Progress } from "./progress.js";
 
 export interface BackendParts {
   readonly name: LabBackend["name"];

@@ -3,28 +3,31 @@
 import { type Clock, delay } from "@lenj/base";
 import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { LabStatus } from "../../../../api/control.js";
 import { updateLab } from "../../../../state/drivers/lab-state.js";
 import { ensureCredentials } from "../../../../state/drivers/pki.js";
+import { isReady } from "../../../../status/problems.js";
+import { StartWatch } from "../../../../status/start-problems.js";
 import { plural } from "../../../../text/plural.js";
 import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
 import { nodeName } from "../../../../topology/nodes.js";
 import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
-import { isNodeReady } from "../../drivers/bring-up.js";
 
 const pollMs = 250;
 /** A node that is not empty after so long stays. */
 const drainMsMax = 5 * 60_000;
-const readyMsMax = 5 * 60_000;
+const readyPollMs = 500;
 export const nodesMax = 250;
 
 export interface ScaleOptions {
   readonly supervisor: LabSupervisor;
   readonly client: ApiClient;
   readonly clock: Clock;
+  readonly status: () => Promise<LabStatus>;
 }
 
 /** Resolves when the lab has `count` nodes, all Ready. Throws Error when a pod cannot leave; its node is usable again then. */
-export async function scaleNodes({ supervisor, client, clock }: ScaleOptions, count: number): Promise<string> {
+export async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, count: number): Promise<string> {
   const { config, paths } = supervisor;
   if (!Number.isInteger(count) || count < 1 || count > nodesMax)
     throw new Error(`Cannot have ${count} nodes: must be from 1 to ${nodesMax}`);
@@ -40,21 +43,31 @@ export async function scaleNodes({ supervisor, client, clock }: ScaleOptions, co
     await ensureCredentials(next, paths, clock.wallMs());
     updateLab(paths, { nodes: count });
     await supervisor.setNodes({ nodes: count });
+    await untilReady(status, clock, changed.map(nodeName));
     for (const n of changed) {
-      await supervisor.routePods(await untilReady(client, clock, nodeName(n)), nodeAddress(n));
+      const { spec } = await client.get<corev1.Node>(resources.nodes, { name: nodeName(n) });
+      await supervisor.routePods(spec?.podCIDRs ?? [], nodeAddress(n));
     }
   }
   return `has ${plural(count, "node")}`;
 }
 
-/** Resolves with the ranges of its pods. */
-async function untilReady(client: ApiClient, clock: Clock, name: string): Promise<readonly string[]> {
-  const deadlineMs = clock.monotonicMs() + readyMsMax;
-  for (;;) {
-    const node = await client.get<corev1.Node>(resources.nodes, { name }).catch(() => undefined);
-    if (node !== undefined && isNodeReady(node) && node.spec?.podCIDRs !== undefined) return node.spec.podCIDRs;
-    if (clock.monotonicMs() > deadlineMs) throw new Error(`${name} started, but is not Ready: \`lenj logs ${name}/kubelet\` says why`);
-    await delay(clock, pollMs);
+/** Waits as `lenj up` does, but for these nodes only. */
+async function untilReady(read: ScaleOptions["status"], clock: Clock, names: readonly string[]): Promise<void> {
+  const watch = new StartWatch();
+  const isOwn = (name: string): boolean => names.includes(name.split("/")[0] ?? "");
+  while (names.length > 0) {
+    const { processes, nodes, conditions = [], ...rest } = await read();
+    const status: LabStatus = {
+      ...rest,
+      processes: processes.filter(({ name }) => isOwn(name)),
+      nodes: nodes.filter(({ name }) => isOwn(name)),
+      conditions: conditions.filter(({ subject }) => isOwn(subject)),
+    };
+    if (isReady(status)) return;
+    const reason = watch.onStatus(status, clock.monotonicMs());
+    if (reason !== undefined) throw new Error(`The new nodes have started, but are not ready: ${reason}`);
+    await delay(clock, readyPollMs);
   }
 }
 

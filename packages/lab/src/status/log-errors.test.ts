@@ -1,4 +1,4 @@
-import { lastWords } from "./exit-reason.js";
+import { lastError, lastWords } from "./log-errors.js";
 
 describe("lastWords()", () => {
   it("is the last error of a log, without its stack", () => {
@@ -19,5 +19,18 @@ describe("lastWords()", () => {
       'vel":"error","message":"cut"}',
     );
     expect(lastWords('{"level":"info","message":"Started"}\n')).toBeUndefined();
+  });
+});
+
+describe("lastError()", () => {
+  it.each([
+    ['{"time":"t","level":"warn","message":"Updating the node failed","error":"forbidden"}', "Updating the node failed: forbidden"],
+    ['2026-01-01T00:00:00.000Z ERROR lenj-proxy: Sync failed error="no rule\\n    at sync"', 'Sync failed error="no rule'],
+    ['E0101 00:00:00.000001      12 run.go:72] "command failed" err="no key"', '"command failed" err="no key"'],
+    ['{"level":"fatal","ts":"t","msg":"discovery failed","error":"no quorum"}', "discovery failed: no quorum"],
+    ['time="2026-01-01T00:00:00Z" level=error msg="no shim"', '"no shim"'],
+  ])("reads %s", (line, text) => {
+    const later = ['{"level":"warn","message":"No cgroups"}', "I0101 00:00:01.000001      12 a.go:1] fine"];
+    expect(lastError([line, ...later].join("\n"))?.text).toBe(text);
   });
 });

@@ -1,0 +1,117 @@
+// What "lab is ready" means, what `lenj up` and `lenj status` say when it is not, and the logs of a healthy lab.
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { findProgram } from "@lenj/base/programs";
+import { errorsIn } from "@lenj/lab/status/log-errors";
+import { runFirstPod } from "./first-pod.js";
+import { describeLab, directoryForLab, eventually, Lab } from "./lab.js";
+
+jest.setTimeout(400_000);
+
+/** Creates and deletes workloads, restarts the lab, and expects no error in any log. */
+async function expectQuietLogs(lab: Lab, processes: number): Promise<void> {
+  // More pods on one node than Node.js allows listeners on a signal by default.
+  const containers = [{ name: "idle", image: "lenj.local/pause:1" }];
+  const template = { metadata: { labels: { app: "idle" } }, spec: { nodeName: "node-1", containers } };
+  const spec = { replicas: 12, selector: { matchLabels: { app: "idle" } }, template };
+  await lab.apply(JSON.stringify({ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "idle" }, spec }));
+  await lab.must(["expose", "deployment/idle", "--port=80"]);
+  await lab.must(["rollout", "status", "deployment/idle", "--timeout=120s"]);
+  await lab.must(["delete", "deployment/idle", "service/idle", "--cascade=foreground"]);
+  await lab.mustLenj("down");
+  await lab.up();
+  expect(await runFirstPod(lab, "again")).toBe("HTTP 200");
+  const logs = readdirSync(`${lab.state}/logs`).map((name) => ({ name, text: readFileSync(`${lab.state}/logs/${name}`, "utf8") }));
+  const startedTwice = logs.filter(({ text }) => text.match(/"level":"info","message":"(Started|Lab ready)"/g)?.length === 2);
+  expect(startedTwice).toHaveLength(processes + 1);
+  const errorsOf = (text: string): string[] => [...errorsIn(text), ...(text.match(/^(?!\{).*(Warning|Error).*/gm) ?? [])];
+  expect(logs.flatMap(({ name, text }) => errorsOf(text).map((line) => `${name}: ${line}`))).toEqual([]);
+}
+
+describeLab("a new default lab", () => {
+  it("runs a first pod, logs no error, and stays ready without one store member and one node", async () => {
+    const lab = await Lab.own();
+    try {
+      expect(await runFirstPod(lab)).toBe("HTTP 200");
+      await expectQuietLogs(lab, 16);
+      await lab.mustLenj("kill", "store-1", "--hold");
+      await lab.mustLenj("power-off", "node-3");
+      expect(await lab.mustLenj("up")).toMatch(/lab works, but not all of it:\n +store-1 is down.*\n( .*\n)* +node-3 is powered off/);
+      expect(await lab.mustLenj("status")).toContain("Unhealthy:");
+      await lab.mustLenj("pause", "node-2/proxy");
+      expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("The lab is not ready.") });
+      expect(await lab.lenj("up")).toMatchObject({ code: 1, stderr: expect.stringContaining("`lenj resume node-2/proxy`") });
+    } finally {
+      await lab.down();
+    }
+  });
+});
+
+describeLab("a compact lab on a kernel without numgen, with other leader election settings", () => {
+  let directory: string;
+  let lab: Lab;
+  const { PATH } = process.env;
+  const schedulerFile = (fields: object): void =>
+    writeFileSync(
+      `${directory}/scheduler.yaml`,
+      JSON.stringify({ apiVersion: "kubescheduler.config.k8s.io/v1", kind: "KubeSchedulerConfiguration", ...fields }),
+    );
+
+  beforeAll(async () => {
+    directory = directoryForLab("readiness");
+    // The real nft, except for scripts that contain a word of the file `refused`.
+    const nft = `#!/bin/sh
+case " $* " in *" -f - "*) script=$(cat) ;; *) exec ${findProgram("nft")} "$@" ;; esac
+if printf %s "$script" | grep -qFf ${directory}/refused; then echo "Error: Could not process rule: No such file or directory" >&2; exit 1; fi
+printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
+    mkdirSync(`${directory}/bin`);
+    writeFileSync(`${directory}/bin/nft`, nft, { mode: 0o755 });
+    writeFileSync(`${directory}/refused`, "numgen\n");
+    schedulerFile({ leaderElection: { leaderElect: false } });
+    process.env["PATH"] = `${directory}/bin:${PATH}`;
+    const settings = [`scheduler:--config=${directory}/scheduler.yaml`, "controller-manager:--leader-elect-resource-name=other"];
+    lab = await Lab.own("--backend=namespaces", "--compact", "--nodes=1", ...settings.map((setting) => `--component-arg=${setting}`));
+  });
+
+  afterAll(async () => {
+    process.env["PATH"] = PATH;
+    await lab?.down();
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  it("runs a first pod", async () => {
+    expect(await runFirstPod(lab)).toBe("HTTP 200");
+    expect(await lab.must(["get", "leases", "-n", "kube-system", "-o", "name"])).not.toContain("kube-");
+    expect(JSON.parse(await lab.mustLenj("status", "-o", "json"))).toMatchObject({ isReady: true, problems: [] });
+  });
+
+  it("logs no error", () => expectQuietLogs(lab, 8));
+
+  it("is not ready while its proxy's syncs fail, and quotes nft", async () => {
+    writeFileSync(`${directory}/refused`, "lenj-proxy\n");
+    await lab.must(["create", "service", "clusterip", "late", "--tcp=80"]);
+    const problem = /node-1\/proxy has not synced its rules \(last error of node-1\/proxy: Sync failed: .*Could not process rule/;
+    await eventually("the status to fail", async () => problem.test(await lab.status()));
+    expect((await lab.lenj("status")).code).toBe(1);
+    const up = await lab.lenj("up", "--timeout=1s");
+    expect(up).toMatchObject({ code: 1, stderr: expect.stringMatching(problem) });
+    expect(up.stderr).toContain("--timeout has passed");
+    writeFileSync(`${directory}/refused`, "numgen\n");
+    expect(await lab.mustLenj("up")).toContain("lab is ready");
+  });
+
+  it("refuses settings with which it cannot start", async () => {
+    await lab.mustLenj("down");
+    const label = await lab.lenj("up", "--component-arg=kubelet:--node-labels=a=b,node-role.kubernetes.io/worker=");
+    expect(label.stderr).toContain("a kubelet may not set the label node-role.kubernetes.io/worker");
+    schedulerFile({ clientConnection: { kubeconfig: "/etc/kubernetes/scheduler.conf" } });
+    expect((await lab.lenj("up")).stderr).toMatch(/clientConnection.kubeconfig in \S+ is \/etc\/kubernetes\/scheduler.conf/);
+  });
+
+  it("names the component that ends its combined process, and the reason", async () => {
+    schedulerFile({ profiles: [{ plugins: { score: { enabled: [{ name: "Absent" }] } } }] });
+    expect(await lab.lenj("up")).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/scheduler-1 keeps exiting \(exit code 1: .*Absent/),
+    });
+  });
+});

@@ -1,0 +1,82 @@
+// The status of a supervisor's lab, as observed now.
+import { type ApiClient, resources } from "@lenj/client";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { Condition, LabStatus } from "../../../api/control.js";
+import { ConditionObserver } from "../../../status/drivers/conditions.js";
+import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
+import { readPage } from "../../../status/drivers/read-page.js";
+import { isNodeReady } from "../../../status/node-ready.js";
+import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
+import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
+import type { LabConfig } from "../../../topology/config.js";
+import { nodesOf } from "../../../topology/nodes.js";
+import { resolvesOnNode } from "../../namespaces/network/drivers/resolve-on-node.js";
+import type { LabSupervisor } from "./lab-supervisor.js";
+import type { Progress } from "./progress.js";
+
+export class StatusObserver {
+  readonly conditions: ConditionObserver;
+
+  constructor(
+    private readonly supervisor: LabSupervisor,
+    private readonly client: ApiClient,
+    private readonly progress: Progress,
+  ) {
+    this.conditions = new ConditionObserver(client);
+  }
+
+  /** Without conditions, which cost more to observe. */
+  readonly summary = async (nodes = this.#readNodes()): Promise<LabStatus> => {
+    const [stores, found] = await Promise.all([readStores(this.supervisor.config), nodes]);
+    const ready = found && new Set(found.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
+    return this.supervisor.status(this.progress.phase, stores, ready);
+  };
+
+  readonly status = async (): Promise<LabStatus> => {
+    const nodes = this.#readNodes();
+    const [summary, conditions] = await Promise.all([this.summary(nodes), this.observeConditions(undefined, nodes)]);
+    const { waitingFor } = this.progress;
+    const start = waitingFor === undefined ? [] : [{ type: "Started", subject: "lab", isMet: false, message: waitingFor }];
+    return { ...summary, conditions: [...conditions, ...start] };
+  };
+
+  /** `isWanted` selects components by name. */
+  observeConditions(isWanted: (name: string) => boolean = () => true, nodes = this.#readNodes()): Promise<Condition[]> {
+    const { supervisor, progress } = this;
+    const groupNodes = nodesOf(supervisor.config).flatMap(({ name, group }) => (group === undefined ? [] : name));
+    return this.conditions.observe({
+      components: supervisor.components.filter(({ name }) => isWanted(name)),
+      nodes,
+      // Once the lab has started, the autoscaler adds and removes them.
+      optionalNodes: progress.phase === "ready" ? groupNodes : [],
+      // A status does not wait for what is known to time out.
+      connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
+      readLog: (name) => supervisor.process(name).readLog(name),
+      resolvesOn: resolvesOnNode,
+    });
+  }
+
+  /** Fake nodes are left out, because there may be a thousand. Undefined if the api-server does not respond. */
+  async #readNodes(): Promise<readonly corev1.Node[] | undefined> {
+    const { config } = this.supervisor;
+    const signal = AbortSignal.timeout(probeMsMax);
+    const names = nodesOf(config).map(({ name }) => name);
+    // A joined node may read only itself.
+    const selector =
+      config.member !== undefined
+        ? { fieldSelector: `metadata.name=${config.member.name}` }
+        : { labelSelector: config.backend === "process" ? `kubernetes.io/hostname in (${names.join()})` : "lenj.dev/pretend!=true" };
+    return (await this.client.list<corev1.Node>(resources.nodes, { ...selector, signal }).catch(() => undefined))?.items;
+  }
+}
+
+/** Replicas by name, from their metrics; those that do not answer are absent. */
+export async function readStores(config: LabConfig): Promise<ReadonlyMap<string, StoreStatus>> {
+  const found = await Promise.all(
+    ordinals(config.storeReplicas).map(async (n): Promise<[string, StoreStatus] | undefined> => {
+      const metrics = await readPage(`http://${storeAddress(n)}:${storePorts.metrics}/metrics`);
+      return metrics === undefined ? undefined : [`store-${n}`, parseStoreStatus(metrics)];
+    }),
+  );
+  return new Map(found.filter((store) => store !== undefined));
+}

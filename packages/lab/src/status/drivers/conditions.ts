@@ -1,0 +1,222 @@
+// Observes whether a pod could run in a lab and reach a Service. It only reads, and only when it is called.
+//
+// Owns:  what it has seen once about the current run of each component.
+// C1. Nothing that an earlier run of a component wrote counts for the current one.
+// C2. A component is looked for where its own flags put it. What the flags turn off is not required.
+import { readFile } from "node:fs/promises";
+import { type ApiClient, type GroupVersionResource, resources } from "@lenj/client";
+import type { coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
+import type { Condition } from "../../api/control.js";
+import { addressPlan } from "../../topology/addresses.js";
+import {
+  type Component,
+  type Election,
+  flagValue,
+  healthEndpointOf,
+  isControllerEnabled,
+  isSinceStart,
+  leaseOf,
+} from "../component-flags.js";
+import { lastError } from "../log-errors.js";
+import { type Connect, probeDNS, probeHealth, probeMsMax } from "./probes.js";
+
+/** What a backend knows about its lab at one moment. */
+export interface LabView {
+  /** Those of a node are named "NODE/kubelet" and "NODE/proxy". Leave out nodes that are powered off. */
+  readonly components: readonly Component[];
+  /** The Node objects; undefined if the api-server does not respond. */
+  readonly nodes: Promise<readonly corev1.Node[] | undefined>;
+  /** Nodes that the lab does not need in order to be ready. */
+  readonly optionalNodes?: readonly string[];
+  readonly connect: Connect;
+  /** The end of what the component has logged since it was last started. */
+  readLog(component: string): string | Promise<string>;
+  /** Queries the DNS Service from a node. Absent where a proxy starts only after that Service exists. */
+  readonly resolvesOn?: (node: string, name: string) => Promise<boolean>;
+}
+
+interface Finding extends Pick<Condition, "type" | "subject" | "isOptional"> {
+  /** Undefined if the condition is met. */
+  readonly problem: string | undefined;
+  /** The component whose log explains the problem. Default: the subject. */
+  readonly culprit?: string;
+}
+
+const podPrerequisites = [
+  {
+    type: "ServiceAccount",
+    resource: resources.serviceAccounts,
+    name: "default",
+    what: "the default ServiceAccount",
+    controller: ["serviceaccount-controller", "serviceaccount"],
+  },
+  {
+    type: "RootCA",
+    resource: resources.configMaps,
+    name: "kube-root-ca.crt",
+    what: "the ConfigMap kube-root-ca.crt",
+    controller: ["root-ca-certificate-publisher-controller", "root-ca-cert-publisher"],
+  },
+] as const;
+const nodeLifecycle = ["node-lifecycle-controller", "nodelifecycle"];
+const readinessTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+
+const nodeOf = ({ name }: Component): string => name.split("/")[0] ?? "";
+const isKubelet = ({ name }: Component): boolean => name.endsWith("/kubelet");
+
+export class ConditionObserver {
+  /** For each fact, the start time of the run in which it was seen. A step of the host's clock does not undo it. */
+  readonly #seen = new Map<string, number | undefined>();
+  readonly #elections = new Map<string, { readonly startedAtMs: number | undefined; readonly election: Election }>();
+
+  constructor(private readonly client: ApiClient) {}
+
+  /** Empty if the api-server does not respond. */
+  async observe(view: LabView): Promise<Condition[]> {
+    const of = (kind: string): Component[] => view.components.filter((component) => component.kind === kind);
+    const [manager] = of("controller-manager");
+    const dns = this.#observeDNS(view, of("dns"));
+    const findings = await Promise.all([
+      ...[...of("controller-manager"), ...of("scheduler")].map((component) => this.#observeLeader(view, component)),
+      manager === undefined ? [] : this.#observePrerequisites(manager),
+      view.nodes.then((nodes = []) => view.components.filter(isKubelet).flatMap((kubelet) => this.#judgeNode(kubelet, nodes, manager))),
+      dns,
+      ...of("proxy").map((proxy) => this.#observeProxy(view, proxy, dns)),
+    ]);
+    if ((await view.nodes) === undefined) return [];
+    return Promise.all(findings.flat().map((finding) => conditionOf(finding, view)));
+  }
+
+  /** The Lease of a scheduler or controller manager; undefined without leader election. */
+  async leaseOf(component: Component): Promise<ReturnType<typeof leaseOf>> {
+    const { name, kind, startedAtMs } = component;
+    const file = kind === "scheduler" ? flagValue(component, "config") : undefined;
+    if (!file) return leaseOf(component);
+    // The file may have been edited since the component read it.
+    if (!this.#elections.has(name) || this.#elections.get(name)?.startedAtMs !== startedAtMs)
+      this.#elections.set(name, { startedAtMs, election: await readElection(file) });
+    return leaseOf(component, this.#elections.get(name)?.election);
+  }
+
+  async #observeLeader({ connect }: LabView, component: Component): Promise<Finding> {
+    const { name: subject, kind, startedAtMs } = component;
+    const finding = (problem?: string): Finding => ({
+      type: kind === "scheduler" ? "Scheduler" : "Controllers",
+      subject,
+      problem: problem && `${subject} ${problem}`,
+    });
+    if (startedAtMs === undefined) return finding("is not running");
+    const [name, endpoint] = [await this.leaseOf(component), healthEndpointOf(component)];
+    if (name !== undefined) {
+      const { holderIdentity, renewTime } = (await this.#get<coordinationv1.Lease>(resources.leases, name))?.spec ?? {};
+      const isLeader = holderIdentity && this.#hasSeen(component, "lease", isSinceStart(component, renewTime));
+      if (!isLeader) return finding(`has not acquired the Lease ${name.namespace}/${name.name}`);
+    }
+    if (endpoint === undefined) return finding();
+    let code = await probeHealth(connect, endpoint, "/readyz", true);
+    // Upstream's controller manager has no /readyz, and neither have its older schedulers.
+    if (code === 401 || code === 403 || code === 404) code = await probeHealth(connect, endpoint, "/healthz", true);
+    return finding(code === 200 ? undefined : code === undefined ? "is not responding" : "fails its readiness check");
+  }
+
+  #observePrerequisites(manager: Component): Promise<Finding[]> {
+    return Promise.all(
+      podPrerequisites.map(async ({ type, resource, name, what, controller }): Promise<Finding> => {
+        const exists = (await this.#get(resource, { namespace: "default", name })) !== undefined;
+        const isEnabled = isControllerEnabled(manager, controller);
+        const problem = `${what} is missing in the namespace default${isEnabled ? "" : `: --controllers disables ${controller[0]}`}`;
+        return { type, subject: manager.name, problem: exists ? undefined : problem, ...(!isEnabled && { isOptional: true }) };
+      }),
+    );
+  }
+
+  #judgeNode(kubelet: Component, nodes: readonly corev1.Node[], manager: Component | undefined): Finding[] {
+    const subject = nodeOf(kubelet);
+    const finding = (problem?: string): Finding => ({ type: "Node", subject, culprit: kubelet.name, problem });
+    const node = nodes.find(({ metadata }) => metadata?.name === subject);
+    if (node === undefined) return [finding(`${subject} is not Ready: it is not registered`)];
+    const ready = node.status?.conditions?.find(({ type }) => type === "Ready");
+    if (!this.#hasSeen(kubelet, "report", isSinceStart(kubelet, ready?.lastHeartbeatTime)))
+      return [finding(`${subject} is not Ready: its kubelet has not reported since it started`)];
+    if (ready?.status !== "True") return [finding(`${subject} is not Ready${ready?.message ? `: ${ready.message}` : ""}`)];
+    const taint = node.spec?.taints?.find(({ key = "" }) => readinessTaints.includes(key));
+    if (taint === undefined) return [finding()];
+    const problem = `${subject} still has the taint ${taint.key}`;
+    if (manager === undefined || isControllerEnabled(manager, nodeLifecycle))
+      return [{ ...finding(problem), culprit: manager?.name ?? "" }];
+    const disabled = `${problem}: --controllers disables ${nodeLifecycle[0]}`;
+    return [finding(), { type: "Controllers", subject: manager.name, problem: disabled, isOptional: true }];
+  }
+
+  async #observeDNS({ connect }: LabView, servers: readonly Component[]): Promise<Finding[]> {
+    if (servers.length === 0) return [];
+    const query = (server: Component): boolean | Promise<boolean> =>
+      server.startedAtMs !== undefined && probeDNS(connect, server.address, apiNameOf(server));
+    const [endpoints, ...answers] = await Promise.all([this.#readDNSEndpoints(), ...servers.map(query)]);
+    const findings = servers.map(({ name, address }, position): Finding => {
+      const problem = answers[position] ? undefined : `${name} does not resolve kubernetes.default`;
+      // Pods use only the replicas that are endpoints.
+      return { type: "DNS", subject: name, problem, ...(answers.includes(true) && !endpoints.includes(address) && { isOptional: true }) };
+    });
+    const problem = endpoints.length > 0 ? undefined : "the Service kube-system/kube-dns is missing or has no ready endpoints";
+    return [...findings, { type: "DNSService", subject: "kube-dns", problem }];
+  }
+
+  async #readDNSEndpoints(): Promise<string[]> {
+    const request = { namespace: "kube-system", labelSelector: "kubernetes.io/service-name=kube-dns" };
+    const [service, slices] = await Promise.all([
+      this.#get(resources.services, { namespace: "kube-system", name: "kube-dns" }),
+      this.client
+        .list<discoveryv1.EndpointSlice>(resources.endpointSlices, { ...request, signal: AbortSignal.timeout(probeMsMax) })
+        .catch(() => undefined),
+    ]);
+    const endpoints = service === undefined ? [] : (slices?.items ?? []).flatMap(({ endpoints }) => endpoints ?? []);
+    return endpoints.flatMap(({ addresses, conditions }) => (conditions?.ready === false ? [] : (addresses ?? [])));
+  }
+
+  async #observeProxy({ connect, resolvesOn, components }: LabView, proxy: Component, dns: Promise<Finding[]>): Promise<Finding> {
+    const finding = (problem?: string): Finding => ({ type: "Proxy", subject: proxy.name, problem: problem && `${proxy.name} ${problem}` });
+    if (proxy.startedAtMs === undefined) return finding("is not running");
+    const endpoint = healthEndpointOf(proxy);
+    const code = endpoint === undefined ? 200 : await probeHealth(connect, endpoint, "/healthz", false);
+    if (code !== 200) return finding(code === undefined ? "is not responding" : "has not synced its rules");
+    // A proxy may have synced before the DNS Service existed, and kube-proxy reports health before its first sync.
+    if (resolvesOn === undefined || flagValue(proxy, "proxy-mode") === "routes" || this.#hasSeen(proxy, "dns", false)) return finding();
+    if ((await dns).some(({ problem, isOptional }) => problem !== undefined && !isOptional)) return finding();
+    const name = apiNameOf(components.find(({ kind }) => kind === "dns") ?? { args: [] });
+    return finding(this.#hasSeen(proxy, "dns", await resolvesOn(nodeOf(proxy), name)) ? undefined : "does not forward to the DNS Service");
+  }
+
+  #hasSeen({ name, startedAtMs }: Component, fact: string, isSeenNow: boolean): boolean {
+    const key = `${name} ${fact}`;
+    if (isSeenNow) this.#seen.set(key, startedAtMs);
+    return startedAtMs !== undefined && this.#seen.get(key) === startedAtMs;
+  }
+
+  #get<T extends object>(resource: GroupVersionResource, name: { namespace: string; name: string }): Promise<T | undefined> {
+    return this.client.get<T>(resource, name, { signal: AbortSignal.timeout(probeMsMax) }).catch(() => undefined);
+  }
+}
+
+const apiNameOf = (dns: Pick<Component, "args">): string =>
+  `kubernetes.default.svc.${flagValue(dns, "cluster-domain") ?? addressPlan.clusterDomain}`;
+
+async function conditionOf(
+  { problem, culprit, ...finding }: Finding,
+  { components, optionalNodes = [], readLog }: LabView,
+): Promise<Condition> {
+  const base = { ...finding, ...(optionalNodes.includes(finding.subject.split("/")[0] ?? "") && { isOptional: true }) };
+  if (problem === undefined) return { ...base, isMet: true, message: "" };
+  const process = components.find(({ name }) => name === (culprit ?? finding.subject))?.name;
+  const error = process === undefined ? undefined : lastError(await readLog(process));
+  return { ...base, isMet: false, message: problem, ...(process && error && { lastError: { process, ...error } }) };
+}
+
+async function readElection(file: string): Promise<Election> {
+  try {
+    const { decodeText, parseYAML } = await import("@lenj/apimachinery/yaml");
+    return (parseYAML(decodeText(await readFile(file))).value as { leaderElection?: Election }).leaderElection ?? {};
+  } catch {
+    return {}; // The scheduler exits with the reason.
+  }
+}
