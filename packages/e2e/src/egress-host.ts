@@ -3,13 +3,17 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { run, stop } from "./lab.js";
 
-/** All of these are the outside's. The last three are also in the lab's ranges of pods, Services and hosts. */
+/** Addresses of the outside. */
 export const outside = { server: "203.0.113.7", serverIPv6: "2001:db8:1::7", linkLocal: "169.254.77.7" } as const;
+/** More of them, which are also in the lab's ranges of pods, Services and hosts. */
 export const labRangeAddresses = ["10.244.200.7", "10.96.200.7", "10.200.100.7"];
 
+/** /etc/resolv.conf is a link to it, as under systemd-resolved. */
+const stubFile = "/run/systemd/resolve/stub-resolv.conf";
 const peer = fileURLToPath(new URL("./egress-peer.js", import.meta.url));
 
 export class EgressHost {
@@ -31,10 +35,11 @@ export class EgressHost {
     this.setNameServers("127.0.0.53");
     await must(
       onHost,
-      `ip link set lo up; ip link add eth0 type veth peer name eth0 netns ${outsidePid}; ip link set eth0 up
+      `cd ${this.directory}; ip link set lo up; ip link add eth0 type veth peer name eth0 netns ${outsidePid}; ip link set eth0 up
       ip addr add 198.51.100.1/24 dev eth0; ip route add default via 198.51.100.2
       ip addr add 2001:db8::1/64 dev eth0 nodad; ip route add default via 2001:db8::2
-      mount --bind ${this.directory}/resolv.conf /etc/resolv.conf
+      cp -a /etc etc; mount --bind etc /etc; mount -t tmpfs -o mode=755 lenj-test /run
+      mkdir -p ${dirname(stubFile)}; touch ${stubFile}; mount --bind resolv.conf ${stubFile}; ln -sf ..${stubFile} /etc/resolv.conf
       mount -t tmpfs -o mode=755 lenj-test /dev/net; mknod -m 666 /dev/net/tun c 10 200`,
     );
     const addresses = [outside.server, outside.linkLocal, ...labRangeAddresses, outside.serverIPv6];

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { findProgram } from "@lenj/base/programs";
 import { EgressHost, labRangeAddresses, outside } from "./egress-host.js";
 import { asOrdinaryUser, describeLab, eventually, Lab } from "./lab.js";
+import { nftWithoutBridgeFamily } from "./limited-kernel.js";
 
 /** Prints the start of each URL's response, or "" if there is none in time, and how long the slowest took. */
 const client = `const [timeoutMs, ...urls] = process.argv.slice(1), startedMs = performance.now();
@@ -83,6 +84,13 @@ describeLab("egress", () => {
       for (const where of [inPod("plain"), inPod("default"), inPod("node"), onNode])
         expect(await responses(where, ...urls)).toEqual(["outside", "outside", "outside", "outside", "outside", "host"]);
     }, 120_000);
+
+    it("lets the API server resolve outside names", async () => {
+      const namespaces = `--target=${(await lab.process("apiserver-1")).pid} --net --mount`;
+      expect(await host.shell(`nsenter ${namespaces} ${process.execPath} -e '${client}' 20000 http://web.test:8000`)).toContain(
+        '["outside"]',
+      );
+    }, 60_000);
 
     it("follows the host to other DNS servers, of which one is down and one is link-local", async () => {
       host.setNameServers("127.0.0.54", outside.linkLocal);
@@ -166,7 +174,7 @@ describeLab("egress", () => {
       expect((await lab.lenj("status")).stdout).not.toContain("cannot reach the host");
       for (const pid of host.pidsOf("host-helper")) process.kill(pid, "SIGKILL");
       await eventually("slirp4netns to exit", () => host.pidsOf("slirp4netns\0").length === 0);
-      expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("pods cannot reach the host") });
+      expect(await lab.mustLenj("status")).toContain("pods cannot reach the host");
     }, 120_000);
 
     it("is off for one start with LENJ_EGRESS=off, and the named ports stay", async () => {
@@ -180,9 +188,11 @@ describeLab("egress", () => {
   });
 
   describe("of a root lab", () => {
-    beforeAll(() => {
+    // This lab also has a plain resolv.conf and, like WSL2, no nftables bridge family.
+    beforeAll(async () => {
+      await host.shell("cp --remove-destination resolv.conf /etc/resolv.conf");
       lab = new Lab(`${directory}/lab`);
-      lab.prefix = host.prefix;
+      lab.prefix = [...host.prefix, "env", `PATH=${nftWithoutBridgeFamily(`${directory}/bin`)}:${process.env["PATH"]}`];
     });
 
     afterAll(() => lab.down(), 120_000);
@@ -190,6 +200,8 @@ describeLab("egress", () => {
     it("does not change the host, and ends with a lab that is killed", async () => {
       expect(await lab.mustLenj("up", ...small)).toContain("through slirp4netns");
       expect(await responses(onNode, "http://web.test:8000", named)).toEqual(["outside", ""]);
+      await lab.mustLenj("loss", "node-1", "100%");
+      expect(await responding(onNode, server)).toEqual([]);
       expect(await host.shell("nft list tables; cat /proc/sys/net/ipv4/ip_forward")).toBe("0\n");
       expect(host.pidsOf("slirp4netns\0")).toHaveLength(1);
       process.kill(Number.parseInt(readFileSync(`${lab.state}/world.pid`, "utf8"), 10), "SIGKILL");
@@ -206,9 +218,11 @@ describeLab("egress", () => {
       expect(await lab.mustLenj("up", "--egress")).toContain("through NAT");
       expect(await responses(onNode, "http://web.test:8000", udp)).toEqual(["outside", "outside"]);
       expect(await responding(onNode, linkLocal)).toEqual([]);
+      await lab.mustLenj("snapshot", "save", "open");
       await lab.mustLenj("down");
       expect(await host.shell("nft list tables; cat /proc/sys/net/ipv4/ip_forward")).toBe("0\n");
       expect(await lab.mustLenj("up", "--no-egress", "--allow-host-port", "8000")).not.toContain("] egress");
+      await lab.mustLenj("rewind", "open");
       expect(await responses(onNode, named, server)).toEqual(["host", ""]);
     }, 240_000);
   });

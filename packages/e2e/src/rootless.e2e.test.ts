@@ -1,8 +1,8 @@
 // An ordinary user's lab with subordinate IDs and delegated cgroups. To save time, the same lab has isolated nodes and, like WSL2, no nftables bridge family.
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { findProgram } from "@lenj/base/programs";
 import { asOrdinaryUser, describeLab, eventually, Lab, type Outcome } from "./lab.js";
+import { nftWithoutBridgeFamily } from "./limited-kernel.js";
 
 /** Its entry point starts as root, takes over a volume and drops privileges, as those of the usual database images do. */
 const manifests = `
@@ -51,13 +51,9 @@ describeLab("a rootless lab", () => {
 
   beforeAll(async () => {
     home = mkdtempSync(`${tmpdir()}/lenj-e2e-rootless-`);
-    for (const name of ["bin", "shared"]) mkdirSync(`${home}/${name}`);
+    mkdirSync(`${home}/shared`);
     chmodSync(`${home}/shared`, 0o777);
-    const nft = `#!/bin/sh
-[ "$*" != "-f -" ] || input=$(cat)
-case "$* $input" in *"bridge lenj"*) echo "Error: Could not process rule: Operation not supported" >&2; exit 1 ;; esac
-printf '%s\\n' "$input" | ${findProgram("nft")} "$@"`;
-    writeFileSync(`${home}/bin/nft`, nft, { mode: 0o755 });
+    nftWithoutBridgeFamily(`${home}/bin`);
     lab = new Lab(`${home}/lab`);
     lab.prefix = [...asOrdinaryUser(home), "env", `PATH=${home}/bin:${process.env["PATH"]}`, `DOCKER_HOST=unix://${home}/none`];
     const mounts = ["--mount", `${home}/shared:/data`, "--mount", `${home}/shared:/mnt/read only:ro`];
@@ -74,7 +70,9 @@ printf '%s\\n' "$input" | ${findProgram("nft")} "$@"`;
   it("reports only what the host lacks", async () => {
     expect(started).toMatch(/This host lacks the nftables bridge family \([^)]*\)\.\n.*Fix: /);
     const missing = (await lab.mustLenj("doctor")).match(/(?<=^missing +)\w[^:]+/gm);
-    expect(missing).toEqual(["the nftables bridge family", "Docker with Compose"]);
+    // Some hosts open the device only to root.
+    const egress = statSync("/dev/net/tun").mode & 0o002 ? [] : ["slirp4netns with /dev/net/tun"];
+    expect(missing).toEqual(["the nftables bridge family", ...egress, "Docker with Compose"]);
   }, 120_000);
 
   it("runs containers as other users and groups", async () => {
@@ -126,4 +124,4 @@ printf '%s\\n' "$input" | ${findProgram("nft")} "$@"`;
     expect(existsSync(lab.state)).toBe(false);
     expect(readFileSync(`${home}/shared/a`, "utf8")).toBe("hello\n");
   }, 360_000);
-}, ["userNamespaces", "uidmap", "busybox"]);
+}, ["userNamespaces", "uidmap", "busybox", "slirp4netns", "tun"]);

@@ -1,4 +1,5 @@
 // `lenj snapshot`, `lenj rewind` and `lenj fork`: going back in time, and going on from there twice.
+
 import { SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { readStatus, withLab } from "@lenj/lab/api/drivers/connect";
@@ -10,9 +11,10 @@ import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab, updateLab } fr
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
 import { startProgress } from "../drivers/follow-start.js";
+import { parseEgressVariable } from "../egress-options.js";
 import { withAuditLogsIn } from "../lab-file/components.js";
 import { launcherOf } from "../launchers/choose.js";
-import { backendOf } from "../up-options.js";
+import { backendOf, checkUnchanged } from "../up-options.js";
 import { down } from "./down.js";
 import { storeCommand } from "./store.js";
 import { up } from "./up.js";
@@ -74,7 +76,10 @@ export function remove(name: string, { state }: StateOption): void {
 export async function rewind(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
   readFacts(lab.paths, name); // An unknown name leaves the lab running.
+  const isEgressOff = parseEgressVariable(process.env["LENJ_EGRESS"], undefined);
   if (backendOf(lab.config) === "compose") {
+    // Its containers are kept, with their environment.
+    if (isEgressOff) checkUnchanged({ egress: false }, lab.config);
     const progress = startProgress();
     say(`Going back to ${name}`);
     await rewindContainers(lab, name);

@@ -26,6 +26,13 @@ export function hostRelaysOf({ hasOutside, allowedHostPorts = [] }: HostAccess):
 
 export const reachesHost = (config: HostAccess): boolean => hostRelaysOf(config).length > 0;
 
+/** `saved` with what `current` lets pods reach: going back to a snapshot does not undo that choice. */
+export function withAccessOf(current: LabConfig, saved: LabConfig): LabConfig {
+  const isAccess = (key: string): boolean => ["egress", "hasOutside", "usesSlirp", "allowedHostPorts"].includes(key);
+  const entries = [...Object.entries(saved).filter(([key]) => !isAccess(key)), ...Object.entries(current).filter(([key]) => isAccess(key))];
+  return Object.fromEntries(entries) as LabConfig;
+}
+
 /** Flags of cluster DNS. */
 export const hostDNSArgsOf = (config: HostAccess): string[] => [
   ...(config.hasOutside === true ? [`--forward=${forwarderPorts.map((port) => `${forwarderAddress}:${port}`).join()}`] : []),

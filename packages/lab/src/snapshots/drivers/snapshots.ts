@@ -5,6 +5,7 @@
 // N2. The hosts' folder is exchanged by one rename; `finishRewind` ends what a crash left between the two steps of it.
 // N3. The revision continues past every one that a client may have seen, also after earlier rewinds, so watchers relist.
 // N4. The store and the volumes are saved as of one instant: the nodes and the controller-manager are stopped meanwhile.
+
 import { existsSync, mkdirSync, readFileSync, renameSync, rmdirSync, writeFileSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import type { AddressInfo } from "node:net";
@@ -24,6 +25,7 @@ import {
 } from "../../state/drivers/state-directory.js";
 import { revisionsSkipped } from "../../state/drivers/store-revision.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
+import { withAccessOf } from "../../topology/host-access.js";
 import { nodesOf } from "../../topology/nodes.js";
 import type { PublishedPort } from "../../topology/published-port.js";
 import { FreezeBusyError, whileFrozen, whileLocked } from "./freeze.js";
@@ -127,7 +129,7 @@ export function readFacts(paths: LabPaths, name: string): SnapshotFacts {
 
 /** Takes a lab that is down back to a snapshot, with the configuration that it had then. */
 export async function rewindState({ config, paths }: Lab, name: string): Promise<void> {
-  const then = { ...readFacts(paths, name).config, id: config.id, ports: config.ports };
+  const then = { ...withAccessOf(config, readFacts(paths, name).config), id: config.id, ports: config.ports };
   const snapshot = snapshotDirectory(paths, name);
   const rewound = `${paths.hosts}.rewound`;
   const bump = await reserveRevisions(`${snapshot}/store.db`, paths);
@@ -152,14 +154,18 @@ export function finishRewind({ hosts }: LabPaths): void {
 }
 
 /** Makes the state of another lab from a snapshot; it has the same authorities, so that what the cluster's objects say of them stays true. */
-export async function forkState({ paths }: Lab, name: string, fork: { readonly id: string; readonly paths: LabPaths }): Promise<void> {
+export async function forkState(
+  { config: current, paths }: Lab,
+  name: string,
+  fork: { readonly id: string; readonly paths: LabPaths },
+): Promise<void> {
   const { config, boundVolumes } = readFacts(paths, name);
   if (boundVolumes.length > 0)
     throw new Error(`Cannot fork ${name}: its volumes ${boundVolumes.join(", ")} are of an earlier version and bound to ${paths.hosts}`);
   const { state } = fork.paths;
   if (existsSync(`${state}/lab.json`)) throw new Error(`There is a lab in ${state} already`);
   // Nodes of other machines stay with the lab that they joined.
-  const { joinAddress: _, ...own } = config;
+  const { joinAddress: _, ...own } = withAccessOf(current, config);
   const published = config.published && { published: await atFreePorts(config.published) };
   const forked = { ...own, ...published, id: fork.id };
   // A fork that was killed leaves this one directory and no lab.
