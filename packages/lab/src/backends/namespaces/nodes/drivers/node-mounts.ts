@@ -8,7 +8,7 @@ import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { quoteForShell } from "../../../../text/shell.js";
-import type { LabConfig, NodeMount } from "../../../../topology/config.js";
+import { type LabConfig, type NodeMount, resolvConfOf } from "../../../../topology/config.js";
 import { volumeDirectory } from "../../../../topology/control-plane.js";
 import { containerdSocket, runtimeSocket } from "../../../../topology/nodes.js";
 import { resolvConfInRun } from "../../network/drivers/lab-resolver.js";
@@ -107,7 +107,7 @@ export function planMounts({ isolateNodes, mounts = [], containerRuntime }: Node
     call("share", `${directory}/kubelet`, "/var/lib/kubelet"),
     `${call("share", `${directory}/manifests`, "/etc/kubernetes/manifests")} || true`,
     ...(containerRuntime === "embedded" ? [call("link", new URL(runtimeSocket).pathname, new URL(containerdSocket).pathname)] : []),
-    ...(resolvConf !== undefined && existsSync(resolvConf) ? [call("share_read_only", resolvConf, resolvConf)] : []),
+    ...(resolvConf !== undefined && existsSync(resolvConf) ? [call("share_read_only", resolvConfOf({ state }), resolvConf)] : []),
     ...programs.map((path) => call("share_read_only", realpathSync(path), path)),
     ...[...mounts].sort((a, b) => a.nodePath.length - b.nodePath.length).flatMap(planMount),
     ...(isStateCovered ? [call("share", state, state)] : []),
