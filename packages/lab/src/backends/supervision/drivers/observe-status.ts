@@ -10,6 +10,7 @@ import { parseStoreStatus, type StoreStatus } from "../../../status/store-status
 import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { nodesOf } from "../../../topology/nodes.js";
+import { observeEgress } from "../../namespaces/network/drivers/outside.js";
 import { resolvesOnNode } from "../../namespaces/network/drivers/resolve-on-node.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 import type { Progress } from "./progress.js";
@@ -37,7 +38,10 @@ export class StatusObserver {
     const [summary, conditions] = await Promise.all([this.summary(nodes), this.observeConditions(undefined, nodes)]);
     const { waitingFor } = this.progress;
     const start = waitingFor === undefined ? [] : [{ type: "Started", subject: "lab", isMet: false, message: waitingFor }];
-    return { ...summary, conditions: [...conditions, ...start] };
+    const message = observeEgress(this.supervisor.config, "self");
+    // Pods run and reach Services without it.
+    const egress = message === undefined ? [] : [{ type: "Egress", subject: "lab", isMet: false, isOptional: true, message }];
+    return { ...summary, conditions: [...conditions, ...start, ...egress] };
   };
 
   /** `isWanted` selects components by name. */
