@@ -18,8 +18,10 @@ for volume in *; do
   [ ! -e "/snapshot/$volume.tar" ] \
     || tar --extract --numeric-owner --xattrs --file="/snapshot/$volume.tar" --directory="$volume/$draft"
 done
+sync -f ./*
 for volume in *; do
   # Static pod manifests are the user's files, and in no snapshot.
   find "$volume" -mindepth 1 -maxdepth 1 ! -name $draft ! -name manifests -exec rm -rf {} +
   find "$volume/$draft" -mindepth 1 -maxdepth 1 -exec mv --target-directory="$volume" {} +
 done
+sync -f ./*

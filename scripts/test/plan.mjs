@@ -15,7 +15,7 @@ export const quickFiles = [
 /** Longest first, so that no worker is left alone with a long file at the end. Jest knows durations only from an earlier run. */
 const startOrder = [
   /\/(compose|course|chaos-examples|lab|clients|(pretend|fake)-nodes)\.e2e\./,
-  /\/(install|dashboard|playground|grpc-clients|experiments|examples|state-directory)\.e2e\./,
+  /\/(install|dashboard|playground|grpc-clients|experiments|examples|state-directory|power-cut)\.e2e\./,
   /\/(failures|pod-faults|chaos-mesh|rootless|configure|process-backend|workloads|manual|leaders|hardships|faults|two-machines|node-groups|compact)\.e2e\./,
   /\.e2e\./,
   /\/(check-operator|course|differential|playground)\.int\./,

@@ -191,7 +191,11 @@ export async function syncAll(paths: readonly string[]): Promise<void> {
   const sync = async (path: string): Promise<void> => {
     try {
       const file = await open(path, syncFlags);
-      await file.sync().finally(() => file.close());
+      try {
+        await file.sync();
+      } finally {
+        await file.close();
+      }
     } catch (error) {
       if (!isUnsyncable(path, error)) throw error;
     }
@@ -207,7 +211,7 @@ export async function syncTree(root: string): Promise<void> {
     await syncAll(await listTree(root, singleSyncsMax));
   } catch (error) {
     // ENOENT: a name that is not UTF-8.
-    if (!(error instanceof RangeError) && !["EACCES", "ENOENT"].includes(codeOf(error))) throw error;
+    if (!(error instanceof RangeError) && !["EACCES", "ENOENT", "ENAMETOOLONG"].includes(codeOf(error))) throw error;
     await promisify(execFile)("sync", ["-f", dirname(resolve(root))], { env: { PATH: `${process.env["PATH"]}:/usr/bin:/bin` } });
   }
 }

@@ -1,23 +1,25 @@
 // `lenj down`: stops the lab and leaves only its state directory, which --purge deletes too.
+import { discardUnsyncedLayers } from "@lenj/lab/snapshots/drivers/node-images";
 import { forgetLab } from "@lenj/lab/state/drivers/known-labs";
-import { findLab, labPaths } from "@lenj/lab/state/drivers/lab-state";
+import { findLabToStop, labPaths } from "@lenj/lab/state/drivers/lab-state";
 import { namesIn, purgeStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf } from "../up-options.js";
-import { removeFromKubeconfig } from "./kubeconfig.js";
+import { unmergeLab } from "./kubeconfig.js";
 
 const keptNamesMax = 10;
 
 export async function down(options: { state: string; purge: boolean }): Promise<void> {
-  const lab = findLab(options.state);
+  const lab = findLabToStop(options.state);
   if (lab === undefined) {
     const { state } = labPaths(options.state);
     process.stdout.write(`No lab here${options.purge && namesIn(state).length > 0 ? `: nothing in ${state} was removed` : ""}\n`);
     return;
   }
+  discardUnsyncedLayers(lab);
   await (await launcherOf(backendOf(lab.config))).stop(lab, options.purge);
   if (!options.purge) return void process.stdout.write("Lab is down\n");
-  removeFromKubeconfig(options);
+  unmergeLab(lab);
   const kept = purgeStateDirectory(lab.paths.state);
   forgetLab(lab.config.id);
   process.stdout.write("Lab is down, its state is gone\n");

@@ -1,21 +1,9 @@
 // `lenj kubeconfig merge`: the lab as a context in the user's own kubeconfig, until `remove` or `down --purge`.
 import { randomUUID } from "node:crypto";
-import {
-  chmodSync,
-  chownSync,
-  closeSync,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
+import { followLinks, isDamaged, makeDirectory, readStateFile, removeDurably, writeDurably } from "@lenj/base/durable";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { contextNameOf } from "@lenj/lab/state/drivers/known-labs";
 import { type Lab, readLab, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
@@ -44,20 +32,21 @@ export function mergeIntoKubeconfig(options: { readonly state: string; readonly 
     }
     return mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), context, options.switch);
   });
-  writeFileSync(recordOf(lab), JSON.stringify({ file, context, before } satisfies Merged));
+  writeDurably(recordOf(lab), JSON.stringify({ file, context, before } satisfies Merged));
   process.stdout.write(`Added context ${context} to ${file}${options.switch ? " and switched to it" : ""}\n`);
 }
 
 /** Does nothing if the lab was not merged. */
-export function removeFromKubeconfig({ state }: { readonly state: string }): void {
-  const lab = readLab(state);
+export const removeFromKubeconfig = ({ state }: { readonly state: string }): void => unmergeLab(readLab(state));
+
+export function unmergeLab(lab: Lab): void {
   const merged = readRecord(lab);
   if (merged === undefined) return;
   if (existsSync(merged.file)) {
     change(merged.file, (text) => unmergeKubeconfig(text, merged.context, merged.before));
     process.stdout.write(`Removed context ${merged.context} from ${merged.file}\n`);
   }
-  rmSync(recordOf(lab), { force: true });
+  removeDurably(recordOf(lab));
 }
 
 /** Updates the merged entries, because the lab's port can change between starts. */
@@ -83,37 +72,37 @@ export function useNamespace(lab: Lab, namespace: string): string | undefined {
 }
 
 function readRecord(lab: Lab): Merged | undefined {
-  return existsSync(recordOf(lab)) ? (JSON.parse(readFileSync(recordOf(lab), "utf8")) as Merged) : undefined;
+  if (!isDamaged(recordOf(lab))) return readStateFile<Merged>(recordOf(lab), "");
+  process.stderr.write(
+    `Warning: ${recordOf(lab)} was damaged. Delete the lab's context, cluster and user from your kubeconfig, and merge it again.\n`,
+  );
+  removeDurably(recordOf(lab));
+  return undefined;
 }
 
 /** Replaces the file atomically, holding the lock file that kubectl uses too. */
 function change(path: string, edit: (text: string) => string): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  const file = existsSync(path) ? realpathSync(path) : path;
+  makeDirectory(dirname(path));
+  const file = followLinks(path);
   const lock = `${file}.lock`;
   try {
+    // biome-ignore lint/plugin: a lock
     closeSync(openSync(lock, "wx"));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
     throw new Error(`Cannot change ${file}: another process has locked it. If none is running, remove ${lock}.`, { cause: error });
   }
-  const draft = `${file}.lenj-${randomUUID()}`;
   try {
-    const before = statSync(file, { throwIfNoEntry: false });
-    const text = before === undefined ? "" : readUserText(file);
+    const text = existsSync(file) ? readUserText(file) : "";
     let changed: string;
     try {
       changed = edit(text);
     } catch (error) {
       throw new Error(`Cannot change ${file}: ${(error as Error).message}`, { cause: error });
     }
-    writeFileSync(draft, changed, { mode: 0o600, flag: "wx", flush: true });
-    chmodSync(draft, before === undefined ? 0o600 : before.mode & 0o777);
-    // Keep the owner when run with sudo.
-    if (before !== undefined && process.getuid?.() === 0) chownSync(draft, before.uid, before.gid);
-    renameSync(draft, file);
+    if (changed !== text) writeDurably(file, changed, { draftSuffix: `.lenj-${randomUUID()}` });
   } finally {
-    rmSync(draft, { force: true });
-    rmSync(lock, { force: true });
+    // A lock that came back after a power cut would block kubectl and `lenj up`.
+    removeDurably(lock);
   }
 }

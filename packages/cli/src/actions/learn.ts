@@ -1,5 +1,6 @@
 // `lenj learn`: keeps the student's progress in the lab's state directory, and the namespace in its kubeconfig.
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { writeDurably } from "@lenj/base/durable";
 import { createLabHost } from "@lenj/course/drivers/lab-host";
 import { learn } from "@lenj/course/learn";
 import type { Invocation } from "@lenj/course/usage";
@@ -16,10 +17,7 @@ export function runLearn(invocation: Invocation, state: string): Promise<number>
     useNamespace: (namespace) => useNamespace(readOwnLab(state), namespace),
     state: {
       read: () => (existsSync(file) ? readFileSync(file, "utf8") : ""),
-      write(text) {
-        writeFileSync(`${file}.tmp`, text, { flush: true });
-        renameSync(`${file}.tmp`, file);
-      },
+      write: (text) => writeDurably(file, text),
     },
   });
   const stdout = (text: string): void => void process.stdout.write(text);

@@ -1,13 +1,19 @@
 // `lenj list`: the user's labs.
 
 import { knownLabs, nameOfState } from "@lenj/lab/state/drivers/known-labs";
-import { readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
+import { type Lab, readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
 import { plural } from "@lenj/lab/text/plural";
 import { formatTable } from "@lenj/lab-commands/table";
 
 export function list(): void {
   const rows = knownLabs().map((state) => {
-    const lab = readLab(state);
+    let lab: Lab;
+    try {
+      lab = readLab(state);
+    } catch (error) {
+      process.stderr.write(`Warning: ${(error as Error).message}\n`);
+      return [nameOfState(state) ?? "-", "damaged", "-", "-", state];
+    }
     const isUp = readLabPid(lab) !== undefined;
     const { member, ports, nodes } = lab.config;
     return [

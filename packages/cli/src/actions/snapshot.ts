@@ -6,13 +6,14 @@ import { readStatus, withLab } from "@lenj/lab/api/drivers/connect";
 import { rewindContainers } from "@lenj/lab/backends/compose/drivers/snapshots";
 import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
 import { run } from "@lenj/lab/host/drivers/run";
-import { forkState, listSnapshots, readFacts, removeSnapshot, rewindState, saveSnapshot } from "@lenj/lab/snapshots/drivers/snapshots";
-import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab, updateLab } from "@lenj/lab/state/drivers/lab-state";
+import { forkState } from "@lenj/lab/snapshots/drivers/fork";
+import { rewindState } from "@lenj/lab/snapshots/drivers/rewind";
+import { listSnapshots, readFacts, removeSnapshot, saveSnapshot } from "@lenj/lab/snapshots/drivers/snapshots";
+import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
 import { startProgress } from "../drivers/follow-start.js";
 import { parseEgressVariable } from "../egress-options.js";
-import { withAuditLogsIn } from "../lab-file/components.js";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf, checkUnchanged } from "../up-options.js";
 import { down } from "./down.js";
@@ -63,9 +64,10 @@ export function list({ state }: StateOption): void {
       ? "No snapshots: make one with `lenj snapshot save NAME`\n"
       : formatTable(
           ["SNAPSHOT", "SAVED"],
-          snapshots.map(({ name, savedAt }) => [name, savedAt]),
+          snapshots.map(({ name, savedAt }) => [name, savedAt || "damaged"]),
         ),
   );
+  for (const { problem } of snapshots) if (problem !== undefined) process.stderr.write(`Warning: ${problem}\n`);
 }
 
 export function remove(name: string, { state }: StateOption): void {
@@ -85,9 +87,8 @@ export async function rewind(name: string, { state }: StateOption): Promise<void
     await rewindContainers(lab, name);
     return await (await launcherOf("compose")).waitUntilReady(lab, progress, {});
   }
-  await down({ state, purge: false });
   say(`Going back to ${name}`);
-  await rewindState(lab, name);
+  await rewindState(lab, name, () => down({ state, purge: false }));
   await up({ state });
 }
 
@@ -96,9 +97,7 @@ export async function fork(name: string, { state, target }: StateOption & { read
   if (backendOf(origin.config) === "compose")
     throw new Error("Cannot fork a Compose lab: Docker can run only one at a time. Use `lenj rewind`.");
   say(`Making a lab of ${name} in ${target}`);
-  await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) });
-  const { config, paths } = readOwnLab(target);
-  if (config.components !== undefined)
-    updateLab(paths, { components: withAuditLogsIn(config.components, paths.state, (path) => say(`Its audit log is ${path}`)) });
+  for (const flag of await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) }))
+    say(`The fork writes its own file: ${flag}`);
   await up({ state: target });
 }

@@ -5,8 +5,8 @@ import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import { isRoot } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { probeControllers } from "@lenj/lab/backends/namespaces/nodes/drivers/cgroups";
-import { finishRestore } from "@lenj/lab/snapshots/drivers/restore-backup";
 import { findLab, kubeconfigVariableOf, type Lab, labPaths } from "@lenj/lab/state/drivers/lab-state";
+import { findRepairedLab } from "@lenj/lab/state/drivers/repair-state";
 import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { quoteForShell } from "@lenj/lab/text/shell";
 import { planTopology } from "@lenj/lab/topology/topology";
@@ -32,7 +32,7 @@ export async function up({ timeout, ...options }: UpOptions & { readonly timeout
   const say = startProgress();
   const deadlineMs = timeout === undefined ? undefined : performance.now() + timeout * 1_000;
   const isEgressOff = parseEgressVariable(process.env["LENJ_EGRESS"], options.egress);
-  const existing = findLab(options.state);
+  const existing = findRepairedLab(options.state, say);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing?.config.member !== undefined)
     throw new Error(`${options.state} holds a node that joined a lab on another host. Start it with \`lenj join\`.`);
@@ -75,7 +75,6 @@ async function startOn(backend: Backend, { state, ...flags }: UpOptions, existin
   };
   const config = planConfig({ backend, ...flags }, existing?.config, host);
   for (const line of describeUnenforcedLimits(config, host)) say(line);
-  if (existing !== undefined && backend !== "compose") finishRestore(existing.paths);
   // Every process of the lab inherits the variable.
   if (config.grpcDriver !== undefined) process.env[grpcDriverVariable] = config.grpcDriver;
   return (await launcherOf(backend)).start({ state, flags, config: await withCheckedComponents(config, state), existing, say });

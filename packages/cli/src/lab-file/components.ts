@@ -77,17 +77,6 @@ export function mapPaths(components: Components, resolve: (path: string) => stri
   );
 }
 
-/** Moves audit log files to `directory`, so that a fork does not write to the original's. `onMoved` gets each new path. */
-export function withAuditLogsIn(components: Components, directory: string, onMoved: (path: string) => void): Components {
-  const move = (name: string, arg: string): string => {
-    if (flagOf(arg) !== "audit-log-path" || ["", "-"].includes(flagValueOf(arg))) return arg;
-    const path = `${directory}/${name}-audit.log`;
-    onMoved(path);
-    return `--audit-log-path=${path}`;
-  };
-  return mapArgs(components, move);
-}
-
 const mapArgs = (components: Components, map: (component: string, arg: string) => string): Components =>
   Object.fromEntries(
     Object.entries(components).map(([name, settings]) => [name, { ...settings, args: (settings.args ?? []).map((arg) => map(name, arg)) }]),

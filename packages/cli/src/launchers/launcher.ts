@@ -35,7 +35,7 @@ export interface StartRequest {
   readonly say: Progress;
 }
 
-const issueCredentials = ({ config, paths }: Lab): Promise<unknown> => ensureCredentials(config, paths, new SystemClock().wallMs());
+const issueCredentials = ({ config, paths }: Lab): Promise<string[]> => ensureCredentials(config, paths, new SystemClock().wallMs());
 
 /** Writes lab.json, then calls `prepare`. If either fails for a new lab, its files are removed. */
 export async function saveLab(request: StartRequest, ports: LabConfig["ports"], prepare = issueCredentials): Promise<Lab> {
@@ -44,7 +44,7 @@ export async function saveLab(request: StartRequest, ports: LabConfig["ports"], 
   const undo = existing === undefined ? createStateDirectory(lab.paths.state) : undefined;
   try {
     writeLab(lab);
-    await prepare(lab);
+    for (const repaired of await prepare(lab)) say(repaired);
   } catch (error) {
     undo?.();
     throw error;

@@ -11,7 +11,6 @@ import { closeOutside, openOutside } from "@lenj/lab/backends/namespaces/network
 import { checkMounts } from "@lenj/lab/backends/namespaces/nodes/drivers/node-mounts";
 import { unfitFileSystemAt } from "@lenj/lab/backends/namespaces/nodes/drivers/runtime-storage";
 import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
-import { finishRewind } from "@lenj/lab/snapshots/drivers/snapshots";
 import { type Lab, readLabPid, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
 import { groupByProcess } from "@lenj/lab/topology/compact";
 import { planTopology } from "@lenj/lab/topology/topology";
@@ -31,7 +30,6 @@ async function start(request: StartRequest): Promise<Lab> {
     refuseContainers(existing, "docker compose up -d");
     await removeNamespaces(existing);
     await closeOutside(existing);
-    finishRewind(existing.paths);
   }
   checkMounts(request.config);
   const { ports, listeners } = await openListeners(request);

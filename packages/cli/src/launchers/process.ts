@@ -9,7 +9,6 @@ import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { absentKinds, planProcessTopology } from "@lenj/lab/backends/process/topology";
 import { handOver } from "@lenj/lab/backends/supervision/drivers/hand-over";
 import { nodeArgs } from "@lenj/lab/host/drivers/own-programs";
-import { finishRewind } from "@lenj/lab/snapshots/drivers/snapshots";
 import { type Lab, labMark, readLabPid, writeLabPid } from "@lenj/lab/state/drivers/lab-state";
 import { groupByProcess } from "@lenj/lab/topology/compact";
 import { kindOfComponent } from "@lenj/lab/topology/component-settings";
@@ -55,10 +54,7 @@ function checkOptions({ config, flags }: StartRequest): void {
 async function start(request: StartRequest): Promise<Lab> {
   const { existing, say } = request;
   checkOptions(request);
-  if (existing !== undefined) {
-    await stop(existing);
-    finishRewind(existing.paths);
-  }
+  if (existing !== undefined) await stop(existing);
   const { ports, listeners } = await openListeners(request);
   try {
     const lab = await saveLab(request, ports);

@@ -1,6 +1,7 @@
 // Directories of blobs, which a lab's processes and the user's commands change at the same time.
 import { createHash } from "node:crypto";
-import { constants, copyFileSync, createReadStream, existsSync, linkSync, readdirSync, rmSync, statSync } from "node:fs";
+import { closeSync, constants, copyFileSync, existsSync, linkSync, openSync, readdirSync, readSync, rmSync, statSync } from "node:fs";
+import { basename } from "node:path";
 import { publishFile, removeDurably } from "@lenj/base/durable";
 
 /** A younger file that no image uses may belong to a push or a pull that is still running. */
@@ -23,25 +24,33 @@ export function shareBlob(from: string, to: string): void {
   }
 }
 
-/** Removes the blobs whose content does not have the digest in their name, and returns their paths. Reads all of them, or only empty ones. */
-export async function removeCorrupt(directory: string, which: "all" | "empty"): Promise<string[]> {
-  const removed: string[] = [];
-  for (const name of namesIn(directory)) {
-    const [, algorithm = "sha256", expected] = /^(?:(sha256|sha512)-)?([0-9a-f]{64,128})$/.exec(name) ?? [];
-    const file = `${directory}/${name}`;
-    if (expected === undefined || (which === "empty" && sizeOf(file) !== 0)) continue;
-    const hash = createHash(algorithm);
-    for await (const chunk of createReadStream(file, { highWaterMark: 1024 * 1024 })) hash.update(chunk as Buffer);
-    if (hash.digest("hex") === expected) continue;
-    removeDurably(file);
-    removed.push(file);
+/** Whether a blob's content lacks the digest in its name. False for other files. Reads all of it. */
+export function isCorrupt(file: string): boolean {
+  const [, algorithm = "sha256", expected] = /^(?:(sha256|sha512)-)?([0-9a-f]{64,128})$/.exec(basename(file)) ?? [];
+  if (expected === undefined || !existsSync(file)) return false;
+  const [hash, chunk, descriptor] = [createHash(algorithm), Buffer.allocUnsafe(2 ** 20), openSync(file, "r")];
+  try {
+    for (let count = readSync(descriptor, chunk); count > 0; count = readSync(descriptor, chunk)) hash.update(chunk.subarray(0, count));
+  } finally {
+    closeSync(descriptor);
   }
-  return removed;
+  return hash.digest("hex") !== expected;
+}
+
+/** Reads the blob only if its size is not the stated one, which may itself be wrong. */
+export const isCutShort = (file: string, size: number): boolean => sizeOf(file) !== size && isCorrupt(file);
+
+const filesIn = (directory: string): string[] => namesIn(directory).map((name) => `${directory}/${name}`);
+
+export const hasEmptiedBlob = (directory: string): boolean => filesIn(directory).some((file) => sizeOf(file) === 0 && isCorrupt(file));
+
+export function removeCorrupt(directory: string): void {
+  for (const file of filesIn(directory)) if (isCorrupt(file)) removeDurably(file);
 }
 
 /** Removes the files that are not in `used` and have not been written for an hour. */
 export function removeAbandoned(directory: string, used: ReadonlySet<string>, nowMs: number): void {
-  for (const file of namesIn(directory).map((name) => `${directory}/${name}`)) {
+  for (const file of filesIn(directory)) {
     const writtenMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? nowMs;
     if (!used.has(file) && nowMs - writtenMs > abandonedAfterMs) rmSync(file, { force: true });
   }

@@ -80,7 +80,7 @@ export class ImageStore {
   }
 
   removeBlob(digest: string): void {
-    rmSync(this.blobPath(digest), { force: true });
+    removeDurably(this.blobPath(digest));
   }
 
   /** Digests of the manifests from `digest` down to the image for this platform. Undefined unless all of that image is present. */

@@ -4,21 +4,21 @@
 import { existsSync } from "node:fs";
 import { isDamaged, renameDurably } from "@lenj/base/durable";
 import { PushedImages } from "../local-registry/drivers/pushed-images.js";
-import { namesIn, removeCorrupt, sizeOf } from "./blob-files.js";
+import { hasEmptiedBlob, isCutShort, removeCorrupt } from "./blob-files.js";
 import { type Descriptor, ImageStore, isBuiltIn, type Manifest } from "./image-store.js";
 
-/** The first blob of an image that has another size than its descriptor states. An index may lack other platforms. */
+/** The first blob of an image that is cut short. An index may lack other platforms. */
 function findWrongBlob(store: ImageStore, manifest: Descriptor): string | undefined {
   const file = store.blobPath(manifest.digest);
   if (!existsSync(file) || isDamaged(file)) return file;
   const { config, layers = [], manifests = [] } = JSON.parse(store.readBlob(manifest.digest).toString("utf8")) as Manifest;
-  const isWrong = ({ digest, size }: Descriptor): boolean => (sizeOf(store.blobPath(digest)) ?? size) !== size;
+  const isWrong = ({ digest, size }: Descriptor): boolean => isCutShort(store.blobPath(digest), size);
   const wrong = [...(config === undefined ? [] : [config]), ...layers].find(isWrong);
   if (wrong !== undefined) return store.blobPath(wrong.digest);
   return manifests.flatMap((entry) => (store.hasBlob(entry.digest) ? (findWrongBlob(store, entry) ?? []) : []))[0];
 }
 
-/** A file of a named image that is damaged, or the names' file if a blob is missing. */
+/** A file of a named image that is damaged, or the directory of blobs if a blob is missing. */
 function findFault(store: ImageStore): string | undefined {
   if (isDamaged(store.namesFile)) return store.namesFile;
   const faultOf = (image: Descriptor): string | undefined =>
@@ -26,18 +26,17 @@ function findFault(store: ImageStore): string | undefined {
   return Object.values(store.names()).flatMap((image) => faultOf(image) ?? [])[0];
 }
 
-export const looksIntact = (store: ImageStore): boolean =>
-  findFault(store) === undefined &&
-  namesIn(`${store.folder}/blobs`).every((name) => !/^[0-9a-f]{64}$/.test(name) || sizeOf(`${store.folder}/blobs/${name}`) !== 0);
+export const looksIntact = (store: ImageStore): boolean => findFault(store) === undefined && !hasEmptiedBlob(`${store.folder}/blobs`);
 
 /** A damaged file in a lab's registry directory, or in a copy of one. Changes nothing. */
 export const findDamagedImageFile = (directory: string): string | undefined =>
   findFault(new ImageStore(directory)) ?? new PushedImages(directory).findDamaged()[0]?.file;
 
 /** Removes what cannot be pulled any more from a lab's registry directory. Returns a line for the user about each loss. */
-export async function repairImages(directory: string): Promise<string[]> {
+export function repairImages(directory: string): string[] {
+  if (!existsSync(directory)) return [];
   const store = new ImageStore(directory);
-  const pushed = await new PushedImages(directory).repair();
+  const pushed = new PushedImages(directory).repair();
   const lines = pushed
     .filter(({ reference }) => !reference.includes(":"))
     .map(({ repository, reference, file }) => `${file} was damaged: push ${repository}:${reference} again`);
@@ -47,7 +46,7 @@ export async function repairImages(directory: string): Promise<string[]> {
     lines.push(`${store.namesFile} was damaged: repeat \`lenj image load\` and \`lenj image pull\` for the images that you need`);
   }
   const faults = new Map(Object.entries(store.names()).map(([name, image]) => [name, findWrongBlob(store, image)]));
-  await removeCorrupt(`${directory}/blobs`, "all");
+  removeCorrupt(`${directory}/blobs`);
   const lost = Object.entries(store.names()).filter(([, { digest }]) => store.manifestsOf(digest) === undefined);
   store.updateNames(() => Object.fromEntries(lost.map(([name]) => [name, undefined])));
   // The others come back by themselves.

@@ -13,7 +13,7 @@ import { createReadStream, existsSync, readFileSync, rmSync, statSync, writeFile
 import { dirname } from "node:path";
 import { makeDirectory, publishTree, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import type { Descriptor } from "@lenj/runtime/core";
-import { namesIn, removeAbandoned, removeCorrupt, shareBlob, sizeOf } from "../../drivers/blob-files.js";
+import { hasEmptiedBlob, isCutShort, namesIn, removeAbandoned, removeCorrupt, shareBlob, sizeOf } from "../../drivers/blob-files.js";
 import {
   checkDigest,
   DistributionError,
@@ -29,6 +29,12 @@ import {
 
 const fileNameOf = (digest: string): string => checkDigest(digest).replace(":", "-");
 const readIfPresent = (file: string): string | undefined => (existsSync(file) ? readFileSync(file, "utf8") : undefined);
+
+interface DamagedReference {
+  readonly repository: string;
+  readonly reference: string;
+  readonly file: string;
+}
 
 export class PushedImages {
   readonly #root: string;
@@ -175,7 +181,7 @@ export class PushedImages {
   }
 
   /** The tags and manifests that cannot be pulled, each with the file at fault. Compares sizes and reads no layers. */
-  findDamaged(): { repository: string; reference: string; file: string }[] {
+  findDamaged(): DamagedReference[] {
     return this.repositories().flatMap((repository) => {
       const directory = this.#directoryOf(repository);
       const faultOf = (digest: string): string | undefined => {
@@ -183,7 +189,8 @@ export class PushedImages {
         if (!sizeOf(record)) return record;
         try {
           const parts = describedParts(this.readManifest(digest));
-          return parts.filter((part) => sizeOf(this.blobPath(part.digest)) !== part.size).map((part) => this.blobPath(part.digest))[0];
+          const bad = parts.find((part) => !existsSync(this.blobPath(part.digest)) || isCutShort(this.blobPath(part.digest), part.size));
+          return bad && this.blobPath(bad.digest);
         } catch {
           return this.blobPath(digest);
         }
@@ -197,12 +204,11 @@ export class PushedImages {
   }
 
   /** Removes what {@link findDamaged} finds, so that it can be pushed again. Returns what was removed. */
-  async repair(): Promise<{ repository: string; reference: string; file: string }[]> {
+  repair(): DamagedReference[] {
     const blobs = `${this.#root}/blobs`;
-    if ((await removeCorrupt(blobs, "empty")).length === 0 && this.findDamaged().length === 0) return [];
-    await removeCorrupt(blobs, "all");
-    // A manifest may state a wrong size for a blob that is intact.
-    const damaged = this.findDamaged().filter(({ file }) => !file.startsWith(blobs) || !existsSync(file));
+    if (!hasEmptiedBlob(blobs) && this.findDamaged().length === 0) return [];
+    removeCorrupt(blobs);
+    const damaged = this.findDamaged();
     for (const { repository, reference } of damaged)
       removeDurably(`${this.#directoryOf(repository)}/${isTag(reference) ? `tags/${reference}` : `manifests/${fileNameOf(reference)}`}`);
     return damaged;

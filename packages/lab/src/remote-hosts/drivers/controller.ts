@@ -3,8 +3,8 @@
 // Owns:  what the lab remembers of other machines (machines.json), and the links to them, which end with the lab's world.
 // M1. A node that is deleted while its kubelet lives registers again; its machine is forgotten when it has not for `forgetAfterMs`.
 import { randomInt } from "node:crypto";
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { type Clock, Doorbell, delay, type Logger, type Random } from "@lenj/base";
+import { readStateFile, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, InformerFactory, isNotFound, type KubeObject, resources } from "@lenj/client";
 import { parseSigningRequest } from "@lenj/component-base/pki";
 import type { certificatesv1, corev1 } from "@lenj/proto/k8s";
@@ -53,7 +53,7 @@ export class RemoteHostController {
 
   constructor(readonly options: RemoteHostControllerOptions) {
     this.#file = `${options.lab.paths.state}/machines.json`;
-    this.#machines = existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, "utf8")) as RemoteHosts) : {};
+    this.#machines = readStateFile<RemoteHosts>(this.#file, "Delete it, and run `lenj join` on the other hosts again.") ?? {};
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -102,8 +102,7 @@ export class RemoteHostController {
   }
 
   #save(machines: RemoteHosts): void {
-    writeFileSync(`${this.#file}.tmp`, `${JSON.stringify(machines, null, 2)}\n`, { mode: 0o600 });
-    renameSync(`${this.#file}.tmp`, this.#file);
+    writeDurably(this.#file, `${JSON.stringify(machines, null, 2)}\n`, { mode: 0o600 });
     this.#machines = machines;
   }
 

@@ -1,8 +1,9 @@
 // How a node of this machine gets its name and place in another machine's lab: by certificates that the cluster's signers issue, and by a Node
 // that says where the machine is. Upstream: kubelet TLS bootstrap.
-import { mkdirSync, writeFileSync } from "node:fs";
+
 import { connect } from "node:net";
 import { type Clock, delay } from "@lenj/base";
+import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, type ClientConfig, createApiClient, formatKubeconfig, isApiError, isNotFound, resources } from "@lenj/client";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
 import { type CertificateWish, clientCertificateOf, requestCertificate, servingCertificateOf } from "@lenj/kubelet/identity";
@@ -86,8 +87,8 @@ export async function writeIdentity(
   const request = (wish: CertificateWish): Promise<KeyedCertificate> =>
     requestCertificate({ client, clock }, wish, AbortSignal.timeout(stepMsMax));
   const [serving, proxy] = await Promise.all([request(servingCertificateOf(name, [link.address, "127.0.0.1"])), request(proxyCertificate)]);
-  for (const folder of [paths.pki, paths.kubeconfigs]) mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const write = (file: string, text: string): void => writeFileSync(file, text, { mode: 0o600 });
+  for (const folder of [paths.pki, paths.kubeconfigs]) makeDirectory(folder);
+  const write = (file: string, text: string): void => writeDurably(file, text, { mode: 0o600 });
   write(`${paths.pki}/ca.crt`, ca);
   write(`${paths.pki}/${name}.key`, serving.key);
   write(`${paths.pki}/${name}.crt`, serving.cert);

@@ -9,7 +9,9 @@ import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
 import { threadStatesOf } from "../../host/drivers/process-tree.js";
 
-const guardScript = 'echo locked; while read -r pid; do pids="$pid $pids"; done; [ -z "$pids" ] || kill -CONT $pids';
+/** An empty line resumes the processes and keeps the lock. */
+const guardScript =
+  'echo locked; while read -r pid && [ -n "$pid" ]; do pids="$pid $pids"; done; [ -z "$pids" ] || kill -CONT $pids; read -r rest';
 /** A thread stops when its system call returns. One that waits for a stopped process, as in vfork(), never does, and writes nothing. */
 const blockedMsMax = 2_000;
 const pollMs = 5;
@@ -25,8 +27,8 @@ export class FreezeBusyError extends Error {
   override readonly name = "FreezeBusyError";
 }
 
-/** Runs `work` while the processes are stopped. Throws FreezeBusyError if another process holds the lock. */
-export async function whileFrozen<T>({ lock, list }: FreezeOptions, work: () => Promise<T>): Promise<T> {
+/** Runs `work` while the processes are stopped, or until it calls `thaw`. Throws FreezeBusyError if another process holds the lock. */
+export async function whileFrozen<T>({ lock, list }: FreezeOptions, work: (thaw: () => void) => Promise<T>): Promise<T> {
   const guard = spawn("flock", ["--nonblock", lock, "sh", "-c", guardScript], { detached: true, stdio: ["pipe", "pipe", "ignore"] });
   const exited = once(guard, "exit");
   if (!(await Promise.race([once(guard.stdout, "data").then(() => true), exited.then(() => false)]))) throw new FreezeBusyError(lock);
@@ -39,7 +41,7 @@ export async function whileFrozen<T>({ lock, list }: FreezeOptions, work: () => 
       for (const pid of running) stop(pid);
       await untilStopped(running);
     }
-    return await work();
+    return await work(() => void guard.stdin.write("\n"));
   } finally {
     guard.stdin.end();
     await exited;
@@ -49,10 +51,10 @@ export async function whileFrozen<T>({ lock, list }: FreezeOptions, work: () => 
 const locked = new Set<string>();
 
 /** In place of `whileFrozen` in a process lab: its fake nodes write no files, and only its supervisor saves snapshots. */
-export async function whileLocked<T>({ lock }: FreezeOptions, work: () => Promise<T>): Promise<T> {
+export async function whileLocked<T>({ lock }: FreezeOptions, work: (thaw: () => void) => Promise<T>): Promise<T> {
   if (locked.has(lock)) throw new FreezeBusyError(lock);
   locked.add(lock);
-  return await work().finally(() => locked.delete(lock));
+  return await work(() => {}).finally(() => locked.delete(lock));
 }
 
 function stop(pid: number): void {

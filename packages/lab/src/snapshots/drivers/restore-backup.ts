@@ -2,11 +2,12 @@
 //
 // B1. All members are restored beside the current ones first. One rename commits the restore, and `finishRestore` completes it.
 // B2. Each member's previous data stays as store-N.old until the next restore, replacement or rewind.
-import { existsSync, renameSync } from "node:fs";
+import { existsSync } from "node:fs";
+import { publishTree, renameDurably } from "@lenj/base/durable";
 import type { Lab } from "../../state/drivers/lab-state.js";
 import { namesIn, removeOwnTree } from "../../state/drivers/state-directory.js";
 import type { LabPaths } from "../../topology/config.js";
-import { finishRewind } from "./snapshots.js";
+import { finishRewind } from "./rewind.js";
 import { checkOwnStore, reserveRevisions, restoreMembers } from "./store-members.js";
 
 /** `stop` is called only after the backup has been read, so a bad file leaves the lab running. */
@@ -17,7 +18,7 @@ export async function restoreBackup({ config, paths }: Lab, file: string, stop: 
   try {
     await restoreMembers(file, config, { target: `${paths.hosts}/.restoring`, bump: await reserveRevisions(file, paths) });
     await stop();
-    renameSync(`${paths.hosts}/.restoring`, `${paths.hosts}/.restored`);
+    await publishTree(`${paths.hosts}/.restoring`, `${paths.hosts}/.restored`);
   } finally {
     finishRestore(paths);
   }
@@ -28,9 +29,9 @@ export function finishRestore({ hosts }: LabPaths): void {
   for (const member of namesIn(`${hosts}/.restored`)) {
     if (existsSync(`${hosts}/${member}`)) {
       removeOwnTree(`${hosts}/${member}.old`);
-      renameSync(`${hosts}/${member}`, `${hosts}/${member}.old`);
+      renameDurably(`${hosts}/${member}`, `${hosts}/${member}.old`);
     }
-    renameSync(`${hosts}/.restored/${member}`, `${hosts}/${member}`);
+    renameDurably(`${hosts}/.restored/${member}`, `${hosts}/${member}`);
   }
   for (const rest of [".restoring", ".restored"]) removeOwnTree(`${hosts}/${rest}`);
 }

@@ -1,5 +1,5 @@
 // Creates the data directories of a lab's store members from a file in etcd's snapshot format.
-import { mkdirSync } from "node:fs";
+import { makeDirectory } from "@lenj/base/durable";
 import { ownProgram } from "../../host/drivers/own-programs.js";
 import { run } from "../../host/drivers/run.js";
 import { recordRevision, revisionsSkipped, unseenRevision } from "../../state/drivers/store-revision.js";
@@ -12,10 +12,15 @@ export function checkOwnStore(config: LabConfig): void {
   if (runsEtcd(config)) throw new Error("This lab's store is etcd. Use etcd's own tools to back it up and restore it.");
 }
 
+/** Throws Error for a damaged file. */
+export async function readRevisionOf(file: string): Promise<number> {
+  const status = await run(process.execPath, [ownProgram("store"), "snapshot", "status", file, "--write-out=json"]);
+  return (JSON.parse(status) as { revision: number }).revision;
+}
+
 /** Returns how far the file's revision must move to pass every revision that the lab's clients may have seen. */
 export async function reserveRevisions(file: string, paths: LabPaths): Promise<number> {
-  const status = await run(process.execPath, [ownProgram("store"), "snapshot", "status", file, "--write-out=json"]);
-  const { revision } = JSON.parse(status) as { revision: number };
+  const revision = await readRevisionOf(file);
   const next = Math.max(unseenRevision(paths), revision + revisionsSkipped);
   recordRevision(paths, next);
   return next - revision;
@@ -23,7 +28,7 @@ export async function reserveRevisions(file: string, paths: LabPaths): Promise<n
 
 /** Writes TARGET/store-N for every member. */
 export async function restoreMembers(file: string, config: LabConfig, { target, bump }: { target: string; bump: number }): Promise<void> {
-  mkdirSync(target, { recursive: true });
+  makeDirectory(target, 0o755);
   const peerOf = (n: number): string => `https://${storeAddress(n)}:${storePorts.peer}`;
   const cluster = ordinals(config.storeReplicas).map((n) => `store-${n}=${peerOf(n)}`);
   for (const n of ordinals(config.storeReplicas)) {

@@ -2,9 +2,11 @@
 //
 // Owns:  one link for each lab, in the user's directory for state. A lab whose state is gone is forgotten at the next look.
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
-import { normalize } from "node:path";
+import { dirname, normalize } from "node:path";
+import { makeDirectory, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
+import { hasStoreData, namesIn } from "./state-directory.js";
 
 /** Windows requires a privilege for them, so a file holds the path there. */
 const hasSymlinks = process.platform !== "win32";
@@ -29,23 +31,31 @@ export const contextNameOf = (id: string, state: string): string => `lenj-${name
 /** For `lenj list`. A home that cannot be written to has no list, and labs all the same. */
 export function rememberLab(id: string, state: string): void {
   try {
-    mkdirSync(`${directory()}/known`, { recursive: true, mode: 0o700 });
-    rmSync(`${directory()}/known/${id}`, { force: true });
-    if (hasSymlinks) symlinkSync(state, `${directory()}/known/${id}`);
-    else writeFileSync(`${directory()}/known/${id}`, state);
+    const entry = `${directory()}/known/${id}`;
+    makeDirectory(dirname(entry));
+    if (!hasSymlinks) return writeDurably(entry, state);
+    if (lstatSync(entry, { throwIfNoEntry: false }) !== undefined && readlinkSync(entry) === state) return;
+    rmSync(entry, { force: true });
+    symlinkSync(state, entry);
+    syncPath(dirname(entry));
   } catch {
     // See above.
   }
 }
 
-/** State directorys of all labs that are still there, in the order of their names. */
+const stateOfId = (id: string): string =>
+  hasSymlinks ? readlinkSync(`${directory()}/known/${id}`) : readFileSync(`${directory()}/known/${id}`, "utf8");
+
+export const knownIdOf = (state: string): string | undefined => namesIn(`${directory()}/known`).find((id) => stateOfId(id) === state);
+
+/** State directories of all labs that are still there, in the order of their names. */
 export function knownLabs(): string[] {
   const known = `${directory()}/known`;
   if (!existsSync(known)) return [];
   return readdirSync(known)
     .flatMap((id) => {
-      const state = hasSymlinks ? readlinkSync(`${known}/${id}`) : readFileSync(`${known}/${id}`, "utf8");
-      if (existsSync(`${state}/lab.json`)) return [state];
+      const state = stateOfId(id);
+      if (existsSync(`${state}/lab.json`) || hasStoreData(state)) return [state];
       rmSync(`${known}/${id}`, { force: true });
       return [];
     })
@@ -53,4 +63,4 @@ export function knownLabs(): string[] {
 }
 
 /** For `lenj down --purge`. */
-export const forgetLab = (id: string): void => rmSync(`${directory()}/known/${id}`, { force: true });
+export const forgetLab = (id: string): void => removeDurably(`${directory()}/known/${id}`);

@@ -1,10 +1,13 @@
 // The state folder of a lab: where everything is, and the configuration that outlives its processes.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
+import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
+import { DamagedLabError, guessConfig, hasLabFiles } from "./damaged-lab.js";
+import { hasStoreData } from "./state-directory.js";
 
 export interface Lab {
   readonly config: LabConfig;
@@ -37,14 +40,30 @@ export function labPaths(state: string): LabPaths {
   };
 }
 
-/** The lab in a state directory, if there is one. Throws Error for a lab.json that is not Lenj's. */
+/** The lab in a state directory, if there is one. Throws DamagedLabError, or Error for a lab.json that is not Lenj's. */
 export function findLab(state: string): Lab | undefined {
   const paths = labPaths(state);
   const file = `${paths.state}/lab.json`;
-  if (!existsSync(file)) return undefined;
-  const config = parseLabConfig(readFileSync(file, "utf8"));
-  if (config === undefined) throw new Error(`${file} is damaged or was not written by Lenj. Choose another directory with --state.`);
-  return { config, paths };
+  const damaged = (problem: string): Error => new DamagedLabError({ config: guessConfig(labIdentity(state), paths), paths }, problem);
+  if (!existsSync(file)) {
+    if (hasStoreData(paths.state)) throw damaged("is missing");
+    return undefined;
+  }
+  const text = readFileSync(file, "utf8");
+  const config = parseLabConfig(text);
+  if (config !== undefined) return { config, paths };
+  if (hasLabFiles(paths.state)) throw damaged(text === "" ? "is empty" : "is damaged");
+  throw new Error(`${file} is damaged or was not written by Lenj. Remove it, or choose another directory with --state.`);
+}
+
+/** For stopping and purging: the same, but with guessed settings if lab.json is damaged. */
+export function findLabToStop(state: string): Lab | undefined {
+  try {
+    return findLab(state);
+  } catch (error) {
+    if (error instanceof DamagedLabError) return error.lab;
+    throw error;
+  }
 }
 
 function parseLabConfig(text: string): LabConfig | undefined {
@@ -81,10 +100,8 @@ export function readOwnLab(state: string): Lab {
 }
 
 export function writeLab(lab: Lab): void {
-  mkdirSync(lab.paths.state, { recursive: true, mode: 0o700 });
-  const file = `${lab.paths.state}/lab.json`;
-  writeFileSync(`${file}.tmp`, `${JSON.stringify(lab.config, null, 2)}\n`);
-  renameSync(`${file}.tmp`, file);
+  makeDirectory(lab.paths.state);
+  writeDurably(`${lab.paths.state}/lab.json`, `${JSON.stringify(lab.config, null, 2)}\n`, { mode: 0o644 });
 }
 
 /** Changes a part of what is kept, whatever others have written of the rest meanwhile. */
@@ -113,7 +130,8 @@ const commandLineOf = (pid: number): string =>
     : execFileSync("/bin/ps", ["-ww", "-o", "args=", "-p", String(pid)], { encoding: "utf8", stdio: "pipe" });
 
 export function writeLabPid(lab: Lab, pid: number): void {
-  writeFileSync(`${lab.paths.state}/world.pid`, String(pid));
+  // After a power cut, the file shows that the lab did not stop in order.
+  writeDurably(`${lab.paths.state}/world.pid`, String(pid), { mode: 0o644 });
 }
 
 /** Stands in the command line of the process that holds the lab's namespaces. */

@@ -1,7 +1,8 @@
 // The lab's certificates and kubeconfigs: made at the first start, kept after that until they would run out.
 
-import { X509Certificate } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { type KeyObject, X509Certificate } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { makeDirectory } from "@lenj/base/durable";
 import { formatKubeconfig } from "@lenj/client";
 import type { CertificateRequest, KeyedCertificate } from "@lenj/component-base/pki";
 import {
@@ -23,6 +24,7 @@ import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { ingressAccount } from "../../topology/ingress-objects.js";
 import { nodesOf } from "../../topology/nodes.js";
 import { withOwnContext } from "../user-kubeconfig.js";
+import { CredentialFiles } from "./credential-files.js";
 import { contextNameOf } from "./known-labs.js";
 
 const authorityDays = 3650;
@@ -115,32 +117,37 @@ function leaves(config: LabConfig): Leaf[] {
   ];
 }
 
-/** Makes whatever certificate, key or kubeconfig is missing. */
-export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowMs: number): Promise<void> {
-  mkdirSync(`${paths.pki}/etcd`, { recursive: true, mode: 0o700 });
-  mkdirSync(paths.kubeconfigs, { recursive: true, mode: 0o700 });
-  const ensureAuthority = (file: string, commonName: string): Promise<KeyedCertificate> =>
-    ensureKeyed(`${paths.pki}/${file}`, async () => (await loadPKI()).createAuthority({ commonName, validDays: authorityDays, nowMs }));
+/** Creates whatever certificate, key or kubeconfig is missing or damaged. Returns a line for the user about the damaged files. */
+export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowMs: number): Promise<string[]> {
+  makeDirectory(`${paths.pki}/etcd`);
+  makeDirectory(paths.kubeconfigs);
+  const files = new CredentialFiles(paths.pki);
+  // Until the first start has written this file, nothing depends on the keys.
+  if (existsSync(`${paths.kubeconfigs}/admin-inside`)) files.checkIrreplaceable();
+  const ensureAuthority = (name: string, commonName: string): Promise<KeyedCertificate> =>
+    files.ensureKeyed(name, async () => (await loadPKI()).createAuthority({ commonName, validDays: authorityDays, nowMs }));
   const authorities = {
     cluster: await ensureAuthority("ca", "kubernetes"),
     etcd: await ensureAuthority("etcd/ca", "etcd-ca"),
     frontProxy: await ensureAuthority("front-proxy-ca", "front-proxy-ca"),
   };
+  await files.ensureSigningKey(async () => (await loadPKI()).createServiceAccountKey());
   await Promise.all(
-    leaves(config).map((leaf) =>
-      ensureKeyed(
-        `${paths.pki}/${leaf.file}`,
-        () => issueCertificate(authorities[leaf.authority], { ...leaf, validDays: leafDays, nowMs }),
-        nowMs + renewalDays * 86_400_000,
-        leaf.ipAddresses,
-      ),
-    ),
+    leaves(config).map((leaf) => {
+      const authority = authorities[leaf.authority];
+      return files.ensureKeyed(
+        leaf.file,
+        () => issueCertificate(authority, { ...leaf, validDays: leafDays, nowMs }),
+        (certificate) =>
+          Date.parse(certificate.validTo) >= nowMs + renewalDays * 86_400_000 &&
+          (leaf.ipAddresses ?? []).every((address) => certificate.checkIP(address) !== undefined) &&
+          certificate.verify(publicKeyOf(authority)),
+      );
+    }),
   );
-  if (!existsSync(`${paths.pki}/sa.key`)) {
-    const keys = (await loadPKI()).createServiceAccountKey();
-    write(`${paths.pki}/sa.pub`, keys.publicKey, 0o644);
-    write(`${paths.pki}/sa.key`, keys.privateKey);
-  }
+  const users = ["controller-manager", "scheduler", "dns", "ingress", ...nodesOf(config).flatMap(({ name }) => [name, `${name}-proxy`])];
+  // A fake node watches the whole cluster, and impersonates its node for everything else.
+  if (config.backend === "process") users.push("admin");
   const fleets = [
     ["pretend-nodes", fakeNodeAddresses(config.pretendNodes ?? 0)],
     ["node-autoscaler", groupNodeAddresses(groupNodesMax(config))],
@@ -150,10 +157,21 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
     if (ipAddresses.length === 0) continue;
     // Made anew at each start: there may be more of them. It serves all their addresses, and may act for each of them.
     const leaf = { commonName: `lenj:${name}`, organizations: ["system:masters"], ipAddresses, usages: both };
-    writeKeyed(`${paths.pki}/${name}`, await issueCertificate(authorities.cluster, { ...leaf, validDays: leafDays, nowMs }));
-    writeKubeconfigOf(paths, name, clusterAddress(config), servesGrpc(config));
+    files.setKeyed(name, await issueCertificate(authorities.cluster, { ...leaf, validDays: leafDays, nowMs }));
+    users.push(name);
   }
-  writeKubeconfigs(config, paths);
+  await files.commit();
+  for (const user of users)
+    files.set(`${paths.kubeconfigs}/${user}`, kubeconfigOf(files, user, endpointOf(clusterAddress(config), servesGrpc(config))));
+  files.set(`${paths.kubeconfigs}/admin-inside`, kubeconfigOf(files, "admin", endpointOf(clusterAddress(config), false)));
+  const file = `${paths.state}/kubeconfig`;
+  const text = kubeconfigOf(files, "admin", {
+    server: `https://127.0.0.1:${config.ports.apiserver}`,
+    ...(servesGrpc(config) && { grpcServer: `127.0.0.1:${config.ports.grpc}` }),
+  });
+  files.set(file, withOwnContext(text, contextNameOf(config.id, paths.state), existsSync(file) ? readFileSync(file, "utf8") : ""));
+  await files.commit();
+  return files.damaged.length === 0 ? [] : [`replaced damaged certificates and keys in ${paths.pki}: ${files.damaged.sort().join(", ")}`];
 }
 
 /** For a node that is not part of the plan and joins a cluster whose credentials are there. Made anew each time: its address may have changed. */
@@ -163,81 +181,37 @@ export async function issueNodeCredentials(
   nowMs: number,
   apiserver: string = apiserverAddress(1),
 ): Promise<void> {
-  const authority = readKeyed(`${paths.pki}/ca`);
+  const files = new CredentialFiles(paths.pki);
   for (const leaf of nodeLeaves(node.name, node.address)) {
-    writeKeyed(`${paths.pki}/${leaf.file}`, await issueCertificate(authority, { ...leaf, validDays: leafDays, nowMs }));
-    writeKubeconfigOf(paths, leaf.file, apiserver);
+    files.setKeyed(leaf.file, await issueCertificate(files.readKeyed("ca"), { ...leaf, validDays: leafDays, nowMs }));
+    files.set(`${paths.kubeconfigs}/${leaf.file}`, kubeconfigOf(files, leaf.file, endpointOf(apiserver, true)));
   }
+  await files.commit();
+}
+
+const publicKeys = new WeakMap<KeyedCertificate, KeyObject>();
+
+function publicKeyOf(authority: KeyedCertificate): KeyObject {
+  const key = publicKeys.get(authority) ?? new X509Certificate(authority.cert).publicKey;
+  publicKeys.set(authority, key);
+  return key;
 }
 
 /** Upstream's kube-apiserver serves only REST. */
 const servesGrpc = ({ components = {} }: LabConfig): boolean =>
   !Object.entries(components).some(([name, { binary }]) => kindOfComponent(name) === "apiserver" && binary !== undefined);
 
-const serverOf = (address: string): string => `https://${address}:${apiserverPorts.rest}`;
+interface Endpoint {
+  readonly server: string;
+  readonly grpcServer?: string;
+}
 
 /** `address`: where an api-server is found. */
-function writeKubeconfigOf(paths: Pick<LabPaths, "pki" | "kubeconfigs">, user: string, address: string, hasGrpc = true): void {
-  const endpoint = { server: serverOf(address), ...(hasGrpc && { grpcServer: `${address}:${apiserverPorts.grpc}` }) };
-  write(`${paths.kubeconfigs}/${user}`, kubeconfigOf(paths, user, endpoint));
-}
+const endpointOf = (address: string, hasGrpc: boolean): Endpoint => ({
+  server: `https://${address}:${apiserverPorts.rest}`,
+  ...(hasGrpc && { grpcServer: `${address}:${apiserverPorts.grpc}` }),
+});
 
-function writeKubeconfigs(config: LabConfig, paths: LabPaths): void {
-  const users = ["controller-manager", "scheduler", "dns", "ingress", ...nodesOf(config).flatMap(({ name }) => [name, `${name}-proxy`])];
-  // A fake node watches the whole cluster, and impersonates its node for everything else.
-  if (config.backend === "process") users.push("admin");
-  for (const user of users) writeKubeconfigOf(paths, user, clusterAddress(config), servesGrpc(config));
-  write(`${paths.kubeconfigs}/admin-inside`, kubeconfigOf(paths, "admin", { server: serverOf(clusterAddress(config)) }));
-  const file = `${paths.state}/kubeconfig`;
-  const text = kubeconfigOf(paths, "admin", {
-    server: `https://127.0.0.1:${config.ports.apiserver}`,
-    ...(servesGrpc(config) && { grpcServer: `127.0.0.1:${config.ports.grpc}` }),
-  });
-  write(file, withOwnContext(text, contextNameOf(config.id, paths.state), existsSync(file) ? readFileSync(file, "utf8") : ""));
-}
-
-function kubeconfigOf(paths: Pick<LabPaths, "pki">, user: string, endpoint: { server: string; grpcServer?: string }): string {
-  const { cert, key } = readKeyed(`${paths.pki}/${user}`);
-  return formatKubeconfig({ ...endpoint, cluster: "lenj", user, ca: readFileSync(`${paths.pki}/ca.crt`, "utf8"), cert, key });
-}
-
-/** Atomic: a crash or a full disk must not leave a truncated certificate or kubeconfig. */
-function write(file: string, text: string, mode = 0o600): void {
-  writeFileSync(`${file}.tmp`, text, { mode });
-  renameSync(`${file}.tmp`, file);
-}
-
-/** What is there, if it is valid until `validUntilMs` and for these addresses; else what `make` makes. */
-async function ensureKeyed(
-  base: string,
-  make: () => Promise<KeyedCertificate>,
-  validUntilMs = 0,
-  addresses: readonly string[] = [],
-): Promise<KeyedCertificate> {
-  const found = existsSync(`${base}.crt`) && existsSync(`${base}.key`) ? readKeyed(base) : undefined;
-  const certificate = found === undefined ? undefined : new X509Certificate(found.cert);
-  const isGood =
-    certificate !== undefined &&
-    Date.parse(certificate.validTo) >= validUntilMs &&
-    addresses.every((address) => certificate.checkIP(address) !== undefined);
-  if (found !== undefined && isGood) {
-    const key = found.key.includes("BEGIN EC PRIVATE KEY") ? found.key : (await loadPKI()).withKeyKind(found.key);
-    if (key === found.key) return found;
-    // Not every client reads the form of older labs.
-    write(`${base}.key`, key);
-    return { ...found, key };
-  }
-  const made = await make();
-  writeKeyed(base, made);
-  return made;
-}
-
-/** The key first: a certificate without its key is what a crash must not leave. */
-function writeKeyed(base: string, { cert, key }: KeyedCertificate): void {
-  write(`${base}.key`, key);
-  write(`${base}.crt`, cert, 0o644);
-}
-
-function readKeyed(base: string): KeyedCertificate {
-  return { cert: readFileSync(`${base}.crt`, "utf8"), key: readFileSync(`${base}.key`, "utf8") };
+function kubeconfigOf(files: CredentialFiles, user: string, endpoint: Endpoint): string {
+  return formatKubeconfig({ ...endpoint, cluster: "lenj", user, ca: files.readKeyed("ca").cert, ...files.readKeyed(user) });
 }

@@ -3,12 +3,13 @@
 // D1. A new lab starts only where none of Lenj's names is taken, and writes lab.json first. So beside a lab.json these names are Lenj's.
 // D2. Nothing else is removed or overwritten. lab.json goes last, so an interrupted purge can be repeated.
 import { spawnSync } from "node:child_process";
-import { chmodSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { makeDirectory, removeDurably } from "@lenj/base/durable";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";
 
 const ownEntry =
-  /^(pki|kubeconfigs|registry|hosts(\.rewound|\.before)?|store-founded|forwarding-was-off|world\.pid|resolv\.conf|(kubeconfig|store-revision|(lab|faults|machines|merged-kubeconfig|lenj-learn)\.json)(\.tmp)?)$/;
+  /^(pki|kubeconfigs|registry|component-output|hosts(\.rewound|\.before)?|forwarding-was-off|world\.pid(\.tmp)?|resolv\.conf|(kubeconfig|store-founded|store-revision|(lab|faults|machines|merged-kubeconfig|lenj-learn)\.json)(\.tmp)?)$/;
 const ownLog =
   /^(supervisor|events|images|egress|machines|ingress|pretend-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
 
@@ -25,7 +26,13 @@ const sharedDirectories: Readonly<Record<string, (name: string, path: string) =>
 /** A run that `lenj experiment run` saved by itself. A file that the user renames is the user's. */
 export const isSavedRun = (name: string): boolean => /^\d{8}T\d{9}-\d+\.lenj-run$/.test(name);
 
-export const isSnapshot = (path: string): boolean => ["snapshot.json", "store.db"].every((file) => namesIn(path).includes(file));
+/** Also one that has lost a file. The unfinished ones of earlier releases have two of these names as well. */
+export const isSnapshot = (path: string): boolean => {
+  const found = namesIn(path).filter((name) => ["snapshot.json", "store.db", "hosts", "claims.tar"].includes(name));
+  return found.length >= 2 && (found.includes("snapshot.json") || (found.includes("store.db") && !path.endsWith(".growing")));
+};
+
+export const hasStoreData = (state: string): boolean => existsSync(`${state}/hosts/store-1/member`) && existsSync(`${state}/pki/etcd`);
 
 /** Where a snapshot is written until it is complete. No snapshot can have this name. */
 export const unfinishedSnapshot = ".lenj-unfinished";
@@ -66,7 +73,9 @@ export function checkNewStateDirectory(state: string): void {
 export function createStateDirectory(state: string): () => void {
   checkNewStateDirectory(state);
   const before = namesIn(state);
-  const first = mkdirSync(state, { recursive: true, mode: 0o700 });
+  let first: string | undefined;
+  for (let path = state; !existsSync(path) && path !== first; path = dirname(path)) first = path;
+  makeDirectory(state);
   return () => {
     removeOwnPaths(state, before);
     for (let path = state; first !== undefined && path.startsWith(first); path = dirname(path)) removeIfEmpty(path);
@@ -83,7 +92,7 @@ export function purgeStateDirectory(state: string): string[] {
 function removeOwnPaths(state: string, kept: readonly string[]): void {
   for (const path of ownPaths(state)) if (path !== "lab.json") removeOwnTree(`${state}/${path}`);
   for (const directory of Object.keys(sharedDirectories)) if (!kept.includes(directory)) removeIfEmpty(`${state}/${directory}`);
-  rmSync(`${state}/lab.json`, { force: true });
+  removeDurably(`${state}/lab.json`);
 }
 
 /** Images and overlay work directories contain directories that their owner can neither read nor write, and files of subordinate IDs. */

@@ -1,5 +1,6 @@
 // A lower bound of the store's revision, kept outside the store: `lenj rewind` must go past it even if the store is down or damaged.
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { writeDurably } from "@lenj/base/durable";
 import type { LabPaths } from "../../topology/config.js";
 
 /** More than a lab writes between two starts. */
@@ -17,8 +18,7 @@ function readRevision(paths: LabPaths): number | undefined {
 /** Called at each start and before each rewind. The record never decreases. */
 export function recordRevision(paths: LabPaths, revision: number): void {
   if (revision <= (readRevision(paths) ?? -1)) return;
-  writeFileSync(`${fileOf(paths)}.tmp`, String(revision), { flush: true });
-  renameSync(`${fileOf(paths)}.tmp`, fileOf(paths));
+  writeDurably(fileOf(paths), String(revision), { mode: 0o644 });
 }
 
 /** A revision higher than any that a client of this lab can have seen. */

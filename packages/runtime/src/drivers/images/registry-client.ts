@@ -5,9 +5,10 @@
 // H2. A mirror receives no credentials unless it is configured to forward them.
 // H3. Transient failures are retried with back-off and Retry-After. A download continues by Range for as long as it makes progress.
 import { createHash, type Hash } from "node:crypto";
-import { closeSync, constants, createReadStream, existsSync, openSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
+import { closeSync, constants, createReadStream, existsSync, openSync, rmSync, statSync, writeSync } from "node:fs";
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
+import { publishTree } from "@lenj/base/durable";
 import { isRuntimeError, RuntimeError } from "../../core/errors.js";
 import { type Descriptor, isSha256, type ResolvedImage, searchImage } from "../../core/image-manifest.js";
 import type { ImageReference } from "../../core/image-reference.js";
@@ -182,7 +183,7 @@ export class RegistryClient {
       const start = sizeOf(part);
       try {
         await this.#append(blob, part, start, signal);
-        renameSync(part, file);
+        await publishTree(part, file);
       } catch (error) {
         // Another process took the download over and finished it.
         if (existsSync(file)) return;

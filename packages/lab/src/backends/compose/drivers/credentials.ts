@@ -1,8 +1,9 @@
 // Fills the credentials volume of a Compose lab, and gives the host what its clients need.
-import { cpSync, existsSync, lchownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, lchownSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, dirname, resolve } from "node:path";
 import { SystemClock } from "@lenj/base";
+import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { findLab, type Lab, labPaths, writeLab } from "../../../state/drivers/lab-state.js";
 import { ensureCredentials } from "../../../state/drivers/pki.js";
 import type { ComposeConfig } from "../status.js";
@@ -24,7 +25,14 @@ export interface CredentialsOptions {
 
 /** For a lab of `lenj up`, which has created the credentials on the host. */
 export function importCredentials({ config, paths }: Lab, state: string): void {
-  for (const directory of [paths.pki, paths.kubeconfigs]) cpSync(directory, `${state}/${basename(directory)}`, { recursive: true });
+  for (const directory of ["pki", "pki/etcd", "kubeconfigs"]) {
+    makeDirectory(`${state}/${directory}`);
+    for (const name of readdirSync(`${paths.state}/${directory}`)) {
+      const [from, to] = [`${paths.state}/${directory}/${name}`, `${state}/${directory}/${name}`];
+      const status = statSync(from);
+      if (status.isFile()) writeDurably(to, readFileSync(from), { mode: status.mode & 0o777 });
+    }
+  }
   writeLab({ config, paths: labPaths(state) });
 }
 
@@ -56,10 +64,10 @@ export async function createCredentials(options: CredentialsOptions): Promise<vo
 
 function exportCredentials({ config, paths }: Lab, kubeconfig: string, ownerOf: string | undefined): void {
   const directory = dirname(kubeconfig);
-  const copy = (from: string, to: string): void => writeFileSync(to, readFileSync(from), { mode: 0o600 });
+  const copy = (from: string, to: string): void => writeDurably(to, readFileSync(from));
   writeLab({ config, paths: labPaths(directory) });
   copy(`${paths.state}/kubeconfig`, kubeconfig);
-  mkdirSync(`${directory}/pki/etcd`, { recursive: true, mode: 0o700 });
+  makeDirectory(`${directory}/pki/etcd`);
   for (const file of exportedKeys) copy(`${paths.pki}/${file}`, `${directory}/pki/${file}`);
   if (ownerOf === undefined) return;
   const written = [basename(kubeconfig), "lab.json", "pki", "pki/etcd", ...exportedKeys.map((file) => `pki/${file}`)];

@@ -1,5 +1,5 @@
 // faults.json: the faults of a Compose lab that stay in effect if its server on the host is killed.
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readStateFile, writeDurably } from "@lenj/base/durable";
 import type { Fault, FaultType } from "@lenj/faults";
 import type { FaultHandler } from "../../backend.js";
 import type { NetworkFaults } from "../network-rules.js";
@@ -17,12 +17,11 @@ export class FaultFile {
   }
 
   read(): StoredFaults {
-    return existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, "utf8")) as StoredFaults) : { cuts: [], links: [] };
+    return readStateFile<StoredFaults>(this.#file, "Delete it, and restart the lab to clear its faults.") ?? { cuts: [], links: [] };
   }
 
   update(change: Partial<StoredFaults>): void {
-    writeFileSync(`${this.#file}.tmp`, JSON.stringify({ ...this.read(), ...change }));
-    renameSync(`${this.#file}.tmp`, this.#file);
+    writeDurably(this.#file, JSON.stringify({ ...this.read(), ...change }), { mode: 0o644 });
   }
 
   /** The same handler, with each fault listed in `toClear` from before its injection until it is cleared. */

@@ -4,11 +4,13 @@
 // S2. A rewind runs in one container (deploy/rewind.sh), which finishes even if the command is killed.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createWriteStream, writeFileSync } from "node:fs";
+import { createWriteStream } from "node:fs";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
+import { copyImages } from "@lenj/images/copy";
 import type { LabOperations } from "../../../api/lab-client.js";
 import {
+  checkSnapshot,
   createSnapshot,
   listSnapshots,
   readFacts,
@@ -53,7 +55,7 @@ export function snapshotOperations(engine: ContainerEngine, status: () => Promis
   };
 }
 
-async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStatus, draft: string): Promise<void> {
+async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStatus, draft: string): Promise<SnapshotFacts> {
   const containers = lasting(await engine.containers());
   const leader = containers.find((container) => processes.some(({ name, role }) => name === nameOf(container) && role === "leader"));
   if (leader === undefined) throw new Error("The store has no leader. See `lenj status`.");
@@ -73,8 +75,7 @@ async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStat
   } finally {
     if (running.length > 0) await engine.docker("unpause", ...running);
   }
-  const facts: SnapshotFacts = { config: engine.lab.config, savedAt: new Date().toISOString(), boundVolumes: [] };
-  writeFileSync(`${draft}/snapshot.json`, JSON.stringify(facts));
+  return { config: engine.lab.config, savedAt: new Date().toISOString(), boundVolumes: [] };
 }
 
 /** The file is written here and not in the container, so that it belongs to the user. */
@@ -87,6 +88,7 @@ async function saveOutput(file: string, args: readonly string[]): Promise<void> 
 /** Stops the lab's containers, replaces their data, and starts them again. */
 export async function rewindContainers(lab: Lab, name: string): Promise<void> {
   const { config, paths } = lab;
+  await checkSnapshot(paths, name);
   const engine = new ContainerEngine(lab);
   const containers = lasting(await engine.containers()).filter((container) => serviceOf(container) !== "registry");
   const image = containers[0]?.Config.Image;
@@ -103,6 +105,8 @@ export async function rewindContainers(lab: Lab, name: string): Promise<void> {
       ...[...volumesOf(containers)].map(([target, volume]) => `--volume=${volume}:/volumes/${target}`),
       ...["--entrypoint=deploy/rewind.sh", image, String(revision), members.join()],
     );
+    // The nodes have lost their images, and pull those of the snapshot.
+    copyImages(`${snapshotDirectory(paths, name)}/registry`, `${paths.state}/registry`);
   } finally {
     await engine.docker("start", ...ids);
   }

@@ -4,7 +4,8 @@
 // T2. A replica without data is told that the cluster runs already, from the first leader on: told that it is new, it would take its old place
 //     when it starts before the others can object.
 // T3. Interrupted at any point, the replica refuses to start with an empty disk, and the same command begins anew.
-import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
+import { renameDurably, writeDurably } from "@lenj/base/durable";
 import { ownProgram } from "../../../host/drivers/own-programs.js";
 import { tryRun } from "../../../host/drivers/run.js";
 import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
@@ -30,7 +31,7 @@ export class StoreReplacement {
 
   /** The replicas have elected a leader: from now on the cluster is not new, whatever becomes of their disks. */
   markFounded(): void {
-    if (!existsSync(this.#foundedFile)) writeFileSync(this.#foundedFile, "");
+    if (!existsSync(this.#foundedFile)) writeDurably(this.#foundedFile, "");
   }
 
   /** A process's flags; those of a replica that joins, or lost its data (T2), tell it to ask the others who it is. */
@@ -66,7 +67,7 @@ export class StoreReplacement {
     if (id !== undefined) await member("remove", id);
     if (existsSync(folder)) {
       rmSync(`${folder}.old`, { recursive: true, force: true });
-      renameSync(folder, `${folder}.old`);
+      renameDurably(folder, `${folder}.old`);
     }
     await member("add", name, `--peer-urls=${peerURL}`);
     this.#joining.add(name);

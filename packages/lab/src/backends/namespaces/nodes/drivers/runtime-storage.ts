@@ -1,6 +1,7 @@
 // Prepares the directories that hold the nodes' images and writable layers. Runs in the lab's namespaces.
-import { existsSync, mkdirSync, statfsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, statfsSync } from "node:fs";
 import { dirname } from "node:path";
+import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { run } from "../../../../host/drivers/run.js";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { namesIn, removeOwnTree } from "../../../../state/drivers/state-directory.js";
@@ -34,6 +35,6 @@ export function discardSingleOwnerImages(hosts: string): void {
   if (!hasRanges || existsSync(mark)) return;
   for (const host of namesIn(hosts)) if (existsSync(`${hosts}/${host}/kubelet`)) removeOwnTree(`${hosts}/${host}/runtime`);
   removeOwnTree(dirname(mark));
-  mkdirSync(dirname(mark), { recursive: true });
-  writeFileSync(mark, "");
+  makeDirectory(dirname(mark), 0o755);
+  writeDurably(mark, "");
 }

@@ -1,0 +1,65 @@
+// The images on nodes. With the embedded runtime, a snapshot has a copy of each node's index, and holds the unpacked layers that it names.
+//
+// A node may run an image that the registry no longer has under that tag, or at all.
+import { existsSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { isDamaged, makeDirectory, writeAllDurably, writeDurably } from "@lenj/base/durable";
+import { holdTrees, imageIndexOf, releaseTrees, treesOf } from "@lenj/runtime/image-holds";
+import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
+import { namesIn, removeOwnTree } from "../../state/drivers/state-directory.js";
+import { copyFolder } from "./copy-folder.js";
+
+const holderOf = (snapshot: string): string => `snapshot-${snapshot}`;
+
+/** The nodes' index files, relative to a hosts directory. */
+const indexesIn = (hosts: string): string[] =>
+  namesIn(hosts)
+    .map((node) => imageIndexOf(`${node}/runtime`))
+    .filter((index) => existsSync(`${hosts}/${index}`));
+
+/** `target` is the snapshot's hosts directory. The nodes must be stopped. */
+export async function saveNodeImages(hosts: string, target: string, snapshot: string): Promise<void> {
+  const indexes = indexesIn(hosts);
+  for (const index of indexes) makeDirectory(dirname(`${target}/${index}`), 0o711);
+  await Promise.all([
+    writeAllDurably(indexes.map((index) => ({ path: `${target}/${index}`, content: readFileSync(`${hosts}/${index}`) }))),
+    holdTrees(`${hosts}/images`, holderOf(snapshot), treesIn(hosts, hosts)),
+  ]);
+}
+
+export const releaseNodeImages = (hosts: string, snapshot: string): void => releaseTrees(`${hosts}/images`, holderOf(snapshot));
+
+const treesIn = (hosts: string, source: string): string[] => [
+  ...new Set(indexesIn(hosts).flatMap((index) => treesOf(`${hosts}/${index}`, `${source}/images`))),
+];
+
+/** Copies the layers that the nodes in `target` need from another lab's hosts directory. */
+export async function copyUnpackedImages(hosts: string, target: string): Promise<void> {
+  const trees = treesIn(target, hosts);
+  if (trees.length === 0) return;
+  makeDirectory(`${target}/images/rootfs`, 0o711);
+  for (const tree of trees) await copyFolder(`${hosts}/images/${tree}`, `${target}/images/${tree}`);
+  // See discardSingleOwnerImages.
+  if (existsSync(`${hosts}/images/has-owners`)) writeDurably(`${target}/images/has-owners`, "");
+}
+
+export const findDamagedIndex = (hosts: string): string | undefined =>
+  indexesIn(hosts)
+    .map((index) => `${hosts}/${index}`)
+    .find((file) => isDamaged(file));
+
+/** containerd records a layer before it is on disk. So after a lab ended without `lenj down`, its nodes pull their images again. */
+export function discardUnsyncedLayers(lab: Lab): void {
+  const { state, hosts } = lab.paths;
+  if (lab.config.containerRuntime !== "containerd" || !existsSync(`${state}/world.pid`) || readLabPid(lab) !== undefined) return;
+  for (const node of namesIn(hosts)) if (existsSync(`${hosts}/${node}/containerd/root`)) removeOwnTree(`${hosts}/${node}/containerd/root`);
+}
+
+/** For a stopped lab. Layers cannot be verified, and an index is written just after them. Returns a line for the user if one was damaged. */
+export function repairNodeImages(hosts: string): string[] {
+  const damaged = findDamagedIndex(hosts);
+  if (damaged === undefined) return [];
+  const roots = indexesIn(hosts).map((index) => dirname(`${hosts}/${index}`));
+  for (const path of [`${hosts}/images`, ...roots]) removeOwnTree(path);
+  return [`${damaged} was damaged: the nodes pull their images again`];
+}

@@ -1,0 +1,131 @@
+// Damaged files of a lab, a snapshot or a registry are named, repaired or refused. No lab is started here.
+import { execFileSync, spawnSync } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { fileURLToPath } from "node:url";
+import { copyImages } from "@lenj/images/copy";
+import { PushedImages } from "@lenj/images/pushed";
+import { ImageStore } from "@lenj/images/store";
+import { readLab, writeLab } from "./lab-state.js";
+import { ensureCredentials } from "./pki.js";
+import { findRepairedLab } from "./repair-state.js";
+
+const main = fileURLToPath(new URL("../../../../cli/dist/main.js", import.meta.url));
+const dataSet = fileURLToPath(new URL("../../../testdata/format-3.tgz", import.meta.url));
+
+let directory: string;
+let state: string;
+beforeEach(() => {
+  directory = realpathSync(mkdtempSync(`${tmpdir()}/lenj-damaged-`));
+  state = `${directory}/lab`;
+  mkdirSync(state);
+  execFileSync("tar", ["-xzf", dataSet, "-C", state]);
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+const lenj = (...args: string[]) =>
+  spawnSync(process.execPath, [main, "--state", state, ...args], { encoding: "utf8", env: { ...process.env, XDG_STATE_HOME: directory } });
+const read = (file: string): string => readFileSync(`${state}/${file}`, "utf8");
+
+const damages = {
+  empty: (file: string) => truncateSync(file),
+  truncated: (file: string) => truncateSync(file, Math.floor(statSync(file).size / 2)),
+  missing: (file: string) => rmSync(file),
+};
+const kinds = Object.keys(damages) as (keyof typeof damages)[];
+
+function repair(): string {
+  const said: string[] = [];
+  findRepairedLab(state, (line) => said.push(line));
+  return said.join("\n");
+}
+
+it.each(kinds)("a lab whose lab.json is %s is listed beside others, and can be purged", (kind) => {
+  const other = { ...readLab(state).paths, state: `${directory}/other` };
+  writeLab({ config: readLab(state).config, paths: other });
+  mkdirSync(`${directory}/lenj/known`, { recursive: true });
+  for (const name of ["lab", "other"]) symlinkSync(`${directory}/${name}`, `${directory}/lenj/known/${name}`);
+  damages[kind](`${state}/lab.json`);
+  const { stdout, stderr } = lenj("list");
+  expect(stdout).toMatch(/damaged .*\/lab\n.* down .*\/other\n/);
+  expect(stderr).toContain(`${state}/lab.json is `);
+  expect(lenj("down", "--purge").status).toBe(0);
+  expect(existsSync(state)).toBe(false);
+});
+
+it.each(kinds.flatMap((kind) => ["snapshot.json", "store.db"].map((file) => [file, kind] as const)))(
+  "a snapshot whose %s is %s hides no other, is refused, and can be removed",
+  (file, kind) => {
+    cpSync(`${state}/snapshots/earlier`, `${state}/snapshots/bad`, { recursive: true, verbatimSymlinks: true });
+    damages[kind](`${state}/snapshots/bad/${file}`);
+    const before = [read("store-revision"), readdirSync(state)];
+    expect(lenj("snapshot", "list")).toMatchObject({ status: 0, stdout: expect.stringMatching(/^earlier +2/m) });
+    const refusal = lenj("rewind", "bad");
+    expect(refusal).toMatchObject({ status: 1, stderr: expect.stringContaining(`${state}/snapshots/bad/${file} is `) });
+    expect(refusal.stdout).not.toContain("down");
+    expect([read("store-revision"), readdirSync(state)]).toEqual(before);
+    expect(lenj("snapshot", "remove", "bad").status).toBe(0);
+    expect(readdirSync(`${state}/snapshots`)).toEqual(["earlier"]);
+  },
+);
+
+it.each(kinds)("a certificate or key that is %s is replaced, unless users depend on it", async (kind) => {
+  const { config, paths } = readLab(state);
+  const ensure = (): Promise<string[]> => ensureCredentials(config, paths, Date.now());
+  const kept = ["ca.crt", "ca.key", "sa.key", "sa.pub"].map((file) => read(`pki/${file}`));
+  const member = read("pki/etcd/store-1.crt");
+  for (const file of ["admin.key", "apiserver.crt", "etcd/ca.key", "sa.pub"]) damages[kind](`${paths.pki}/${file}`);
+  expect(await ensure()).toEqual([expect.stringMatching(/pki: admin.key, apiserver.crt, etcd\/ca.key, sa.pub$/)]);
+  expect(["ca.crt", "ca.key", "sa.key", "sa.pub"].map((file) => read(`pki/${file}`))).toEqual(kept);
+  expect(read("pki/etcd/store-1.crt")).not.toBe(member);
+  expect(await ensure()).toEqual([]);
+  damages[kind](`${paths.pki}/ca.key`);
+  await expect(ensure()).rejects.toThrow(`${paths.pki}/ca.key is damaged or missing`);
+  expect(read("pki/ca.crt")).toBe(kept[0]);
+});
+
+it.each(kinds)("an image with a layer that is %s is removed, so that it can be added again", (kind) => {
+  expect(repair()).toBe("");
+  const [store, pushed] = [new ImageStore(`${state}/registry`), new PushedImages(`${state}/registry`)];
+  const layers = [store.blobPath([...store.usedDigests()].at(-1) ?? ""), pushed.blobPath([...pushed.usedDigests()].at(-1) ?? "")];
+  layers.forEach(damages[kind]);
+  const said = repair();
+  expect(said).toContain(`${layers[1]} was damaged: push pushed:1 again`);
+  expect(said).toContain("load or pull example.com/loaded:1 again");
+  expect([store.names(), pushed.tags("pushed"), layers.filter((file) => existsSync(file))]).toEqual([{}, [], []]);
+  expect(repair()).toBe("");
+});
+
+it("an empty tag is removed, and the other images stay", () => {
+  writeFileSync(`${state}/registry/pushed/repositories/pushed/tags/2`, "");
+  expect(repair()).toMatch(/tags\/2 was damaged: push pushed:2 again$/);
+  expect(lenj("image", "list").stdout).toBe("example.com/loaded:1\nlocalhost:37492/pushed:1\n");
+});
+
+it("a rewind that was interrupted after its commit is finished, with its settings and images", () => {
+  const { config, paths } = readLab(state);
+  cpSync(`${state}/snapshots/earlier/hosts`, `${state}/hosts.rewound`, { recursive: true, verbatimSymlinks: true });
+  writeLab({ config: { ...config, nodes: 2 }, paths: { ...paths, state: `${state}/hosts.rewound/.rewind` } });
+  copyImages(`${state}/registry`, `${state}/hosts.rewound/.rewind/registry`);
+  for (const name of ["example.com/loaded:1", "localhost:37492/pushed:1"]) lenj("image", "remove", name);
+  expect(lenj("image", "list").stdout).toBe("");
+  mkdirSync(`${state}/hosts/images`);
+  execFileSync("mv", [`${state}/hosts`, `${state}/hosts.before`]);
+  expect(repair()).toBe("");
+  expect([readLab(state).config.nodes, readdirSync(`${state}/hosts`)]).toEqual([2, ["images", "node-1", "volumes"]]);
+  expect(lenj("image", "list").stdout).toBe("example.com/loaded:1\nlocalhost:37492/pushed:1\n");
+  expect(repair()).toBe("");
+});

@@ -1,0 +1,20 @@
+// What `lenj up` does first with an existing lab: finishes interrupted commands, and removes damaged files that would keep pods from running.
+import { repairImages } from "@lenj/images/repair";
+import { discardUnsyncedLayers, repairNodeImages } from "../../snapshots/drivers/node-images.js";
+import { finishRestore } from "../../snapshots/drivers/restore-backup.js";
+import { finishRewind } from "../../snapshots/drivers/rewind.js";
+import { findLab, type Lab, readLabPid } from "./lab-state.js";
+
+/** The lab in `state`, if there is one. `say` gets a line about each repair. */
+export function findRepairedLab(state: string, say: (line: string) => void): Lab | undefined {
+  const lab = findLab(state);
+  if (lab === undefined || lab.config.member !== undefined) return lab;
+  for (const line of repairImages(`${lab.paths.state}/registry`)) say(line);
+  if (lab.config.containers === true || readLabPid(lab) !== undefined) return lab;
+  finishRewind(lab.paths);
+  finishRestore(lab.paths);
+  discardUnsyncedLayers(lab);
+  for (const line of repairNodeImages(lab.paths.hosts)) say(line);
+  // A rewind changes the settings.
+  return findLab(state);
+}
