@@ -33,4 +33,13 @@ describe("lastError()", () => {
     const later = ['{"level":"warn","message":"No cgroups"}', "I0101 00:00:01.000001      12 a.go:1] fine"];
     expect(lastError([line, ...later].join("\n"))?.text).toBe(text);
   });
+
+  it("passes over an outage of the api-server that has ended", () => {
+    const outage = [
+      '{"level":"warn","message":"No runtime","error":"ENOENT"}',
+      '{"level":"error","message":"Cannot reach the api-server"}',
+    ];
+    const logs = [outage, [...outage, '{"level":"info","message":"The api-server is reachable again"}']];
+    expect(logs.map((log) => lastError(log.join("\n"))?.text)).toEqual(["Cannot reach the api-server", "No runtime: ENOENT"]);
+  });
 });

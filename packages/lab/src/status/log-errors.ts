@@ -21,11 +21,13 @@ export const errorsIn = (log: string): string[] => linesOf(log).filter((line) =>
 
 /** The last thing that failed in a process that keeps running. */
 export function lastError(log: string): LogError | undefined {
+  let isReachable = false;
   for (const line of linesOf(log).reverse()) {
     const { severity = "other", text = "", time = "" } = parseLine(line) ?? {};
-    // What failed while the api-server was away explains nothing now.
-    if (text.startsWith("The api-server is reachable again")) break;
-    if (severity !== "other") return { text: shorten(text), time };
+    isReachable ||= text.startsWith("The api-server is reachable again");
+    // Requests that failed while the api-server was away explain nothing now.
+    const isOver = isReachable && /^Cannot reach the api-server|^Failed to watch|dial tcp/.test(text);
+    if (severity !== "other" && !isOver) return { text: shorten(text), time };
   }
   return undefined;
 }
