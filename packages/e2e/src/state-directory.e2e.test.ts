@@ -119,7 +119,9 @@ describeLab("a lab in a user's directory", () => {
   it("says why a start cannot succeed", async () => {
     await lab.mustLenj("down");
     writeFileSync(`${lab.state}/pki/sa.key`, "not a key");
-    const up = await lab.lenj("up");
+    expect(await lab.lenj("up")).toMatchObject({ code: 1, stderr: expect.stringContaining(`${lab.state}/pki/sa.key is damaged`) });
+    rmSync(`${lab.state}/pki/sa.key`);
+    const up = await lab.lenj("up", "--component-arg", `apiserver:--service-account-signing-key-file=${lab.state}/notes.txt`);
     expect(up.code).toBe(1);
     expect(up.stderr).toMatch(/did not start: apiserver-1 keeps exiting \(exit code 1: .+\)/);
   }, 200_000);

@@ -64,7 +64,7 @@ export async function createCredentials(options: CredentialsOptions): Promise<vo
 
 function exportCredentials({ config, paths }: Lab, kubeconfig: string, ownerOf: string | undefined): void {
   const directory = dirname(kubeconfig);
-  const copy = (from: string, to: string): void => writeDurably(to, readFileSync(from));
+  const copy = (from: string, to: string): void => writeDurably(to, readFileSync(from), { draftSuffix: ".lenj-draft" });
   writeLab({ config, paths: labPaths(directory) });
   copy(`${paths.state}/kubeconfig`, kubeconfig);
   makeDirectory(`${directory}/pki/etcd`);
