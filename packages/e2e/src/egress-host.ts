@@ -53,7 +53,8 @@ export class EgressHost {
     const named = ["http 127.0.0.1 8000", "udp 127.0.0.1 8000", "http ::1 8002"];
     const unnamed = ["http 127.0.0.1 8001", "http 127.0.0.2 8001", "http 127.0.0.53 8001", "http ::1 8001", "udp 127.0.0.1 8002"];
     await this.#spawn(...onHost, process.execPath, peer, "host", ...named, ...unnamed, "http 198.51.100.1 8003", "dns 127.0.0.53 53");
-    this.prefix = [...onHost, "env", "LENJ_EGRESS="];
+    // Nothing listens at the proxy, and nothing inside a lab may depend on it.
+    this.prefix = [...onHost, "env", "LENJ_EGRESS=", "https_proxy=http://127.0.0.1:9", "no_proxy="];
   }
 
   setNameServers(...servers: string[]): void {

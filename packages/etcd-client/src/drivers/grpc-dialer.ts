@@ -36,6 +36,7 @@ export class GrpcDialer {
       "grpc.min_reconnect_backoff_ms": 100,
       "grpc.max_reconnect_backoff_ms": 1_000,
       "grpc.enable_retries": 0,
+      "grpc.enable_http_proxy": 0,
       "grpc.service_config_disable_resolution": 1,
       "grpc-node.flow_control_window": flowControlWindowBytes,
       // Each client has connections of its own: its keepalive and its windows are not another's.

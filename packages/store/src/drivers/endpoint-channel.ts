@@ -28,13 +28,14 @@ export function readAccess({ cacert, cert, key, user }: AccessFlags): EndpointAc
 /** What a generated client is made of. `endpoint` is "host:port" or a URL. */
 export function channelOf(endpoint: string, { tls }: EndpointAccess): [string, ChannelCredentials, ChannelOptions] {
   const target = endpoint.replace(/^https?:\/\//, "").replace(/\/$/, "");
-  if (!endpoint.startsWith("https://") && tls === undefined) return [target, ChannelCredentials.createInsecure(), {}];
+  if (!endpoint.startsWith("https://") && tls === undefined)
+    return [target, ChannelCredentials.createInsecure(), { "grpc.enable_http_proxy": 0 }];
   const { serverName, checkServerIdentity } = tlsPeerOf(target);
   const verify = checkServerIdentity === undefined ? {} : { checkServerIdentity };
   return [
     target,
     ChannelCredentials.createSsl(tls?.ca ?? null, tls?.key ?? null, tls?.cert ?? null, verify),
-    serverName === undefined ? {} : { "grpc.ssl_target_name_override": serverName },
+    { "grpc.enable_http_proxy": 0, ...(serverName !== undefined && { "grpc.ssl_target_name_override": serverName }) },
   ];
 }
 

@@ -36,6 +36,8 @@ export function channelOptions(config: ClientConfig): ChannelOptions {
     "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,
     "grpc.max_send_message_length": RECEIVE_BYTES_MAX,
     "grpc-node.flow_control_window": WINDOW_BYTES,
+    // grpc-js would follow http_proxy, which no other transport of this client does.
+    "grpc.enable_http_proxy": 0,
     // Nothing on this wire reads a service config from DNS.
     "grpc.service_config_disable_resolution": 1,
     ...(config.userAgent !== undefined && { "grpc.primary_user_agent": config.userAgent }),

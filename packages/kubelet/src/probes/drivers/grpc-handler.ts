@@ -10,6 +10,7 @@ const serving = 1;
 export function probeGRPC(host: string, port: number, service: string, timeoutMs: number): Promise<ProbeOutcome> {
   const client = new Client(`${host}:${port}`, credentials.createInsecure(), {
     "grpc.enable_retries": 0,
+    "grpc.enable_http_proxy": 0,
     "grpc.primary_user_agent": `kube-probe/${kubernetesRelease}`,
   });
   return new Promise((resolve) => {

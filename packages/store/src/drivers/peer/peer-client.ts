@@ -34,7 +34,7 @@ export function peerTLS(tls: TLSFiles, target: string): ClientTLS {
 export async function askClusterInfo(url: string, tls: TLSFiles, timeoutMs: number): Promise<ClusterInfoReply> {
   const { host, protocol } = new URL(url);
   const { serverName } = tlsPeerOf(host);
-  const options = serverName === undefined ? {} : { "grpc.ssl_target_name_override": serverName };
+  const options = { "grpc.enable_http_proxy": 0, ...(serverName !== undefined && { "grpc.ssl_target_name_override": serverName }) };
   const client = new PeerClient(host, peerCredentials(tls, host, protocol === "https:"), options);
   try {
     return await clusterInfoOf(client, timeoutMs);

@@ -58,6 +58,7 @@ export function peerChannelOptions(target: string): ChannelOptions {
     "grpc.min_reconnect_backoff_ms": 50,
     "grpc.max_reconnect_backoff_ms": 1_000,
     "grpc.enable_retries": 0,
+    "grpc.enable_http_proxy": 0,
     ...(serverName === undefined ? {} : { "grpc.ssl_target_name_override": serverName }),
   };
 }
