@@ -50,8 +50,10 @@ ip route add 10.96.0.0/16 dev eth0 src "$address"
 ip route replace unreachable 169.254.0.0/16
 if [ -n "${LENJ_EGRESS:-}" ]; then
   # Docker's gateway is the host.
-  gateway=$(ip route show default | cut -d ' ' -f 3)
-  [ -z "$gateway" ] || { ip route del default && ip route add unreachable "$gateway"; }
+  ip route show default | while read -r _ _ gateway _; do
+    ip route del default
+    ip route replace unreachable "$gateway"
+  done
 fi
 # Docker injects the user's proxy into every container. The lab's own addresses are not behind it.
 export NO_PROXY="${NO_PROXY:-${no_proxy:-}},10.200.0.0/16,10.96.0.0/16,10.244.0.0/16"

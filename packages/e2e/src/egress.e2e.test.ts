@@ -149,7 +149,11 @@ describeLab("egress", () => {
       async (target, where) => {
         const during = async <T>(fault: string[], observe: () => Promise<T>): Promise<T> => {
           await lab.mustLenj(fault[0] ?? "", target, ...fault.slice(1));
-          return observe().finally(() => lab.mustLenj("clear", "--all"));
+          try {
+            return await observe();
+          } finally {
+            await lab.mustLenj("clear", "--all");
+          }
         };
         const urls = [server, udp, "http://10.200.0.2:8000"];
         for (const fault of [["partition"], ["loss", "100%"]]) {

@@ -329,10 +329,8 @@ describe("TLS", () => {
     const hubMirror = await front(open);
     const lookUp = (name: string, settings: RegistrySettings): Promise<string> => {
       const client = RegistryClient.open(parseImageReference(name), undefined, { insecureRegistries: [host], ...settings });
-      return client
-        .manifest("1", signal)
-        .then((manifest) => manifest.digest)
-        .finally(() => client.close());
+      cleanUps.push(() => client.close());
+      return client.manifest("1", signal).then((manifest) => manifest.digest);
     };
     const settings = { mirrors: ["http://127.0.0.1:1"], dockerHubMirrors: [`http://${hubMirror.host}`] };
     expect([await lookUp(`${host}/library/direct:1`, settings), hubMirror.requests]).toEqual([digest, []]);

@@ -94,7 +94,13 @@ async function withClient<T>(
   work: (client: RegistryClient) => Promise<T>,
 ): Promise<T> {
   const reference = parseImageReference(name);
-  const use = (client: RegistryClient): Promise<T> => work(client).finally(() => client.close());
+  const use = async (client: RegistryClient): Promise<T> => {
+    try {
+      return await work(client);
+    } finally {
+      await client.close();
+    }
+  };
   const failures: string[] = [];
   for (const mirror of reference.registry === "docker.io" ? dockerHubMirrors() : []) {
     const { host } = new URL(mirror);
