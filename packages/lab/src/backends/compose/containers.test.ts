@@ -73,3 +73,14 @@ it("has cuts and bad links in the host's own rules, both ways or one, and takes 
     healed(cuts, "store-2", "store-1").length,
   ]).toEqual([0, 2, 3]);
 });
+
+it("does not take a node whose container keeps exiting for one that is powered off", () => {
+  const seen = {
+    containers: [container("node-1", "node-1", "restarting")],
+    stores: new Map(),
+    readyNodes: new Set<string>(),
+    cuts: [],
+    links: [],
+  };
+  expect(problemsOf(statusOfContainers("x", seen))).toEqual(["node-1 is down (exit code 0); it is restarting", "node-1 is not Ready"]);
+});

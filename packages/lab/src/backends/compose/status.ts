@@ -67,7 +67,8 @@ export function statusOfContainers(id: string, { containers, stores, readyNodes,
   const all = lasting(containers);
   const lead = Math.max(0, ...[...stores.values()].map(({ commit }) => commit));
   const processes = all
-    .filter((container) => !isNode(container))
+    // A node whose container keeps exiting is shown as a process too, with the reason.
+    .filter((container) => !isNode(container) || container.State.Status === "restarting")
     .map((container): ProcessStatus => {
       const { State, RestartCount } = container;
       const name = nameOf(container);
@@ -85,7 +86,7 @@ export function statusOfContainers(id: string, { containers, stores, readyNodes,
     });
   const nodes = all.filter(isNode).map((container): NodeStatus => {
     const name = nameOf(container);
-    const power = container.State.Status === "running" || container.State.Status === "paused" ? "on" : "off";
+    const power = ["running", "paused", "restarting"].includes(container.State.Status) ? "on" : "off";
     return { name, power, ready: readyNodes?.has(name) === true, address: addressOf(container) };
   });
   return { id, phase: "ready", processes, nodes, apiAnswers: readyNodes !== undefined, cuts, links };
