@@ -192,7 +192,7 @@ services:
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:5000/v2/"] }
     depends_on:
       credentials: { condition: service_completed_successfully }
-    command: [packages/lab/dist/deploy.js, registry, --folder=/host/registry, --owner-of=/host, --port=5000, --push-port=5001]
+    command: [packages/lab/dist/deploy.js, registry, --folder=/host/registry, --owner-of=/host, --port=5000, --push-port=5001, "--host-port=${LENJ_REGISTRY_PORT:-9500}"]
     networks: { fabric: { ipv4_address: 10.200.0.5 } }
     ports: ["127.0.0.1:${LENJ_REGISTRY_PORT:-9500}:5001"]
     volumes: ["${LENJ_HOST_DIR:-./state}:/host"]

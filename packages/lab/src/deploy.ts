@@ -73,6 +73,7 @@ program
   .option("--address <address>", "address to listen on", "0.0.0.0")
   .option("--port <port>", "port to listen on", parseCount, 5000)
   .option("--push-port <port>", "port of a second registry that accepts pushes without authentication", parseCount)
+  .option("--host-port <port>", "where the push port is published on the host; it names the images that pods push", parseCount)
   .option("--owner-of <file>", "run as the owner of this file")
   .action(runRegistry);
 
@@ -156,10 +157,11 @@ interface RegistryOptions {
   readonly address: string;
   readonly port: number;
   readonly pushPort?: number;
+  readonly hostPort?: number;
   readonly ownerOf?: string;
 }
 
-async function runRegistry({ folder, address, port, pushPort, ownerOf }: RegistryOptions): Promise<void> {
+async function runRegistry({ folder, address, port, pushPort, hostPort, ownerOf }: RegistryOptions): Promise<void> {
   const [{ ensureBuiltInImages }, { ImageStore }, { serveLocalRegistry, serveRegistry }] = await Promise.all([
     import("@lenj/images/build"),
     import("@lenj/images/store"),
@@ -173,7 +175,7 @@ async function runRegistry({ folder, address, port, pushPort, ownerOf }: Registr
   const made = await ensureBuiltInImages(new ImageStore(folder));
   for (const name of made) process.stdout.write(`made ${name}\n`);
   const close = await serveRegistry({ address, port, folder });
-  if (pushPort !== undefined) serveLocalRegistry(createServer().listen(pushPort, address), folder);
+  if (pushPort !== undefined) serveLocalRegistry(createServer().listen(pushPort, address), folder, hostPort);
   process.stdout.write(`serving images on ${address}:${port}\n`);
   process.once("SIGTERM", () => void close().then(() => process.exit(0)));
 }

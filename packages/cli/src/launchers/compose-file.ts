@@ -54,7 +54,11 @@ export function planComposeFile(template: string, { config, paths }: Lab, image:
       ports: [publish(ports.apiserver, apiserverPorts.rest), publish(ports.grpc, apiserverPorts.grpc)],
     },
     dns: outbound,
-    registry: { ports: [publish(ports.registry, 5001)], volumes: [state] },
+    registry: {
+      command: (services["registry"]?.command ?? []).map((flag) => flag.replace(/(?<=^--host-port=).*/, String(ports.registry))),
+      ports: [publish(ports.registry, 5001)],
+      volumes: [state],
+    },
     gateway: {
       command: ["packages/lab/dist/deploy.js", "gateway", "--state=/credentials"],
       ports: [

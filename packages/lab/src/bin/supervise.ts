@@ -93,7 +93,11 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       }),
     );
     supervisor.addCloser(
-      serveLocalRegistry(createServer().listen(addressPlan.registryPushPort, addressPlan.address), `${paths.state}/registry`),
+      serveLocalRegistry(
+        createServer().listen(addressPlan.registryPushPort, addressPlan.address),
+        `${paths.state}/registry`,
+        config.ports.registry,
+      ),
     );
     const published = config.published ?? [];
     const ingress = new IngressOnDemand(supervisor.ingress, { client, clock, random: new SystemRandom(), logger });

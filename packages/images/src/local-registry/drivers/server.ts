@@ -24,17 +24,18 @@ interface Call {
   readonly reference: string;
 }
 
-/** Serves the connections of `listener`. `directory` is that of the lab's ImageStore. Returns the function that closes them all. */
-export function serveLocalRegistry(listener: Server, directory: string): () => void {
+/**
+ * Serves the connections of `listener`. `directory` is that of the lab's ImageStore. Returns the function that closes them all.
+ * With `hostPort`, pods may also use the listener's own address. What they push is named localhost:`hostPort`/….
+ */
+export function serveLocalRegistry(listener: Server, directory: string, hostPort?: number): () => void {
   const images = new PushedImages(directory);
   const sockets = new Set<Socket>();
   // A large layer may take any time.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
-    const { origin, host = "" } = request.headers;
-    if (
-      origin !== undefined ||
-      (loopbackPortOf(host) === undefined && host !== `${request.socket.localAddress}:${request.socket.localPort}`)
-    )
+    if (hostPort !== undefined && request.headers.host === `${request.socket.localAddress}:${request.socket.localPort}`)
+      request.headers.host = `localhost:${hostPort}`;
+    if (request.headers.origin !== undefined || loopbackPortOf(request.headers.host ?? "") === undefined)
       sendFailure(response, new DistributionError(403, "DENIED", "use this registry as localhost or 127.0.0.1, and not from a web page"));
     else route(images, request, response).catch((error: unknown) => sendFailure(response, error));
   });
