@@ -24,6 +24,7 @@ const expectations = [
   [/lenj down/, /\blab\b/],
 ];
 const settings = ['kubectl() { npx lenj kubectl "$@"; }'];
+const electionMsMax = 60_000;
 let ingressPort = "9080";
 
 for (const command of commands) {
@@ -33,12 +34,11 @@ for (const command of commands) {
     continue;
   }
   const before = command === "npm test" ? filesOutside() : undefined;
-  const { code, output } = await type(command.replace(":9080", `:${ingressPort}`));
-  // The store member that was just killed may still be restarting, which `lenj status` reports with 1.
-  assert.ok(
-    code === 0 || (code === 1 && /lenj status/.test(command) && /^(?!store-1 +\w+ +\d).*store-1 /m.test(output)),
-    `${command}: exit code ${code}`,
-  );
+  let { code, output } = await type(command.replace(":9080", `:${ingressPort}`));
+  // It exits with 1 until the store has a leader again.
+  for (const endMs = performance.now() + electionMsMax; code === 1 && /lenj status/.test(command) && performance.now() < endMs; )
+    ({ code, output } = await type(command));
+  assert.equal(code, 0, `${command}: exit code ${code}`);
   assert.match(output, expectations.find(([pattern]) => pattern.test(command))?.[1] ?? assert.fail(`${command}: no expected output`));
   if (before !== undefined) assert.deepEqual(filesOutside(), before, "npm test changed files outside the checkout");
   if (command === "npm start") ingressPort = /http:\/\/127\.0\.0\.1:(\d+) +Ingresses/.exec(output)[1];

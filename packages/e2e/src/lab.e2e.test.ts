@@ -68,7 +68,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-const identityOf = async (lab: Lab): Promise<string> => (JSON.parse(await lab.mustLenj("status", "-o", "json")) as { id: string }).id;
+const identityOf = async (lab: Lab): Promise<string> => (JSON.parse(await lab.status("-o", "json")) as { id: string }).id;
 
 async function runPods(lab: Lab): Promise<void> {
   await lab.must(["create", "deployment", "web", "--image=lenj.local/web:1", "--replicas=2", "--port=8080"]);

@@ -63,7 +63,7 @@ describeLab("the manual", () => {
   }, 240_000);
 
   it("shows how a lab is, what happened, and why", async () => {
-    expect(await reader.type("lenj status")).toMatch(/^store-\d +leader +\d/m);
+    expect(await eventually("a ready lab", () => reader.type("lenj status"))).toMatch(/^store-\d +leader +\d/m);
     await reader.watch("lenj status --watch", /^node-3 +on +Ready/m);
     await reader.watch("lenj events -f", /lab +is ready/);
     await reader.watch("lenj logs node-1/kubelet -f", /"message"|level/);
