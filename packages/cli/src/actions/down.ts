@@ -1,8 +1,9 @@
 // `lenj down`: stops the lab and leaves only its state directory, which --purge deletes too.
 import { discardUnsyncedLayers } from "@lenj/lab/snapshots/drivers/node-images";
 import { forgetLab } from "@lenj/lab/state/drivers/known-labs";
-import { findLabToStop, labPaths } from "@lenj/lab/state/drivers/lab-state";
+import { findLabToStop, labPaths, readLabPid } from "@lenj/lab/state/drivers/lab-state";
 import { namesIn, purgeStateDirectory } from "@lenj/lab/state/drivers/state-directory";
+import { recordStoreFiles } from "@lenj/lab/state/drivers/store-files";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf } from "../up-options.js";
 import { unmergeLab } from "./kubeconfig.js";
@@ -17,7 +18,10 @@ export async function down(options: { state: string; purge: boolean }): Promise<
     return;
   }
   discardUnsyncedLayers(lab);
+  const wasUp = readLabPid(lab) !== undefined;
   await (await launcherOf(backendOf(lab.config))).stop(lab, options.purge);
+  // The record is a safeguard. A full disk must not fail the stop.
+  if (wasUp && !options.purge) await recordStoreFiles(lab).catch(() => undefined);
   if (!options.purge) return void process.stdout.write("Lab is down\n");
   unmergeLab(lab);
   const kept = purgeStateDirectory(lab.paths.state);

@@ -22,6 +22,7 @@ import { ImageStore } from "@lenj/images/store";
 import { readLab, writeLab } from "./lab-state.js";
 import { ensureCredentials } from "./pki.js";
 import { findRepairedLab } from "./repair-state.js";
+import { recordStoreFiles } from "./store-files.js";
 
 const main = fileURLToPath(new URL("../../../../cli/dist/main.js", import.meta.url));
 const dataSet = fileURLToPath(new URL("../../../testdata/format-3.tgz", import.meta.url));
@@ -82,6 +83,21 @@ it.each(kinds.flatMap((kind) => ["snapshot.json", "store.db"].map((file) => [fil
   },
 );
 
+it.each(kinds)("a store whose log is %s after a stop is not started without the user's consent", async (kind) => {
+  await recordStoreFiles(readLab(state));
+  expect(repair()).toBe("");
+  const log = `${state}/hosts/store-1/member/log/000003.log`;
+  damages[kind](log);
+  expect(repair).toThrow(`The lab's store has lost data: ${log} is `);
+  rmSync(`${state}/store-founded`);
+  expect(repair()).toBe("");
+});
+
+it("a store whose directory is missing is not started empty", () => {
+  rmSync(`${state}/hosts/store-1`, { recursive: true });
+  expect(lenj("up")).toMatchObject({ status: 1, stderr: expect.stringContaining(`${state}/hosts/store-1/member is missing`) });
+});
+
 it.each(kinds)("a certificate or key that is %s is replaced, unless users depend on it", async (kind) => {
   const { config, paths } = readLab(state);
   const ensure = (): Promise<string[]> => ensureCredentials(config, paths, Date.now());
@@ -118,6 +134,7 @@ it("an empty tag is removed, and the other images stay", () => {
 it("a rewind that was interrupted after its commit is finished, with its settings and images", () => {
   const { config, paths } = readLab(state);
   cpSync(`${state}/snapshots/earlier/hosts`, `${state}/hosts.rewound`, { recursive: true, verbatimSymlinks: true });
+  cpSync(`${state}/hosts/store-1`, `${state}/hosts.rewound/store-1`, { recursive: true });
   writeLab({ config: { ...config, nodes: 2 }, paths: { ...paths, state: `${state}/hosts.rewound/.rewind` } });
   copyImages(`${state}/registry`, `${state}/hosts.rewound/.rewind/registry`);
   for (const name of ["example.com/loaded:1", "localhost:37492/pushed:1"]) lenj("image", "remove", name);
@@ -125,7 +142,7 @@ it("a rewind that was interrupted after its commit is finished, with its setting
   mkdirSync(`${state}/hosts/images`);
   execFileSync("mv", [`${state}/hosts`, `${state}/hosts.before`]);
   expect(repair()).toBe("");
-  expect([readLab(state).config.nodes, readdirSync(`${state}/hosts`)]).toEqual([2, ["images", "node-1", "volumes"]]);
+  expect([readLab(state).config.nodes, readdirSync(`${state}/hosts`)]).toEqual([2, ["images", "node-1", "store-1", "volumes"]]);
   expect(lenj("image", "list").stdout).toBe("example.com/loaded:1\nlocalhost:37492/pushed:1\n");
   expect(repair()).toBe("");
 });

@@ -4,6 +4,7 @@ import { discardUnsyncedLayers, repairNodeImages } from "../../snapshots/drivers
 import { finishRestore } from "../../snapshots/drivers/restore-backup.js";
 import { finishRewind } from "../../snapshots/drivers/rewind.js";
 import { findLab, type Lab, readLabPid } from "./lab-state.js";
+import { checkStoreFiles } from "./store-files.js";
 
 /** The lab in `state`, if there is one. `say` gets a line about each repair. */
 export function findRepairedLab(state: string, say: (line: string) => void): Lab | undefined {
@@ -16,5 +17,7 @@ export function findRepairedLab(state: string, say: (line: string) => void): Lab
   discardUnsyncedLayers(lab);
   for (const line of repairNodeImages(lab.paths.hosts)) say(line);
   // A rewind changes the settings.
-  return findLab(state);
+  const repaired = findLab(state) ?? lab;
+  for (const line of checkStoreFiles(repaired)) say(line);
+  return repaired;
 }
