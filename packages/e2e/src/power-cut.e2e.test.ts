@@ -217,6 +217,12 @@ describeLab("a power cut of the host", () => {
     await expectKept("lab/lab.json", "lab/registry/names.json", "lab/registry/pushed/repositories");
     await lab.up();
     expect(await observe(lab)).toEqual(saved);
+    // The pod `loaded` still runs the image that had this tag before.
+    await lab.mustLenj("image", "load", archiveOf("load-2"));
+    await lab.mustLenj("snapshot", "save", "replaced");
+    await lab.mustLenj("rewind", "replaced");
+    expect(await observe(lab)).toEqual(saved);
+    await lab.mustLenj("snapshot", "remove", "replaced");
   }, 400_000);
 
   it("keeps a fork, which has the snapshot's images and its own audit log", async () => {

@@ -13,7 +13,7 @@ import { NodePressure, type NodePressureOptions } from "./eviction/node-pressure
 import { defaultImageGCPolicy } from "./images/core/image-gc.js";
 import { ImageCollector } from "./images/image-collector.js";
 import { ImageList } from "./images/image-list.js";
-import { type FindPreloaded, ImagePuller, type PullRecords } from "./images/image-puller.js";
+import { type FindPreloaded, ImagePuller, type PullRecords, type TakeRestored } from "./images/image-puller.js";
 import type { MemoryManager } from "./memory-manager/memory-manager.js";
 import { allocatable, allocatableAmounts, type NodeFacts, type NodeHealth, nodeLabels } from "./node/core/node-status.js";
 import type { NodeMeter } from "./node/node-meter.js";
@@ -53,6 +53,7 @@ export interface KubeletPorts
   readonly nodeCredentials?: ((image: string) => Promise<readonly string[]>) | undefined;
   /** Undefined: the node has only the images that its runtime lists. */
   readonly findPreloaded?: FindPreloaded | undefined;
+  readonly takeRestored?: TakeRestored | undefined;
   /** Of which containers have a part each; undefined: as the runtime has it. */
   readonly swapBytes?: number | undefined;
   /** A container that runs out of memory loses all its processes, not only the largest. */
@@ -387,6 +388,7 @@ export class Kubelet {
         records: ports.pullRecords,
         nodeCredentials: ports.nodeCredentials,
         findPreloaded: ports.findPreloaded,
+        takeRestored: ports.takeRestored,
       }),
       probes: this.probes,
       events,

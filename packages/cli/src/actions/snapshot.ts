@@ -1,5 +1,6 @@
 // `lenj snapshot`, `lenj rewind` and `lenj fork`: going back in time, and going on from there twice.
 
+import { isDeepStrictEqual } from "node:util";
 import { SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { readStatus, withLab } from "@lenj/lab/api/drivers/connect";
@@ -89,7 +90,16 @@ export async function rewind(name: string, { state }: StateOption): Promise<void
   }
   say(`Going back to ${name}`);
   await rewindState(lab, name, () => down({ state, purge: false }));
+  const restored = changedSettings(lab.config, readOwnLab(state).config);
+  if (restored.length > 0) say(`These settings are the snapshot's again: ${restored.join(", ")}`);
   await up({ state });
+}
+
+function changedSettings(before: object, after: object): string[] {
+  const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
+  return [...new Set([...old.keys(), ...now.keys()])]
+    .filter((key) => !isDeepStrictEqual(old.get(key), now.get(key)))
+    .map((key) => key.replace(/[A-Z]+/g, (capitals) => ` ${capitals.toLowerCase()}`));
 }
 
 export async function fork(name: string, { state, target }: StateOption & { readonly target: string }): Promise<void> {

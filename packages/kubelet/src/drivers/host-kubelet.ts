@@ -19,6 +19,7 @@ import { PodDevices } from "../devices/pod-devices.js";
 import { openCredentialPrograms } from "../images/drivers/credential-plugins.js";
 import { askForPreloadedImages } from "../images/drivers/preloaded-images.js";
 import { PullRecordStore } from "../images/drivers/pull-record-store.js";
+import { openRestoredImages } from "../images/drivers/restored-images.js";
 import { rotateLogsLoop } from "../logs/drivers/log-rotation.js";
 import { MemoryManager } from "../memory-manager/memory-manager.js";
 import { KubeletMetrics } from "../metrics/drivers/kubelet-metrics.js";
@@ -137,6 +138,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     users: new UserRanges(`${rootDirectory}/pods`),
     pullRecords: new PullRecordStore(rootDirectory),
     findPreloaded: config.preloadedImagesURL === undefined ? undefined : askForPreloadedImages(config.preloadedImagesURL, logger),
+    takeRestored: openRestoredImages(rootDirectory),
     nodeCredentials: async (image) => [
       ...((await programs?.configsFor(image)) ?? []),
       // Read for each pull, because credentials expire.

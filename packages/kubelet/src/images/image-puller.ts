@@ -5,6 +5,7 @@
 // M2. A failed pull is tried again after 10 s doubling to 5 min; meanwhile the container waits as ImagePullBackOff.
 // M3. A pod does not use an image that was pulled with credentials it does not have (core/pull-records.ts).
 // M4. A preloaded image counts as present for every pod. The node copies it when a pod first needs it, and again when it was replaced.
+// M5. The first start of a container after a snapshot is restored uses the image that it ran then, whatever its tag points to.
 
 import { formatTime } from "@lenj/apimachinery";
 import type { Clock, Random } from "@lenj/base";
@@ -43,6 +44,9 @@ export interface PreloadedImage {
 /** Resolves with undefined if the image is not preloaded. */
 export type FindPreloaded = (image: string, signal: AbortSignal) => Promise<PreloadedImage | undefined>;
 
+/** The ID of the image that a container ran in a restored snapshot. Each is returned once. */
+export type TakeRestored = (podUID: string, container: corev1.Container) => string | undefined;
+
 type SecretCredential = RegistryCredential & { readonly secret: PullSecret };
 type EnsureInput = Parameters<PodImages["ensure"]>[0];
 
@@ -61,6 +65,7 @@ export class ImagePuller implements PodImages {
       /** Credentials of the node, for all its pods, as texts of docker config files. */
       readonly nodeCredentials?: ((image: string) => Promise<readonly string[]>) | undefined;
       readonly findPreloaded?: FindPreloaded | undefined;
+      readonly takeRestored?: TakeRestored | undefined;
     },
   ) {}
 
@@ -75,8 +80,15 @@ export class ImagePuller implements PodImages {
       return { reason: "InvalidImageName", message: error.message };
     }
     const policy = pullPolicyOf(image, container.imagePullPolicy);
+    const usePresent = (found: wire.Image): PulledImage => {
+      event("Normal", "Pulled", `Container image ${JSON.stringify(image)} already present on machine and can be accessed by the pod`);
+      return toPulled(found);
+    };
     let present: wire.Image | undefined;
     try {
+      const restoredID = this.options.takeRestored?.(podUID(input.pod), container);
+      const restored = restoredID === undefined ? undefined : await this.options.cri.imageStatus(restoredID, { signal });
+      if (restored !== undefined) return usePresent(restored);
       present = await this.options.cri.imageStatus(image, { signal });
     } catch (error) {
       if (signal.aborted) throw error;
@@ -97,10 +109,8 @@ export class ImagePuller implements PodImages {
         return { reason: "ErrImagePull", message };
       }
     }
-    if (present !== undefined && policy !== "Always" && (preloaded !== undefined || (await this.#mayUse(image, present.id, input)))) {
-      event("Normal", "Pulled", `Container image ${JSON.stringify(image)} already present on machine and can be accessed by the pod`);
-      return toPulled(present);
-    }
+    if (present !== undefined && policy !== "Always" && (preloaded !== undefined || (await this.#mayUse(image, present.id, input))))
+      return usePresent(present);
     if (policy === "Never") {
       const message = `Container image ${JSON.stringify(image)} is not present with pull policy of Never`;
       event("Warning", "ErrImageNeverPull", message);

@@ -4,6 +4,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { isDamaged, makeDirectory, writeAllDurably, writeDurably } from "@lenj/base/durable";
+import type { corev1 } from "@lenj/proto/k8s";
 import { holdTrees, imageIndexOf, releaseTrees, treesOf } from "@lenj/runtime/image-holds";
 import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
 import { namesIn, removeOwnTree } from "../../state/drivers/state-directory.js";
@@ -25,6 +26,21 @@ export async function saveNodeImages(hosts: string, target: string, snapshot: st
     writeAllDurably(indexes.map((index) => ({ path: `${target}/${index}`, content: readFileSync(`${hosts}/${index}`) }))),
     holdTrees(`${hosts}/images`, holderOf(snapshot), treesIn(hosts, hosts)),
   ]);
+}
+
+/** A tag may have been replaced since a container started. The kubelet reads this file: see its restored-images.ts. */
+export function saveRunningImages(pods: readonly corev1.Pod[], target: string): void {
+  for (const node of namesIn(target).filter((node) => existsSync(`${target}/${node}/kubelet`))) {
+    const entries = pods
+      .filter(({ spec }) => spec?.nodeName === node)
+      .flatMap(({ metadata, spec, status }) =>
+        [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ name, imageID }) => {
+          const image = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].find((container) => container.name === name)?.image;
+          return imageID ? [[`${metadata?.uid}/${name}/${image}`, imageID]] : [];
+        }),
+      );
+    writeDurably(`${target}/${node}/kubelet/restored-images.json`, JSON.stringify(Object.fromEntries(entries)));
+  }
 }
 
 export const releaseNodeImages = (hosts: string, snapshot: string): void => releaseTrees(`${hosts}/images`, holderOf(snapshot));

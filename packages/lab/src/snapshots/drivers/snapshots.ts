@@ -17,7 +17,7 @@ import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { nodesOf } from "../../topology/nodes.js";
 import { copyFolder } from "./copy-folder.js";
 import { FreezeBusyError, whileFrozen, whileLocked } from "./freeze.js";
-import { findDamagedIndex, releaseNodeImages, saveNodeImages } from "./node-images.js";
+import { findDamagedIndex, releaseNodeImages, saveNodeImages, saveRunningImages } from "./node-images.js";
 import { checkOwnStore, readRevisionOf } from "./store-members.js";
 
 const namePattern = /^[a-z0-9][a-z0-9.-]{0,62}$/;
@@ -93,6 +93,7 @@ async function writeSnapshot(folder: string, { lab: { config, paths }, client, s
   if (config.nodeDiskBytes !== undefined || namesIn(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk"))) await run("sync", []);
   for (const part of ["volumes", ...nodesOf(config).flatMap((node) => [`${node.name}/kubelet`, `${node.name}/lib`, `${node.name}/system`])])
     await copyFolder(`${paths.hosts}/${part}`, `${folder}/hosts/${part}`);
+  if (config.backend !== "process") saveRunningImages((await client.list<corev1.Pod>(resources.pods)).items, `${folder}/hosts`);
   const { items } = await client.list<corev1.PersistentVolume>(resources.persistentVolumes);
   const boundVolumes = items.filter((volume) => JSON.stringify(volume.spec).includes(`"${paths.hosts}/`));
   return {
