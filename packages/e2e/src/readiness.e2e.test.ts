@@ -99,6 +99,26 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await lab.mustLenj("up")).toContain("lab is ready");
   });
 
+  it("is not ready while no pod can be bound or DNS is unreachable, and warns of a cordon", async () => {
+    const expectProblem = async (problem: string, change: string[], undo: string[]) => {
+      await lab.must(change);
+      await eventually(problem, async () => (await lab.status()).includes(problem));
+      const { code } = await lab.lenj("status");
+      await lab.must(undo);
+      await eventually(`the end of "${problem}"`, async () => !(await lab.status()).includes(problem));
+      return code;
+    };
+    const replace = (object: string, path: string, value: unknown) => [
+      ...["patch", object, "-n", "kube-system", "--type=json"],
+      `--patch=${JSON.stringify([{ op: "replace", path, value }])}`,
+    ];
+    const subject = (name: string) => replace("clusterrolebinding/system:kube-scheduler", "/subjects/0/name", name);
+    expect(await expectProblem("may not bind pods", subject("nobody"), subject("system:kube-scheduler"))).toBe(1);
+    const port = (number: number) => replace("service/kube-dns", "/spec/ports/0/port", number);
+    expect(await expectProblem("does not forward to the DNS Service", port(54), port(53))).toBe(1);
+    expect(await expectProblem("node-1 is cordoned", ["cordon", "node-1"], ["uncordon", "node-1"])).toBe(0);
+  });
+
   it("refuses settings with which it cannot start", async () => {
     await lab.mustLenj("down");
     const label = await lab.lenj("up", "--component-arg=kubelet:--node-labels=a=b,node-role.kubernetes.io/worker=");

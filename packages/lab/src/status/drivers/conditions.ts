@@ -5,9 +5,8 @@
 // C2. A component is looked for where its own flags put it. What the flags turn off is not required.
 import { readFile } from "node:fs/promises";
 import { type ApiClient, type GroupVersionResource, resources } from "@lenj/client";
-import type { coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
+import type { authorizationv1, coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../api/control.js";
-import { addressPlan } from "../../topology/addresses.js";
 import {
   type Component,
   type Election,
@@ -18,6 +17,7 @@ import {
   leaseOf,
 } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
+import { clusterDomainOf, findPodObstacles } from "../pod-obstacles.js";
 import { type Connect, probeDNS, probeHealth, probeMsMax } from "./probes.js";
 
 /** What a backend knows about its lab at one moment. */
@@ -69,6 +69,9 @@ export class ConditionObserver {
   readonly #seen = new Map<string, number | undefined>();
   readonly #elections = new Map<string, { readonly startedAtMs: number | undefined; readonly election: Election }>();
 
+  /** The DNS Service as last read. A query that reached an earlier version of it proves nothing. */
+  #dnsService = "";
+
   constructor(private readonly client: ApiClient) {}
 
   /** Empty if the api-server does not respond. */
@@ -80,6 +83,8 @@ export class ConditionObserver {
       ...[...of("controller-manager"), ...of("scheduler")].map((component) => this.#observeLeader(view, component)),
       manager === undefined ? [] : this.#observePrerequisites(manager),
       view.nodes.then((nodes = []) => view.components.filter(isKubelet).flatMap((kubelet) => this.#judgeNode(kubelet, nodes, manager))),
+      view.nodes.then((nodes = []) => findPodObstacles(view.components, nodes).map(obstacleFinding)),
+      of("scheduler").length === 0 ? [] : this.#observeBinding(),
       dns,
       ...of("proxy").map((proxy) => this.#observeProxy(view, proxy, dns)),
     ]);
@@ -117,6 +122,22 @@ export class ConditionObserver {
     // Upstream's controller manager has no /readyz, and neither have its older schedulers.
     if (code === 401 || code === 403 || code === 404) code = await probeHealth(connect, endpoint, "/healthz", true);
     return finding(code === 200 ? undefined : code === undefined ? "is not responding" : "fails its readiness check");
+  }
+
+  /** A scheduler without this permission is healthy and holds its Lease. */
+  async #observeBinding(): Promise<Finding[]> {
+    const user = "system:kube-scheduler";
+    const resourceAttributes = { namespace: "default", verb: "create", resource: "pods", subresource: "binding" };
+    const spec = { user, groups: ["system:authenticated"], resourceAttributes };
+    const review = await this.client
+      .create<authorizationv1.SubjectAccessReview>(
+        resources.subjectAccessReviews,
+        { apiVersion: "authorization.k8s.io/v1", kind: "SubjectAccessReview", spec },
+        { signal: AbortSignal.timeout(probeMsMax) },
+      )
+      .catch(() => undefined);
+    if (review === undefined || review.status?.allowed === true) return [];
+    return [{ type: "Scheduler", subject: user, problem: `${user} may not bind pods: check its ClusterRole and ClusterRoleBinding` }];
   }
 
   #observePrerequisites(manager: Component): Promise<Finding[]> {
@@ -158,18 +179,20 @@ export class ConditionObserver {
       // Pods use only the replicas that are endpoints.
       return { type: "DNS", subject: name, problem, ...(answers.includes(true) && !endpoints.includes(address) && { isOptional: true }) };
     });
-    const problem = endpoints.length > 0 ? undefined : "the Service kube-system/kube-dns is missing or has no ready endpoints";
+    const missing = "the Service kube-system/kube-dns is missing or has no ready endpoints (a lab creates it each time it starts)";
+    const problem = endpoints.length > 0 ? undefined : missing;
     return [...findings, { type: "DNSService", subject: "kube-dns", problem }];
   }
 
   async #readDNSEndpoints(): Promise<string[]> {
     const request = { namespace: "kube-system", labelSelector: "kubernetes.io/service-name=kube-dns" };
     const [service, slices] = await Promise.all([
-      this.#get(resources.services, { namespace: "kube-system", name: "kube-dns" }),
+      this.#get<corev1.Service>(resources.services, { namespace: "kube-system", name: "kube-dns" }),
       this.client
         .list<discoveryv1.EndpointSlice>(resources.endpointSlices, { ...request, signal: AbortSignal.timeout(probeMsMax) })
         .catch(() => undefined),
     ]);
+    if (service !== undefined) this.#dnsService = JSON.stringify(service.spec);
     const endpoints = service === undefined ? [] : (slices?.items ?? []).flatMap(({ endpoints }) => endpoints ?? []);
     return endpoints.flatMap(({ addresses, conditions }) => (conditions?.ready === false ? [] : (addresses ?? [])));
   }
@@ -181,10 +204,11 @@ export class ConditionObserver {
     const code = endpoint === undefined ? 200 : await probeHealth(connect, endpoint, "/healthz", false);
     if (code !== 200) return finding(code === undefined ? "is not responding" : "has not synced its rules");
     // A proxy may have synced before the DNS Service existed, and kube-proxy reports health before its first sync.
-    if (resolvesOn === undefined || flagValue(proxy, "proxy-mode") === "routes" || this.#hasSeen(proxy, "dns", false)) return finding();
+    if (resolvesOn === undefined || flagValue(proxy, "proxy-mode") === "routes") return finding();
     if ((await dns).some(({ problem, isOptional }) => problem !== undefined && !isOptional)) return finding();
-    const name = apiNameOf(components.find(({ kind }) => kind === "dns") ?? { args: [] });
-    return finding(this.#hasSeen(proxy, "dns", await resolvesOn(nodeOf(proxy), name)) ? undefined : "does not forward to the DNS Service");
+    const [fact, name] = [`dns ${this.#dnsService}`, apiNameOf(components.find(({ kind }) => kind === "dns"))];
+    const isForwarded = this.#hasSeen(proxy, fact, false) || this.#hasSeen(proxy, fact, await resolvesOn(nodeOf(proxy), name));
+    return finding(isForwarded ? undefined : "does not forward to the DNS Service");
   }
 
   #hasSeen({ name, startedAtMs }: Component, fact: string, isSeenNow: boolean): boolean {
@@ -198,8 +222,9 @@ export class ConditionObserver {
   }
 }
 
-const apiNameOf = (dns: Pick<Component, "args">): string =>
-  `kubernetes.default.svc.${flagValue(dns, "cluster-domain") ?? addressPlan.clusterDomain}`;
+const apiNameOf = (dns: Component | undefined): string => `kubernetes.default.svc.${clusterDomainOf(dns)}`;
+
+const obstacleFinding = (problem: string): Finding => ({ type: "Settings", subject: "lab", problem, isOptional: true });
 
 async function conditionOf(
   { problem, culprit, ...finding }: Finding,
