@@ -7,9 +7,9 @@ import { LeaderElector } from "./leader-elector.js";
 
 const key = { namespace: "kube-system", name: "kube-controller-manager" };
 
-function candidate(client: FakeApiClient, clock: ManualClock, identity: string): LeaderElector {
+function candidate(client: FakeApiClient, clock: ManualClock, identity: string, logger = silentLogger): LeaderElector {
   const config = { ...key, identity, leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 };
-  return new LeaderElector({ config, client, clock, random: new SeededRandom(7), logger: silentLogger });
+  return new LeaderElector({ config, client, clock, random: new SeededRandom(7), logger });
 }
 
 async function pass(clock: ManualClock, ms: number): Promise<void> {
@@ -36,6 +36,22 @@ async function setUp() {
 }
 
 describe("LeaderElector", () => {
+  it("warns of a failure that lasts, at most once in each renew deadline", async () => {
+    const clock = new ManualClock();
+    const client = new FakeApiClient({ clock });
+    client.onCall = () => {
+      throw new Error("failed calling webhook");
+    };
+    const [warn, stop] = [jest.fn(), new AbortController()];
+    const waiting = candidate(client, clock, "first", Object.create(silentLogger, { warn: { value: warn } })).acquire(stop.signal);
+    await pass(clock, 9_000);
+    expect(warn).not.toHaveBeenCalled();
+    await pass(clock, 21_000);
+    expect(warn.mock.calls.map(([, { error }]) => error)).toEqual(["failed calling webhook", "failed calling webhook"]);
+    stop.abort();
+    await expect(waiting).rejects.toThrow();
+  });
+
   it("LE1 keeps others out while the leader renews", async () => {
     const { clock, first, stop, waiting, isSecondLeading, lease } = await setUp();
     const release = new AbortController();

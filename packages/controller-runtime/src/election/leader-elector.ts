@@ -54,6 +54,8 @@ export class LeaderElector {
   #reportedLeader: string | undefined;
   /** The last attempt failed with something other than a conflict. */
   #hasFailed = false;
+  /** While attempts keep failing: when to log the next failure as a warning. */
+  #warnAtMs: number | undefined;
 
   constructor(options: LeaderElectorOptions) {
     this.#options = options;
@@ -105,7 +107,8 @@ export class LeaderElector {
   async #tryAcquireOrRenew(signal: AbortSignal): Promise<boolean> {
     const { client, config, clock, logger } = this.#options;
     const untilMs = clock.monotonicMs() + config.renewDeadlineMs;
-    this.#hasFailed = false;
+    const warnAtMs = this.#warnAtMs ?? untilMs;
+    [this.#hasFailed, this.#warnAtMs] = [false, undefined];
     try {
       if (!(await this.#renewKnown(signal))) {
         const current = await this.#read(signal);
@@ -117,7 +120,9 @@ export class LeaderElector {
       return true;
     } catch (error) {
       this.#hasFailed = !isConflict(error);
-      logger.debug("Failed to acquire or renew the lease", {
+      const isLasting = this.#hasFailed && clock.monotonicMs() >= warnAtMs;
+      if (this.#hasFailed) this.#warnAtMs = isLasting ? clock.monotonicMs() + config.renewDeadlineMs : warnAtMs;
+      logger[isLasting ? "warn" : "debug"]("Failed to acquire or renew the lease", {
         lease: config.name,
         error: error instanceof Error ? error.message : String(error),
       });
