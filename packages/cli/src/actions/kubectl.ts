@@ -1,10 +1,12 @@
-// `lenj kubectl`: runs kubectl with the lab's kubeconfig.
+// `lenj kubectl`: runs kubectl with the lab's kubeconfig, or with the user's if its current context selects a namespace of this lab.
 import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
 import { kubeconfigVariableOf, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { hasUsersNamespace } from "../drivers/current-namespace.js";
 import { runInForeground } from "../drivers/foreground.js";
 
 /** Resolves with kubectl's exit code. */
 export async function kubectl(args: readonly string[], options: { state: string }): Promise<number> {
   const { paths } = readOwnLab(options.state);
-  return runInForeground([await resolveKubectl(paths.state), ...args], { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) });
+  const env = hasUsersNamespace(paths.state) ? process.env : { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) };
+  return runInForeground([await resolveKubectl(paths.state), ...args], env);
 }
