@@ -152,6 +152,9 @@ export function parseGroups(text: string, previous: readonly string[] = []): str
     const group = parseNodeGroup(text);
     const [name, problem] = [group.name, newGroupProblem(group)];
     if (problem !== undefined) throw new Error(`node group ${name}: ${problem}`);
+    const keys = text.split(",").flatMap((setting) => /^(?!taint:)([^=]+)=/.exec(setting)?.[1] ?? []);
+    const repeated = keys.find((key, position) => keys.indexOf(key) < position);
+    if (repeated !== undefined) throw new Error(`node group ${name}: ${repeated} is given twice`);
     if (previous.some((other) => parseNodeGroup(other).name === name)) throw new Error(`node group ${name} is given twice`);
   } catch (error) {
     throw new InvalidArgumentError((error as Error).message);

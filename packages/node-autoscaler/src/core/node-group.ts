@@ -85,7 +85,8 @@ export function parseNodeGroup(text: string): NodeGroup {
  * What parseNodeGroup() accepts although it cannot have the intended effect. Only new groups are checked for it,
  * so that a lab that stores such a group still opens.
  */
-export function newGroupProblem({ capacity, labels, taints }: NodeGroup): string | undefined {
+export function newGroupProblem({ name: group, capacity, labels, taints }: NodeGroup): string | undefined {
+  if (group === "node" || group === "pretend") return `the lab's own nodes are named ${group}-N; choose another name`;
   const unknown = Object.keys(capacity).find((name) => !Object.hasOwn(defaultCapacity, name) && !/^hugepages-|.\/./.test(name));
   if (unknown !== undefined)
     return `unknown setting ${unknown}: must be min, max, idle, kind, label:KEY, taint:KEY, or a resource such as cpu or example.com/gpu`;

@@ -167,6 +167,7 @@ it("labels the nodes of a fake group as fake", () =>
   expect(templateNode(parseNodeGroup("a"), "a-1").metadata?.labels).toMatchObject({ "lenj.dev/fake": "true", "lenj.dev/pretend": "true" }));
 
 it.each([
+  ["node", "own nodes are named node-N"],
   ["a,maxx=5", "unknown setting maxx"],
   ["a,label:lenj.dev/fake=false", "is set by Lenj"],
   ["a,label:disk=no good", "is not a valid label or taint value"],
