@@ -21,7 +21,7 @@ const expectations = [
   [/lenj status/, /^node-3 +on +Ready/m],
   [/lenj dashboard/, /<title>Lenj/],
   [/^npm test/, /^[1-9]\d* passed, 0 failed/m],
-  [/lenj down/, /\blab\b/],
+  [/lenj down/, /^Lab is down/m],
 ];
 const settings = ['kubectl() { npx lenj kubectl "$@"; }'];
 const electionMsMax = 60_000;
