@@ -5,7 +5,8 @@ import type { MemberView } from "../commands/member-plan.js";
 import { authenticate, channelOf, type EndpointAccess } from "./endpoint-channel.js";
 
 const callTimeoutMs = 10_000;
-const statusTimeoutMs = 2_000;
+/** Includes the TLS handshake. The default of etcdctl's --command-timeout. */
+const statusTimeoutMs = 5_000;
 
 type Answer<T> = (error: ServiceError | null, response: T) => void;
 interface Bound {
