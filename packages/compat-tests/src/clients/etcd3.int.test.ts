@@ -65,7 +65,8 @@ describe("etcd3, plain", () => {
     expect(await all().count()).toBe(3);
     expect(await client.getAll().all().count()).toBe(4);
     expect(await client.getAll().inRange({ start: "p/2", end: "q" }).keys()).toEqual(["p/2", "p/3"]);
-    expect(await client.getAll().all().serializable(true).keys()).toHaveLength(4);
+    // A serializable read may be stale.
+    await eventually(async () => (await client.getAll().all().serializable(true).keys()).join() === "p/1,p/2,p/3,q" || undefined);
     const first = Number(header.revision);
     expect(
       await all()
@@ -172,7 +173,9 @@ describe("etcd3, plain", () => {
     const { header } = await client.put("w/1").value("old");
     // Not create(): what is past comes with the next message, before anybody could listen.
     const watcher = client.watch().prefix("w/").withPreviousKV().startRevision(header.revision).watcher();
-    const puts = client.watch().prefix("w/").only("put").watcher();
+    // Without a revision, a watch on a member that lags behind would begin before the first put.
+    const next = String(Number(header.revision) + 1);
+    const puts = client.watch().prefix("w/").only("put").startRevision(next).watcher();
     const begun = [watcher, puts].map((each) => once(each, "connected"));
     const seen: string[] = [];
     const onlyPuts: string[] = [];

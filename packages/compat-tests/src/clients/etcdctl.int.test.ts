@@ -352,7 +352,8 @@ describeNeeding(["etcdctl"], "etcdctl 3.4", () => {
 
   it("check datascale: ten thousand keys of a kilobyte, measured at /metrics, then its own cleaning up", () => {
     const { stdout } = cluster.etcdctl(["check", "datascale", "--load=s", "--auto-compact", "--auto-defrag"], { timeoutMs: 120_000 });
-    expect(stdout).toMatch(/PASS: Approximate system memory used : [\d.]+ MB\.\n/);
+    // It is the difference of two resident sizes, so a garbage collection between them can make it negative.
+    expect(stdout).toMatch(/PASS: Approximate system memory used : -?[\d.]+ MB\.\n/);
     expect(stdout).toMatch(/Compacted with revision \d+\n/);
     expect(stdout.match(/Defragmented "/g)).toHaveLength(3);
     expect(cluster.etcdctl(["get", "--prefix", "/etcdctl-check-datascale/", "--keys-only"]).stdout).toBe("");
