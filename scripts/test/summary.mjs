@@ -1,7 +1,9 @@
-// What a run prints at its end. A file's result is { path, passed, failed, skipped: [reason, ...] }.
+// What a run prints at its end. A file's result is { path, passed, failed, failures: [name and message, ...], skipped: [reason, ...] }.
+import { stripVTControlCharacters } from "node:util";
 import { suiteOf } from "./plan.mjs";
 
 const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
+const firstWords = (message) => stripVTControlCharacters(message).replace(/\s+/g, " ").slice(0, 300);
 const shortName = (path) => path.replace(/^packages\/|\.test\.ts$/g, "").replace("/src/", "/");
 
 /** From an entry of `testResults` in the report of `jest --json`. */
@@ -12,6 +14,7 @@ export function resultOf(path, { status, assertionResults: tests }) {
     passed: withStatus("passed").length,
     // A file that did not load, or that failed outside its tests, counts as one failure.
     failed: withStatus("failed").length || Number(status === "failed"),
+    failures: withStatus("failed").map(({ fullName, failureMessages = [] }) => `${fullName}: ${firstWords(failureMessages[0] ?? "")}`),
     // describeNeeding() and itNeeding() put the reason into the name.
     skipped: withStatus("pending").map(({ fullName }) => /\[(needs [^\]]+)\]/.exec(fullName)?.[1] ?? "no reason given"),
   };
@@ -32,7 +35,10 @@ export function formatSummary(results, leftOut) {
       ([suite, packages]) => `${count(packages.length, `${suite} file`)} in ${[...new Set(packages)].join(", ")}`,
     ),
     "Skipped:": group(skips).map(([reason, files]) => `${reason}: ${count(files.length, "test")} in ${[...new Set(files)].join(", ")}`),
-    "Failed:": failures.map(({ path, failed }) => `${count(failed, "test")} in ${path}`),
+    "Failed:": failures.flatMap(({ path, failed, failures = [] }) => [
+      `${count(failed, "test")} in ${path}`,
+      ...failures.slice(0, 2).map(indent),
+    ]),
   };
   const lines = Object.entries(sections).flatMap(([title, items]) => (items.length === 0 ? [] : ["", title, ...items.map(indent)]));
   return [...lines, "", `${passed} passed, ${failed} failed, ${skipped} skipped`, ""].join("\n");
