@@ -24,7 +24,7 @@ import { setUp } from "./setup.mjs";
 const root = fileURLToPath(new URL("..", import.meta.url));
 const unpacked = `${root}node_modules/.cache/lenj-kernel`;
 /** What it takes to find the root; the rest is loaded when the kernel asks. */
-const firstModules = ["virtio_pci", "virtio_blk", "9pnet_virtio", "9p", "overlay", "crc32c_generic", "ext4"];
+const firstModules = ["virtio_pci", "virtio_blk", "9pnet_virtio", "9p", "overlay", "crc32c_generic", "ext4", "zram"];
 const runMsMax = 60 * 60_000;
 const output = (program, args, options) => execFileSync(program, args, { encoding: "utf8", ...options }).trim();
 const quoted = (word) => `'${word.replaceAll("'", "'\\''")}'`;
@@ -83,13 +83,14 @@ modprobe -a ${firstModules.join(" ")}
 mount -t 9p -o trans=virtio,ro,cache=loose,msize=1048576 host /host
 mount -t tmpfs changes /changes; mkdir /changes/upper /changes/work
 mount -t overlay -o lowerdir=/host,upperdir=/changes/upper,workdir=/changes/work root /new
-mkswap /dev/vdb > /dev/null; swapon /dev/vdb
 mkdir -p /new/lenj-tmp /new/usr/lib/modules /new/lenj-bin
 mount -t ext4 /dev/vda /new/lenj-tmp; chmod 1777 /new/lenj-tmp
 mount --bind ${quoted(`/new${unpacked}/lib/modules`)} /new/usr/lib/modules
 cp /bin/busybox /new/lenj-bin/modprobe; echo /lenj-bin/modprobe > /proc/sys/kernel/modprobe
 cp ${quoted(`/new${unpacked}/sbin/apparmor_parser`)} /new/lenj-bin/
 mount -t sysfs sys /new/sys; mount -t cgroup2 cgroup2 /new/sys/fs/cgroup; mount -t securityfs security /new/sys/kernel/security
+# Writes to zram are synchronous. With a slow disk, the OOM killer can act while pages are still on their way to swap.
+echo 4G > /new/sys/block/zram0/disksize; mkswap /dev/zram0 > /dev/null; swapon /dev/zram0
 mount -t tmpfs run /new/run; mount --move /dev /new/dev; mount --move /proc /new/proc
 mkdir /new/dev/pts /new/dev/shm; mount -t devpts pts /new/dev/pts; mount -t tmpfs shm /new/dev/shm; ln -s /proc/self/fd /new/dev/fd
 export PATH=${quoted(`${process.env.PATH}:/lenj-bin`)} TMPDIR=/lenj-tmp HOME=/root
@@ -102,10 +103,8 @@ exec /bin/switch_root /new /bin/bash -c ${quoted(`ip link set lo up; ${inside}`)
 
 /** Returns the command's exit code. */
 function runMachine() {
-  for (const [name, gigabytes] of Object.entries({ disk: 8, swap: 4 })) {
-    writeFileSync(`${folder}/${name}`, "");
-    truncateSync(`${folder}/${name}`, gigabytes * 2 ** 30);
-  }
+  writeFileSync(`${folder}/disk`, "");
+  truncateSync(`${folder}/disk`, 8 * 2 ** 30);
   output("mkfs.ext4", ["-q", `${folder}/disk`]);
   spawnSync(
     "qemu-system-x86_64",
@@ -117,7 +116,7 @@ function runMachine() {
       ...["-kernel", `${unpacked}/boot/vmlinuz-${release}`, "-initrd", `${folder}/first.cpio`],
       ...["-append", "console=ttyS0 loglevel=1 panic=-1 mitigations=off"],
       ...["-virtfs", "local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap"],
-      ...["disk", "swap"].flatMap((name) => ["-drive", `file=${folder}/${name},format=raw,if=virtio,cache=unsafe`]),
+      ...["-drive", `file=${folder}/disk,format=raw,if=virtio,cache=unsafe`],
     ],
     { stdio: "inherit", timeout: runMsMax },
   );
