@@ -6,7 +6,7 @@
 // S2. No request is sent over both: the caller sees the failure that causes a failover, and decides whether to retry.
 // S3. Requests for aggregated APIs always go over REST. gRPC rejects them without side effects, so resending is safe.
 // S4. An outage is logged with its cause when it begins and then once a minute. Its end is logged once.
-// S5. Components start together with their server, so a server that is not listening yet is only a warning at first.
+// S5. Servers start, stop and close connections in a healthy cluster, so an outage is only a warning at first.
 import { type Clock, type Logger, silentLogger, type Timer } from "@lenj/base";
 import type { ApiClient, WatchEvent } from "./api-client.js";
 import { describeConnectionError } from "./drivers/connection-error.js";
@@ -58,7 +58,6 @@ export class Failover implements Interceptor {
   #probeTimer: Timer | undefined;
   /** When the current outage was last logged; undefined while the server responds. */
   #reportedMs: number | undefined;
-  #hasResponded = false;
 
   constructor(options: FailoverOptions) {
     this.#options = options;
@@ -130,7 +129,6 @@ export class Failover implements Interceptor {
   }
 
   #onResponse(): void {
-    this.#hasResponded = true;
     this.#silentSinceMs = undefined;
     if (this.#reportedMs === undefined) return;
     this.#reportedMs = undefined;
@@ -150,10 +148,10 @@ export class Failover implements Interceptor {
     if (isLost && used < this.#last) this.#tryTransport(used + 1, error);
     if (this.#reportedMs !== undefined && nowMs - this.#reportedMs < reportEveryMs) return;
     const cause = describeConnectionError(error);
-    const isStarting = !isRefused && !this.#hasResponded && this.#reportedMs === undefined && !/tls|certificate/i.test(cause);
+    const mayPass = !isRefused && this.#reportedMs === undefined && !/tls|certificate/i.test(cause);
     this.#reportedMs = nowMs;
     const message = isRefused ? "The api-server rejects the credentials" : "Cannot reach the api-server";
-    this.#logger[isStarting ? "warn" : "error"](message, { server: this.#options.server, error: cause });
+    this.#logger[mayPass ? "warn" : "error"](message, { server: this.#options.server, error: cause });
   }
 
   /** Switches to the transport at `position` if the server responds there. Only one probe runs at a time. */
