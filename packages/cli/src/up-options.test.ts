@@ -1,4 +1,5 @@
 import type { LabConfig } from "@lenj/lab/topology/config";
+import { parseGroups } from "./arguments.js";
 import { checkUnchanged, describeUnenforcedLimits, planConfig, type UpFlags, type UpHost } from "./up-options.js";
 
 const host: UpHost = {
@@ -146,4 +147,9 @@ describe("`lenj up` on a running lab", () => {
     expect(() => checkUnchanged({ nodes: 5 }, labOf({}))).toThrow(/up with 3 nodes,.* Run `lenj scale nodes 5`, or `lenj down`/);
     expect(() => checkUnchanged({ nodes: 5, port: 1 }, labOf({}))).toThrow(/up with 3 nodes and port 6443,.* Run `lenj down`/);
   });
+});
+
+it("refuses a node group that repeats a setting other than a taint", () => {
+  expect(() => parseGroups("a,max=2,cpu=1,max=3")).toThrow("node group a: max is given twice");
+  expect(parseGroups("a,taint:t=1:NoSchedule,taint:t=1:NoExecute")).toHaveLength(1);
 });

@@ -55,7 +55,9 @@ export function parseNodeGroup(text: string): NodeGroup {
   const labels: Record<string, string> = {};
   const taints: corev1.Taint[] = [];
   for (const setting of settings) {
-    const [, key = "", value = ""] = /^([^=]+)=(.*)$/.exec(setting) ?? fail(`${JSON.stringify(setting)} is not key=value`);
+    // As in `kubectl taint`, a taint needs no value.
+    const pair = setting.replace(/^(taint:[^=:]+)(:[^=]*)$/, "$1=$2");
+    const [, key = "", value = ""] = /^([^=]+)=(.*)$/.exec(pair) ?? fail(`${JSON.stringify(setting)} is not key=value`);
     if (key === "min" || key === "max") {
       if (!/^\d+$/.test(value) || Number(value) > nodesMax) fail(`${key} must be a number from 0 to ${nodesMax}`);
       limits[key] = Number(value);

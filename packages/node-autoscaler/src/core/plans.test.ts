@@ -196,3 +196,6 @@ it.each(["fake", "pretend"])("accepts kind=%s as the default kind of a node grou
   expect(parseNodeGroup(`a,kind=${kind}`)).toEqual(parseNodeGroup("a"));
   expect(() => parseNodeGroup(`a,kind=${kind},kind=real`)).toThrow("kind must be either real or fake");
 });
+
+it("reads a taint without a value", () =>
+  expect(parseNodeGroup("a,taint:example.com/t:NoSchedule").taints).toEqual([{ key: "example.com/t", value: "", effect: "NoSchedule" }]));
