@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { forbiddenLabels } from "@lenj/apiserver/node-labels";
+import { readConfiguration } from "@lenj/kubelet/config-file";
 import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { flagValue } from "@lenj/lab/status/component-flags";
@@ -67,8 +68,21 @@ function checkComponent(
   if (spec.kind === "scheduler") checkSchedulerFile(spec);
   const file = flagValueOf(args.findLast((arg) => flagOf(arg) === "config") ?? "");
   if (spec.kind !== "kubelet" || file === "") return settings;
+  if (spec.program === undefined) checkKubeletFile(file);
   const fields = Object.keys(mappingOf(parseYAML(readUserText(file)).value));
   return { ...settings, omittedFlags: fields.flatMap((field) => kubeletFlagOf(field) ?? []) };
+}
+
+/** As upstream's, the kubelet starts despite fields that it does not know, and names them only in its log. */
+function checkKubeletFile(file: string): void {
+  const text = readUserText(file);
+  try {
+    const { unknown, idle } = readConfiguration(text);
+    const ignored = [...unknown, ...idle.map((field) => `${field}, which Lenj does not support`)];
+    if (ignored.length > 0) process.stderr.write(`Warning: the kubelet ignores these settings in ${file}:\n  ${ignored.join("\n  ")}\n`);
+  } catch (error) {
+    throw new Error(`${file}: ${(error as Error).message}`, { cause: error });
+  }
 }
 
 /** The NodeRestriction admission plugin would refuse the node for good. */
