@@ -20,8 +20,11 @@ export async function down(options: { state: string; purge: boolean }): Promise<
   discardUnsyncedLayers(lab);
   const wasUp = readLabPid(lab) !== undefined;
   await (await launcherOf(backendOf(lab.config))).stop(lab, options.purge);
-  // The record is a safeguard. A full disk must not fail the stop.
-  if (wasUp && !options.purge) await recordStoreFiles(lab).catch(() => undefined);
+  // A full disk must not fail the stop.
+  if (wasUp && !options.purge)
+    await recordStoreFiles(lab).catch((error: Error) =>
+      process.stderr.write(`Warning: cannot record the store's files, so \`lenj up\` cannot check them: ${error.message}\n`),
+    );
   if (!options.purge) return void process.stdout.write("Lab is down\n");
   unmergeLab(lab);
   const kept = purgeStateDirectory(lab.paths.state);

@@ -37,5 +37,8 @@ export async function events(options: ShowOptions): Promise<void> {
 }
 
 async function show(file: string, { follow, tail }: ShowOptions): Promise<void> {
-  for await (const bytes of tailFile(file, parseTail(tail), follow)) if (!process.stdout.write(bytes)) await once(process.stdout, "drain");
+  for await (const bytes of tailFile(file, parseTail(tail), follow)) {
+    // A power cut leaves zero bytes in place of unwritten lines, and grep then takes the output for binary.
+    if (!process.stdout.write(bytes.filter((byte) => byte !== 0))) await once(process.stdout, "drain");
+  }
 }

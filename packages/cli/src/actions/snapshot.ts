@@ -11,6 +11,7 @@ import { forkState } from "@lenj/lab/snapshots/drivers/fork";
 import { rewindState } from "@lenj/lab/snapshots/drivers/rewind";
 import { listSnapshots, readFacts, removeSnapshot, saveSnapshot } from "@lenj/lab/snapshots/drivers/snapshots";
 import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { withAccessOf } from "@lenj/lab/topology/host-access";
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
 import { startProgress } from "../drivers/follow-start.js";
@@ -109,5 +110,8 @@ export async function fork(name: string, { state, target }: StateOption & { read
   say(`Making a lab of ${name} in ${target}`);
   for (const flag of await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) }))
     say(`The fork writes its own file: ${flag}`);
+  const { id, ports } = origin.config;
+  const differing = changedSettings(origin.config, { ...withAccessOf(origin.config, readFacts(origin.paths, name).config), id, ports });
+  if (differing.length > 0) say(`These settings are the snapshot's, not the lab's: ${differing.join(", ")}`);
   await up({ state: target });
 }

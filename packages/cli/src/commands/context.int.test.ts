@@ -4,7 +4,7 @@ import { chownSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { describeNeeding } from "@lenj/base/testing";
-import { readCurrentNamespace } from "../drivers/current-namespace.js";
+import { hasUsersNamespace, readCurrentNamespace } from "../drivers/current-namespace.js";
 import { findParentState } from "../drivers/nearest-lab.js";
 
 let top: string;
@@ -53,11 +53,11 @@ describeNeeding(["root"], "another user's lab", () => {
 });
 
 it.each([
-  ["is the lab's", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab, namespace: chosen } }]", "chosen"],
-  ["has no namespace", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab } }]", "default"],
-  ["is another cluster's", "current-context: c\ncontexts: [{ name: c, context: { cluster: work, namespace: chosen } }]", "lesson"],
-  ["is in a damaged file", "[", "lesson"],
-])("has a namespace if the current context %s", (_case, text, namespace) => {
+  ["is the lab's", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab, namespace: chosen } }]", "chosen", true],
+  ["has no namespace", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab } }]", "default", false],
+  ["is another cluster's", "current-context: c\ncontexts: [{ name: c, context: { cluster: work, namespace: chosen } }]", "lesson", false],
+  ["is in a damaged file", "[", "lesson", true],
+])("has a namespace if the current context %s", (_case, text, namespace, isUsers) => {
   const clusters =
     "clusters: [{ name: lab, cluster: { server: 'https://127.0.0.1:1' } }, { name: work, cluster: { server: 'https://work' } }]";
   writeFileSync(
@@ -67,4 +67,5 @@ it.each([
   writeFileSync(`${top}/first`, text);
   process.env["KUBECONFIG"] = `${top}/missing:${top}/first:${top}/.lenj/kubeconfig`;
   expect(readCurrentNamespace(`${top}/.lenj`)).toBe(namespace);
+  expect(hasUsersNamespace(`${top}/.lenj`)).toBe(isUsers);
 });

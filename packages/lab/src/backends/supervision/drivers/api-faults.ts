@@ -48,7 +48,9 @@ export function apiFaultHandlers(supervisor: LabSupervisor, client: ApiClient): 
       const { namespace = "", name = "" } = parseServiceAccountTarget(fault.target) ?? {};
       const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal: AbortSignal.timeout(confirmTimeoutMs) };
       const { items, resourceVersion } = await client.list(resources.serviceAccounts, selection);
-      if (items.length === 0) throw new LabError("NOT_FOUND", `Service account "${name}" does not exist in namespace "${namespace}"`);
+      const hint = namespace === "kube-system" ? ". A controller's account appears at its first request; you can create it earlier." : "";
+      if (items.length === 0)
+        throw new LabError("NOT_FOUND", `Service account "${name}" does not exist in namespace "${namespace}"${hint}`);
       await lock.run("", async () => {
         const before = supervisor.apiFaults.rules;
         const problem = await publish([...without(fault), ruleOf(fault, Number(resourceVersion))]).catch(partial);
