@@ -99,7 +99,7 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await lab.mustLenj("up")).toContain("lab is ready");
   });
 
-  it("is not ready while no pod can be bound or DNS is unreachable, and warns of a cordon", async () => {
+  it("is not ready while no pod can be created, placed or bound, or DNS is unreachable", async () => {
     const expectProblem = async (problem: string, change: string[], undo: string[]) => {
       await lab.must(change);
       await eventually(problem, async () => (await lab.status()).includes(problem));
@@ -116,7 +116,38 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await expectProblem("may not bind pods", subject("nobody"), subject("system:kube-scheduler"))).toBe(1);
     const port = (number: number) => replace("service/kube-dns", "/spec/ports/0/port", number);
     expect(await expectProblem("does not forward to the DNS Service", port(54), port(53))).toBe(1);
-    expect(await expectProblem("node-1 is cordoned", ["cordon", "node-1"], ["uncordon", "node-1"])).toBe(0);
+    expect(await expectProblem("node-1 is cordoned", ["cordon", "node-1"], ["uncordon", "node-1"])).toBe(1);
+    const taint = (suffix: string) => ["taint", "node", "node-1", `gpu:NoSchedule${suffix}`];
+    expect(await expectProblem("node-1 has the taint gpu", taint(""), taint("-"))).toBe(0);
+    const rules = [{ operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] }];
+    const clientConfig = { service: { namespace: "default", name: "absent" } };
+    const webhooks = [{ name: "dead.example.test", rules, clientConfig, sideEffects: "None", admissionReviewVersions: ["v1"] }];
+    const [apiVersion, file] = ["admissionregistration.k8s.io/v1", `${directory}/webhook.json`];
+    writeFileSync(file, JSON.stringify({ apiVersion, kind: "ValidatingWebhookConfiguration", metadata: { name: "dead" }, webhooks }));
+    expect(await expectProblem('failed calling webhook "dead.example.test"', ["create", "-f", file], ["delete", "-f", file])).toBe(1);
+  });
+
+  it("does not wait for a node that only the user can uncordon, and stores no pod", async () => {
+    await lab.must(["cordon", "node-1"]);
+    await lab.mustLenj("down");
+    const { code, stderr } = await lab.lenj("up");
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/^lenj: The lab is not ready: no node accepts .*`kubectl uncordon NODE`/)]);
+    await lab.must(["uncordon", "node-1"]);
+    await lab.must(["create", "quota", "none", "--hard=pods=0"]);
+    expect(await lab.mustLenj("up")).toContain("lab is ready");
+    expect(await lab.must(["get", "pods", "-o", "name"])).not.toContain("lenj-readiness");
+  });
+
+  it("names the fields of a kubelet's file that have no effect, and the settings that a rewind restores", async () => {
+    await lab.mustLenj("snapshot", "save", "plain");
+    await lab.mustLenj("down");
+    const fields = { maxpods: 5, registryBurst: 3, clusterDNS: ["192.0.2.1"] };
+    const file = `${directory}/kubelet.yaml`;
+    writeFileSync(file, JSON.stringify({ apiVersion: "kubelet.config.k8s.io/v1beta1", kind: "KubeletConfiguration", ...fields }));
+    const { stdout, stderr } = await lab.lenj("up", `--component-arg=kubelet:--config=${file}`, "--timeout=60s");
+    expect(stderr).toContain(`Warning: the kubelet ignores these settings in ${file}:\n  unknown field "maxpods"\n  registryBurst`);
+    expect(stdout).toContain("node-1/kubelet has clusterDNS: 192.0.2.1");
+    expect(await lab.mustLenj("rewind", "plain")).toContain("These settings are the snapshot's again: components\n");
   });
 
   it("refuses settings with which it cannot start", async () => {

@@ -29,7 +29,10 @@ export interface NodeStatus {
 
 /** Something that a pod needs in order to run and reach a Service. */
 export interface Condition {
-  /** "Scheduler", "Controllers", "ServiceAccount", "RootCA", "Node", "Proxy", "DNS", "DNSService", "Settings", "Egress" or "Started". */
+  /**
+   * "Scheduler", "Controllers", "ServiceAccount", "RootCA", "Node", "Proxy", "DNS", "DNSService", "Admission", "Schedulable", "Settings",
+   * "Egress" or "Started".
+   */
   readonly type: string;
   /** The process or node that has to meet it. */
   readonly subject: string;

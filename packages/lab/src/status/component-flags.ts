@@ -26,6 +26,14 @@ export interface Election {
   readonly resourceNamespace?: string;
 }
 
+/** The fields of a scheduler's or kubelet's --config file that readiness depends on. */
+export interface ConfigFile {
+  readonly leaderElection?: Election;
+  readonly profiles?: readonly ({ readonly schedulerName?: string } | null)[];
+  readonly clusterDNS?: readonly string[];
+  readonly clusterDomain?: string;
+}
+
 /** Every value of a flag, in order. A flag without a value is "true". */
 function valuesOf({ args }: Pick<Component, "args">, flag: string): string[] {
   return args.flatMap((arg) => (arg === `--${flag}` ? "true" : arg.startsWith(`--${flag}=`) ? arg.slice(flag.length + 3) : []));

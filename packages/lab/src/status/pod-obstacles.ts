@@ -1,39 +1,69 @@
-// Settings that keep an ordinary pod from running or from reaching a Service. Pure.
-// They do not fail a start: the user may be about to install a replacement, such as a scheduler, a proxy or a DNS cache.
+// Settings and states of nodes that keep an ordinary pod from running or from reaching a Service. Pure.
 import type { corev1 } from "@lenj/proto/k8s";
 import { addressPlan } from "../topology/addresses.js";
-import { type Component, flagValue } from "./component-flags.js";
+import { type Component, type ConfigFile, flagValue } from "./component-flags.js";
+import { isNodeReady } from "./node-ready.js";
 
 export const clusterDomainOf = (component: Pick<Component, "args"> | undefined): string =>
   (component && flagValue(component, "cluster-domain")) ?? addressPlan.clusterDomain;
 
-/** One sentence for each. */
-export function findPodObstacles(components: readonly Component[], nodes: readonly corev1.Node[]): string[] {
+/** One sentence for each. They do not fail a start: the user may be about to install a scheduler, a proxy or a DNS cache. */
+export function findSettingObstacles(components: readonly (Component & { readonly file?: ConfigFile })[]): string[] {
   const dns = components.find(({ kind }) => kind === "dns");
-  const ofFlags = components.flatMap((component): string[] => {
-    const { name, kind } = component;
-    const unless = (flag: string, expected: string, effect: string): string[] => {
-      const value = flagValue(component, flag) ?? expected;
-      return value.split(",")[0] === expected ? [] : [`${name} has --${flag}=${value}: ${effect}`];
+  return components.flatMap((component): string[] => {
+    const { name, kind, file = {} } = component;
+    const unless = (flag: string, field: "clusterDNS" | "clusterDomain", expected: string, effect: string): string[] => {
+      const given = flagValue(component, flag);
+      const value = String(given ?? file[field] ?? expected);
+      return value.split(",")[0] === expected
+        ? []
+        : [`${name} has ${given === undefined ? `${field}: ` : `--${flag}=`}${value}: ${effect}`];
     };
-    if (kind === "scheduler") return unless("scheduler-name", "default-scheduler", "it schedules only pods that name it");
+    if (kind === "scheduler") {
+      const own = flagValue(component, "scheduler-name") ?? "default-scheduler";
+      const names = Array.isArray(file.profiles) && file.profiles.length > 0 ? file.profiles.map((one) => one?.schedulerName) : [own];
+      const isDefault = names.some((one) => !one || one === "default-scheduler");
+      return isDefault ? [] : [`${name} has no profile default-scheduler: it schedules only pods that name ${names.join(" or ")}`];
+    }
     if (name.endsWith("/proxy") && flagValue(component, "proxy-mode") === "routes")
       return [`${name} has --proxy-mode=routes: it does not forward to Services`];
     if (!name.endsWith("/kubelet") || dns === undefined) return [];
     return [
-      ...unless("cluster-dns", addressPlan.dnsServiceIP, "its pods do not use the lab's DNS Service"),
-      ...unless("cluster-domain", clusterDomainOf(dns), `the lab's DNS serves ${clusterDomainOf(dns)}`),
+      ...unless("cluster-dns", "clusterDNS", addressPlan.dnsServiceIP, "its pods do not use the lab's DNS Service"),
+      ...unless("cluster-domain", "clusterDomain", clusterDomainOf(dns), `the lab's DNS serves ${clusterDomainOf(dns)}`),
     ];
   });
-  const refusals = nodes.map(refusalOf);
-  const isFull = refusals.length > 0 && !refusals.includes(undefined);
-  return [...ofFlags, ...(isFull ? [`no node accepts an ordinary pod: ${refusals.slice(0, 3).join(", ")}`] : [])];
 }
 
-function refusalOf({ metadata, spec, status }: corev1.Node): string | undefined {
-  if (spec?.unschedulable === true) return `${metadata?.name} is cordoned`;
-  if (status?.allocatable?.["pods"] === "0") return `${metadata?.name} has room for 0 pods`;
-  // A node that is not Ready has a condition of its own.
-  const taint = spec?.taints?.find(({ key = "", effect }) => effect !== "PreferNoSchedule" && !/\/(not-ready|unreachable)$/.test(key));
-  return taint && `${metadata?.name} has the taint ${taint.key}`;
+export interface NodeObstacle {
+  readonly problem: string;
+  /** Some pods can still run: those with a toleration, or with requests under memory pressure. */
+  readonly isOptional: boolean;
+}
+
+export const uncordonAdvice = "`kubectl uncordon NODE`";
+
+/** Undefined if a node that is Ready accepts an ordinary pod, or if none is Ready. `hasOthers`: the lab has fake or autoscaled nodes too. */
+export function findNodeObstacle(nodes: readonly corev1.Node[], hasOthers: boolean): NodeObstacle | undefined {
+  const ready = nodes.filter(isNodeReady);
+  const refusals = ready.flatMap((node) => refusalOf(node) ?? []);
+  if (ready.length === 0 || refusals.length < ready.length) return undefined;
+  const reasons = refusals.slice(0, 3).map(({ problem }) => problem);
+  const advice = ready.some(({ spec }) => spec?.unschedulable === true) ? `; use ${uncordonAdvice}` : "";
+  return {
+    problem: `no node accepts an ordinary pod${hasOthers ? ", except fake or new ones" : ""}: ${reasons.join(", ")}${advice}`,
+    isOptional: hasOthers || refusals.some(({ isOptional }) => isOptional),
+  };
+}
+
+function refusalOf({ metadata, spec, status }: corev1.Node): NodeObstacle | undefined {
+  const refusal = (text: string, isOptional = false): NodeObstacle => ({ problem: `${metadata?.name} ${text}`, isOptional });
+  if (spec?.unschedulable === true) return refusal("is cordoned");
+  if (status?.allocatable?.["pods"] === "0") return refusal("has capacity for 0 pods");
+  // Readiness has a condition of its own.
+  const keys = (spec?.taints ?? []).flatMap(({ key = "", effect }) =>
+    effect === "PreferNoSchedule" || /^node\.kubernetes\.io\/(not-ready|unreachable)$/.test(key) ? [] : key,
+  );
+  const closing = keys.find((key) => /^node\.kubernetes\.io\/(unschedulable|disk-pressure|pid-pressure|network-unavailable)$/.test(key));
+  return keys.length === 0 ? undefined : refusal(`has the taint ${closing ?? keys[0]}`, closing === undefined);
 }

@@ -3,6 +3,7 @@
 // A lab is ready if a pod could run in it and reach a Service. `lenj up`, `lenj status` and the lab API all decide that here.
 import type { Condition, LabStatus, NodeStatus, ProcessStatus } from "../api/control.js";
 import { reconcileProblems } from "./failing-reconciles.js";
+import { uncordonAdvice } from "./pod-obstacles.js";
 
 export interface Problem {
   readonly text: string;
@@ -108,7 +109,7 @@ function isTakenOut({ name, power }: NodeStatus, { processes, cuts, links, fault
 
 /** Whether it stays until somebody types the command that it names; the others pass by themselves. */
 export function needsCommand(problem: string): boolean {
-  return problem.includes("`lenj ") || problem.includes("--controllers disables");
+  return ["`lenj ", "--controllers disables", uncordonAdvice].some((advice) => problem.includes(advice));
 }
 
 function problemOf({ name, kind, state, lastExit, store }: ProcessStatus): string | undefined {

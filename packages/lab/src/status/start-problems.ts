@@ -2,6 +2,7 @@
 //
 // W1. Progress is a step of the start, or a condition that is met for the first time. Both are finite, so every wait ends.
 import type { LabStatus, ProcessStatus } from "../api/control.js";
+import { uncordonAdvice } from "./pod-obstacles.js";
 import { diskFullText, findProblems, needsCommand, type Problem, requirementsOf } from "./problems.js";
 
 /** A process that has exited this often, and once more since the last progress, will not succeed. */
@@ -88,6 +89,7 @@ function isWaitingForUser({ processes, nodes }: LabStatus, blocking: readonly Pr
   const isStopped = (name: string): boolean => blocking.some(({ text }) => text.startsWith(`${name} `) && needsCommand(text));
   const isNodeStopped = (node: string): boolean => [node, `${node}/kubelet`, `${node}/runtime`].some(isStopped);
   return (
+    (blocking.length > 0 && blocking.every(({ text }) => text.includes(uncordonAdvice))) ||
     (nodes.length > 0 && nodes.every(({ name }) => isNodeStopped(name))) ||
     processes.some(({ name, kind }) => {
       const replicas = processes.filter((process) => process.kind === kind);

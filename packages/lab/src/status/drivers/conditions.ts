@@ -1,15 +1,15 @@
-// Observes whether a pod could run in a lab and reach a Service. It only reads, and only when it is called.
+// Observes whether a pod could run in a lab and reach a Service. It changes nothing, and works only when it is called.
 //
 // Owns:  what it has seen once about the current run of each component.
 // C1. Nothing that an earlier run of a component wrote counts for the current one.
 // C2. A component is looked for where its own flags put it. What the flags turn off is not required.
 import { readFile } from "node:fs/promises";
 import { type ApiClient, type GroupVersionResource, resources } from "@lenj/client";
-import type { authorizationv1, coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
+import type { coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../api/control.js";
 import {
   type Component,
-  type Election,
+  type ConfigFile,
   flagValue,
   healthEndpointOf,
   isControllerEnabled,
@@ -17,7 +17,8 @@ import {
   leaseOf,
 } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
-import { clusterDomainOf, findPodObstacles } from "../pod-obstacles.js";
+import { clusterDomainOf, findNodeObstacle, findSettingObstacles } from "../pod-obstacles.js";
+import { AdmissionObserver, schedulerUser } from "./pod-admission.js";
 import { type Connect, probeDNS, probeHealth, probeMsMax } from "./probes.js";
 
 /** What a backend knows about its lab at one moment. */
@@ -28,6 +29,10 @@ export interface LabView {
   readonly nodes: Promise<readonly corev1.Node[] | undefined>;
   /** Nodes that the lab does not need in order to be ready. */
   readonly optionalNodes?: readonly string[];
+  /** Whether pods can also go to nodes that `nodes` lacks: fake ones, or those that a node group adds. */
+  readonly hasOtherNodes?: boolean;
+  /** Leaves out what depends on the user's objects, which a start cannot mend. */
+  readonly isComponentsOnly?: boolean;
   readonly connect: Connect;
   /** The end of what the component has logged since it was last started. */
   readLog(component: string): string | Promise<string>;
@@ -67,12 +72,15 @@ const isKubelet = ({ name }: Component): boolean => name.endsWith("/kubelet");
 export class ConditionObserver {
   /** For each fact, the start time of the run in which it was seen. A step of the host's clock does not undo it. */
   readonly #seen = new Map<string, number | undefined>();
-  readonly #elections = new Map<string, { readonly startedAtMs: number | undefined; readonly election: Election }>();
+  readonly #files = new Map<string, { readonly startedAtMs: number | undefined; readonly file: Promise<ConfigFile> }>();
+  readonly #admission: AdmissionObserver;
 
   /** The DNS Service as last read. A query that reached an earlier version of it proves nothing. */
   #dnsService = "";
 
-  constructor(private readonly client: ApiClient) {}
+  constructor(private readonly client: ApiClient) {
+    this.#admission = new AdmissionObserver(client);
+  }
 
   /** Empty if the api-server does not respond. */
   async observe(view: LabView): Promise<Condition[]> {
@@ -83,8 +91,7 @@ export class ConditionObserver {
       ...[...of("controller-manager"), ...of("scheduler")].map((component) => this.#observeLeader(view, component)),
       manager === undefined ? [] : this.#observePrerequisites(manager),
       view.nodes.then((nodes = []) => view.components.filter(isKubelet).flatMap((kubelet) => this.#judgeNode(kubelet, nodes, manager))),
-      view.nodes.then((nodes = []) => findPodObstacles(view.components, nodes).map(obstacleFinding)),
-      of("scheduler").length === 0 ? [] : this.#observeBinding(),
+      view.isComponentsOnly === true ? [] : this.#observeObstacles(view, of("scheduler").length > 0),
       dns,
       ...of("proxy").map((proxy) => this.#observeProxy(view, proxy, dns)),
     ]);
@@ -94,13 +101,18 @@ export class ConditionObserver {
 
   /** The Lease of a scheduler or controller manager; undefined without leader election. */
   async leaseOf(component: Component): Promise<ReturnType<typeof leaseOf>> {
+    return leaseOf(component, (await this.#fileOf(component)).leaderElection);
+  }
+
+  async #fileOf(component: Component): Promise<ConfigFile> {
     const { name, kind, startedAtMs } = component;
-    const file = kind === "scheduler" ? flagValue(component, "config") : undefined;
-    if (!file) return leaseOf(component);
+    const path = kind === "scheduler" || kind === "kubelet" ? flagValue(component, "config") : undefined;
+    if (!path) return {};
     // The file may have been edited since the component read it.
-    if (!this.#elections.has(name) || this.#elections.get(name)?.startedAtMs !== startedAtMs)
-      this.#elections.set(name, { startedAtMs, election: await readElection(file) });
-    return leaseOf(component, this.#elections.get(name)?.election);
+    const known = this.#files.get(name);
+    const file = known !== undefined && known.startedAtMs === startedAtMs ? known.file : readConfigFile(path);
+    this.#files.set(name, { startedAtMs, file });
+    return file;
   }
 
   async #observeLeader({ connect }: LabView, component: Component): Promise<Finding> {
@@ -124,20 +136,18 @@ export class ConditionObserver {
     return finding(code === 200 ? undefined : code === undefined ? "is not responding" : "fails its readiness check");
   }
 
-  /** A scheduler without this permission is healthy and holds its Lease. */
-  async #observeBinding(): Promise<Finding[]> {
-    const user = "system:kube-scheduler";
-    const resourceAttributes = { namespace: "default", verb: "create", resource: "pods", subresource: "binding" };
-    const spec = { user, groups: ["system:authenticated"], resourceAttributes };
-    const review = await this.client
-      .create<authorizationv1.SubjectAccessReview>(
-        resources.subjectAccessReviews,
-        { apiVersion: "authorization.k8s.io/v1", kind: "SubjectAccessReview", spec },
-        { signal: AbortSignal.timeout(probeMsMax) },
-      )
-      .catch(() => undefined);
-    if (review === undefined || review.status?.allowed === true) return [];
-    return [{ type: "Scheduler", subject: user, problem: `${user} may not bind pods: check its ClusterRole and ClusterRoleBinding` }];
+  /** A joined node has no control plane, and sees only itself. */
+  async #observeObstacles({ components, nodes, hasOtherNodes = false }: LabView, hasControlPlane: boolean): Promise<Finding[]> {
+    const configured = await Promise.all(components.map(async (component) => ({ ...component, file: await this.#fileOf(component) })));
+    const settings = findSettingObstacles(configured).map((problem) => ({ type: "Settings", subject: "lab", problem, isOptional: true }));
+    if (!hasControlPlane) return settings;
+    const [binding, creation] = await Promise.all([this.#admission.observeBinding(), this.#admission.observeCreation()]);
+    return [
+      ...settings,
+      { type: "Scheduler", subject: schedulerUser, problem: binding },
+      { type: "Admission", subject: "lab", problem: creation },
+      { type: "Schedulable", subject: "lab", problem: undefined, ...findNodeObstacle((await nodes) ?? [], hasOtherNodes) },
+    ];
   }
 
   #observePrerequisites(manager: Component): Promise<Finding[]> {
@@ -224,8 +234,6 @@ export class ConditionObserver {
 
 const apiNameOf = (dns: Component | undefined): string => `kubernetes.default.svc.${clusterDomainOf(dns)}`;
 
-const obstacleFinding = (problem: string): Finding => ({ type: "Settings", subject: "lab", problem, isOptional: true });
-
 async function conditionOf(
   { problem, culprit, ...finding }: Finding,
   { components, optionalNodes = [], readLog }: LabView,
@@ -237,11 +245,11 @@ async function conditionOf(
   return { ...base, isMet: false, message: problem, ...(process && error && { lastError: { process, ...error } }) };
 }
 
-async function readElection(file: string): Promise<Election> {
+async function readConfigFile(path: string): Promise<ConfigFile> {
   try {
     const { decodeText, parseYAML } = await import("@lenj/apimachinery/yaml");
-    return (parseYAML(decodeText(await readFile(file))).value as { leaderElection?: Election }).leaderElection ?? {};
+    return (parseYAML(decodeText(await readFile(path))).value ?? {}) as ConfigFile;
   } catch {
-    return {}; // The scheduler exits with the reason.
+    return {}; // The component exits with the reason.
   }
 }

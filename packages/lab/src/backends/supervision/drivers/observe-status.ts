@@ -44,13 +44,15 @@ export class StatusObserver {
     return { ...summary, conditions: [...conditions, ...start, ...egress] };
   };
 
-  /** `isWanted` selects components by name. */
-  observeConditions(isWanted: (name: string) => boolean = () => true, nodes = this.#readNodes()): Promise<Condition[]> {
+  /** `isWanted` selects components by name. Without it, the lab as a whole is observed too. */
+  observeConditions(isWanted?: (name: string) => boolean, nodes = this.#readNodes()): Promise<Condition[]> {
     const { supervisor, progress } = this;
     const groupNodes = nodesOf(supervisor.config).flatMap(({ name, group }) => (group === undefined ? [] : name));
     return this.conditions.observe({
-      components: supervisor.components.filter(({ name }) => isWanted(name)),
+      components: supervisor.components.filter(({ name }) => isWanted?.(name) ?? true),
+      isComponentsOnly: isWanted !== undefined,
       nodes,
+      hasOtherNodes: (supervisor.config.pretendNodes ?? 0) > 0 || (supervisor.config.nodeGroups ?? []).length > 0,
       // Once the lab has started, the autoscaler adds and removes them.
       optionalNodes: progress.phase === "ready" ? groupNodes : [],
       // A status does not wait for what is known to time out.
