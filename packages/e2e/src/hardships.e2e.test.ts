@@ -1,4 +1,5 @@
 // Little memory, busy processors, bad links and full disks are felt by whom they are meant for, and are over when they are taken back.
+import { writeImageArchive } from "./image-archive.js";
 import { describeLab, eventually, Lab, run } from "./lab.js";
 
 describeLab("hardships", () => {
@@ -99,6 +100,17 @@ describeLab("hardships", () => {
       await own.mustLenj("power", "off", "node-1");
       await own.mustLenj("power", "on", "node-1");
       await eventually("it to find what it wrote", async () => (await starts()) === "start\nstart\n");
+      // A snapshot's record of running images has to get onto the node's disk.
+      const version = async (): Promise<string> => (await own.kubectl(["exec", "tool", "--", "/busybox", "cat", "/version"])).stdout;
+      await own.mustLenj("image", "load", writeImageArchive(`${own.state}/..`, "first"));
+      await own.must(["run", "tool", "--image=example.com/tool:1", `--overrides={"spec":{"terminationGracePeriodSeconds":1}}`]);
+      await eventually("the first image to run", async () => (await version()) === "first");
+      await own.mustLenj("image", "load", writeImageArchive(`${own.state}/..`, "second"));
+      await own.mustLenj("snapshot", "save", "moved");
+      await own.mustLenj("rewind", "moved");
+      await eventually("the pod to run again", async () => (await version()) !== "");
+      expect(await version()).toBe("first");
+      await own.must(["delete", "pod", "tool"]);
       const { capacityBytes } = await disk();
       expect(capacityBytes).toBeLessThanOrEqual(2 ** 30);
 

@@ -1,9 +1,7 @@
 // What a command acknowledged is still there after a power cut of the host's disk. The tests share one lab, and run in order.
-import { execFileSync } from "node:child_process";
-import { createHash } from "node:crypto";
-import { copyFileSync, existsSync, lstatSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { findProgram } from "@lenj/base/programs";
+import { existsSync, lstatSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { TestRegistry } from "@lenj/runtime/testing";
+import { writeImageArchive } from "./image-archive.js";
 import { asOrdinaryUser, describeLab, eventually, Lab, repository } from "./lab.js";
 import { PowerCutDisk } from "./power-cut-disk.js";
 
@@ -75,27 +73,7 @@ describeLab("a power cut of the host", () => {
   const killed = new Set<string>();
 
   /** An image archive whose file /version has this text. */
-  function archiveOf(version: string): string {
-    const directory = `${disk.outside}/${version}`;
-    mkdirSync(directory, { recursive: true });
-    copyFileSync(findProgram("busybox") ?? "", `${directory}/busybox`);
-    writeFileSync(`${directory}/version`, version);
-    execFileSync("tar", ["-cf", "layer.tar", "busybox", "version"], { cwd: directory });
-    const rootfs = {
-      type: "layers",
-      diff_ids: [
-        `sha256:${createHash("sha256")
-          .update(readFileSync(`${directory}/layer.tar`))
-          .digest("hex")}`,
-      ],
-    };
-    const architecture = process.arch === "x64" ? "amd64" : process.arch;
-    const config = { os: "linux", architecture, config: { Cmd: ["/busybox", "sleep", "1d"] }, rootfs };
-    writeFileSync(`${directory}/config.json`, JSON.stringify(config));
-    writeFileSync(`${directory}/manifest.json`, '[{"Config": "config.json", "RepoTags": ["example.com/tool:1"], "Layers": ["layer.tar"]}]');
-    execFileSync("tar", ["-cf", "image.tar", "manifest.json", "config.json", "layer.tar"], { cwd: directory });
-    return `${directory}/image.tar`;
-  }
+  const archiveOf = (version: string): string => writeImageArchive(disk.outside, version);
 
   /** Resolves with the digest. */
   async function push(version: string): Promise<string> {

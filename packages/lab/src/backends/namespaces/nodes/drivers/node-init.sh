@@ -71,7 +71,12 @@ umount -l /run/host
 rmdir /run/host
 
 # See node-disk.ts.
-[ ! -e "$3/kubelet/lenj-node.disk" ] || mount -t ext4 -o loop "$3/kubelet/lenj-node.disk" /var/lib/kubelet
+if [ -e "$3/kubelet/lenj-node.disk" ]; then
+  mount -t ext4 -o loop "$3/kubelet/lenj-node.disk" /var/lib/kubelet
+  # A snapshot puts this file beside the disk. See node-images.ts.
+  restored=kubelet/restored-images.json
+  if [ -e "$3/$restored" ] && cp "$3/$restored" "/var/lib/$restored" && sync "/var/lib/$restored"; then rm "$3/$restored"; fi
+fi
 # Mounts propagate between the node and containers that request it. None reaches the host: this namespace began as a private copy.
 mount --make-rshared /
 echo 1 > /proc/sys/net/ipv4/ip_forward
