@@ -145,8 +145,11 @@ describeLab("pretend nodes", () => {
     await lab.must(["apply", "-f", "-"], {
       input: JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "homeless" }, spec }),
     });
-    await k("wait", "--for=condition=Ready", "pod/homeless", "--timeout=90s");
-  }, 120_000);
+    // The components may still be working through the watch events of the 2,000 deletions.
+    const { code } = await lab.kubectl(["wait", "--for=condition=Ready", "pod/homeless", "--timeout=300s"], { timeoutMs: 310_000 });
+    if (code !== 0) throw new Error(`${(await lab.lenj("why", "pod/homeless")).stdout}\n${await lab.status()}`);
+    expect(await k("get", "pod", "homeless", "-o", "jsonpath={.spec.nodeName}")).toBe("small-1");
+  }, 360_000);
 
   it("go on while one of two api-servers is down", async () => {
     await lab.mustLenj("kill", "apiserver-1", "--hold");
