@@ -124,7 +124,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     }
     supervisor.addCloser(recordAnswers({ status: summary, client, clock, events, logs: paths.logs }));
     progress.ready();
-    groupNodes.start().catch((error: unknown) => logger.warn("Nodes of groups that were ended stay in the cluster", { error }));
+    groupNodes.start();
     ingress.watch();
     ports.watch();
     events.add("lab", "is ready");

@@ -1,7 +1,7 @@
 // From started processes to a lab that is ready: waits for each part, and writes what the lab itself adds to the cluster.
 
 import { type Clock, delay, type Logger } from "@lenj/base";
-import { type ApiClient, resources } from "@lenj/client";
+import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../../api/control.js";
 import { messageOf } from "../../../api/errors.js";
@@ -22,6 +22,7 @@ import type { LabSupervisor } from "../../supervision/drivers/lab-supervisor.js"
 import { readStores, type StatusObserver } from "../../supervision/drivers/observe-status.js";
 import type { Progress } from "../../supervision/drivers/progress.js";
 import { keepDNSEndpoints } from "../network/drivers/dns-endpoints.js";
+import { findFormerNodes } from "../nodes/former-nodes.js";
 
 /** A wait polls at a thirtieth of the time that it has taken so far, within these bounds. */
 const pollMsMin = 50;
@@ -63,7 +64,7 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   progress.step(`store: ${count === config.storeReplicas ? all : `${count} of ${all} so far`}, leader ${leader}`);
   await serving;
   progress.step("api-server: serving");
-  await Promise.all([releaseStaleLeases(options), ensureClusterObjects(options)]);
+  await Promise.all([releaseStaleLeases(options), ensureClusterObjects(options), removeFormerNodes(options)]);
   const hasServices = config.backend !== "process";
   if (hasServices) void keepDNSEndpoints(config.dnsReplicas ?? 1, options);
   progress.step(`cluster: ${hasServices ? "DNS service" : "storage class"} and roles in place`);
@@ -146,6 +147,20 @@ async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   const { registry } = config.ports;
   if (registry !== undefined) writes.push(() => announceLocalRegistry(client, registry));
   await Promise.all(writes.map((write) => until(options, () => succeeds(options, "create the lab's objects", write))));
+}
+
+async function removeFormerNodes(options: BringUpOptions): Promise<void> {
+  const { client, config, progress, signal } = options;
+  const remove = async (): Promise<void> => {
+    const names = findFormerNodes((await client.list<corev1.Node>(resources.nodes, { signal })).items, config);
+    for (const name of names)
+      await client.delete(resources.nodes, { name }, { signal }).catch((error: unknown) => {
+        if (!isNotFound(error)) throw error;
+      });
+    if (names.length > 0)
+      progress.step(`nodes: removed ${names.length > 3 ? names.length : names.join(", ")}, which the lab no longer has`);
+  };
+  await until(options, () => succeeds(options, "remove the nodes that the lab no longer has", remove));
 }
 
 /** Of `--fake-nodes` or a group. The numbered nodes of a process lab are fake too, but each is a host of its own. */

@@ -4,8 +4,7 @@
 // G1. A node is in lab.json for as long as it runs: the next start has it again, with its pods.
 // G2. One change at a time, and none before the lab is ready: a start waits for the nodes that it began with.
 import { type Clock, delay } from "@lenj/base";
-import { type ApiClient, isNotFound, resources } from "@lenj/client";
-import { groupLabel, pretendLabel } from "@lenj/node-autoscaler/groups";
+import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { updateLab } from "../../../../state/drivers/lab-state.js";
 import { issueNodeCredentials } from "../../../../state/drivers/pki.js";
@@ -36,18 +35,9 @@ export class GroupNodes {
     return this.options.supervisor.config.groupNodes ?? [];
   }
 
-  /** Once the lab is ready. Where its last group was ended, no autoscaler is left to take their Nodes out of the cluster. */
-  async start(): Promise<void> {
-    const { supervisor, client, signal } = this.options;
+  /** Once the lab is ready. */
+  start(): void {
     this.#onReady();
-    if (supervisor.config.nodeGroups !== undefined) return;
-    const { items } = await client.list(resources.nodes, { labelSelector: `${groupLabel},!${pretendLabel}`, signal });
-    for (const { metadata: { name = "" } = {} } of items) {
-      if (supervisor.hosts.some((host) => host.name === name)) continue;
-      await client.delete(resources.nodes, { name }, { signal }).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
-    }
   }
 
   /** Resolves when the node is powered on; one that is there goes on. */

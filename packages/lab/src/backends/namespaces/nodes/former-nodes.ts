@@ -1,0 +1,20 @@
+// Which Node objects the lab created at an earlier start and no longer runs. The scheduler would keep binding pods to them. Pure.
+import { groupLabel, parseNodeGroup } from "@lenj/node-autoscaler/groups";
+import type { corev1 } from "@lenj/proto/k8s";
+import { nodeAddress } from "../../../topology/addresses.js";
+import type { LabConfig } from "../../../topology/config.js";
+
+/** A Node that the user created, or that joined from another host, has neither the lab's labels nor its address. */
+export function findFormerNodes(nodes: readonly corev1.Node[], config: Pick<LabConfig, "nodes" | "pretendNodes" | "nodeGroups">): string[] {
+  const groups = (config.nodeGroups ?? []).map((text) => parseNodeGroup(text).name);
+  const isFormer = ({ metadata: { name = "", labels = {} } = {}, status }: corev1.Node): boolean => {
+    const [, prefix = "", digits] = /^(.+)-(\d+)$/.exec(name) ?? [];
+    const ordinal = Number(digits);
+    if (labels[groupLabel] === prefix) return !groups.includes(prefix);
+    if (prefix === "pretend") return labels["lenj.dev/pretend"] === "true" && ordinal > (config.pretendNodes ?? 0);
+    return (
+      prefix === "node" && ordinal > config.nodes && status?.addresses?.some(({ address }) => address === nodeAddress(ordinal)) === true
+    );
+  };
+  return nodes.filter(isFormer).map(({ metadata }) => metadata?.name ?? "");
+}
