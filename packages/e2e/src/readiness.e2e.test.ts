@@ -150,6 +150,24 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await lab.mustLenj("rewind", "plain")).toContain("These settings are the snapshot's again: components\n");
   });
 
+  it("removes the nodes that it no longer has", async () => {
+    await lab.mustLenj("down");
+    await lab.up("--nodes=2", "--fake-nodes=1", "--node-group=g,min=1");
+    await eventually("the group's node", async () => (await lab.kubectl(["get", "node", "g-1"])).code === 0);
+    await lab.mustLenj("down");
+    expect(await lab.mustLenj("up", "--nodes=1", "--fake-nodes=0", "--node-group=none")).toContain("removed g-1, node-2, pretend-1,");
+    expect(await lab.must(["get", "nodes", "-o", "name"])).toBe("node/node-1\n");
+  });
+
+  it("is not ready while a CNI plugin is missing", async () => {
+    mkdirSync(`${lab.state}/cni`, { recursive: true });
+    writeFileSync(`${lab.state}/cni/10.conflist`, JSON.stringify({ cniVersion: "1.0.0", name: "n", plugins: [{ type: "lenj-absent" }] }));
+    await eventually("the missing plugin", async () => (await lab.status()).includes('failed to find plugin "lenj-absent"'));
+    expect((await lab.lenj("status")).code).toBe(1);
+    rmSync(`${lab.state}/cni`, { recursive: true });
+    expect(await lab.mustLenj("up")).toContain("lab is ready");
+  });
+
   it("refuses settings with which it cannot start", async () => {
     await lab.mustLenj("down");
     const label = await lab.lenj("up", "--component-arg=kubelet:--node-labels=a=b,node-role.kubernetes.io/worker=");

@@ -189,7 +189,8 @@ export class ConditionObserver {
       // Pods use only the replicas that are endpoints.
       return { type: "DNS", subject: name, problem, ...(answers.includes(true) && !endpoints.includes(address) && { isOptional: true }) };
     });
-    const missing = "the Service kube-system/kube-dns is missing or has no ready endpoints (a lab creates it each time it starts)";
+    const missing =
+      "the Service kube-system/kube-dns is missing or has no ready endpoints (if you deleted it, stop the lab and start it again)";
     const problem = endpoints.length > 0 ? undefined : missing;
     return [...findings, { type: "DNSService", subject: "kube-dns", problem }];
   }

@@ -196,7 +196,9 @@ export function createRuntimeService(runtime: Runtime, streaming: StreamingServe
 
 function networkProblem({ environment, sandboxes }: Runtime): string | undefined {
   try {
-    return environment.cni.current() !== undefined || sandboxes.hasAddresses ? undefined : "no pod CIDR was set";
+    const list = environment.cni.current();
+    if (list !== undefined) environment.cni.checkInstalled(list);
+    return list !== undefined || sandboxes.hasAddresses ? undefined : "no pod CIDR was set";
   } catch (error) {
     return (error as Error).message;
   }

@@ -45,6 +45,20 @@ export class CNINetwork {
     }
   }
 
+  /** Throws RuntimeError if the binary of a plugin, or of its IPAM plugin, is missing. */
+  checkInstalled({ plugins }: NetworkList): void {
+    for (const { type, ipam } of plugins)
+      for (const one of [type, (ipam as Partial<NetworkPlugin> | undefined)?.type]) if (one) this.#findProgram(one);
+  }
+
+  #findProgram(type: string): string {
+    const { programs } = this.directories;
+    const program = programs.map((directory) => `${directory}/${type}`).find((path) => existsSync(path));
+    if (program === undefined)
+      throw new RuntimeError("NOT_FOUND", `failed to find plugin ${JSON.stringify(type)} in path [${programs.join(" ")}]`);
+    return program;
+  }
+
   /** Rejects with the failed plugin's words; what was done until then is for `remove` to undo. */
   async add(pod: Attachment, { list, ranges }: CNIRecord): Promise<{ result: unknown; addresses: string[] }> {
     let result: unknown;
@@ -68,12 +82,10 @@ export class CNINetwork {
       await this.#call("CHECK", { pod, plugin, input: pluginInput(list, plugin, { config: pod.config, ranges }, result) });
   }
 
-  #call(command: Command, call: { pod: Attachment; plugin: NetworkPlugin; input: string }): Promise<string> {
+  async #call(command: Command, call: { pod: Attachment; plugin: NetworkPlugin; input: string }): Promise<string> {
     const { type } = call.plugin;
     const { programs } = this.directories;
-    const program = programs.map((directory) => `${directory}/${type}`).find((path) => existsSync(path));
-    if (program === undefined)
-      return Promise.reject(new RuntimeError("NOT_FOUND", `failed to find plugin ${JSON.stringify(type)} in path [${programs.join(" ")}]`));
+    const program = this.#findProgram(type);
     return new Promise((resolve, reject) => {
       const env = { PATH: process.env["PATH"] ?? "", ...pluginEnvironment(command, call.pod, programs) };
       const child = spawn(program, [], { stdio: ["pipe", "pipe", "pipe"], env, timeout: pluginMsMax, killSignal: "SIGKILL" });
