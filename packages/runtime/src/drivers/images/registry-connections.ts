@@ -89,9 +89,12 @@ export interface RegistryTLS {
   readonly isInsecure?: boolean;
 }
 
+/** For the TCP and TLS handshakes together. Go's default is the same for TCP alone. */
+const connecting = { ...slowHandshakes, timeout: 30_000 };
+
 /** Connections of one pull. `authority` is the registry's own CA, PEM, trusted in addition to the host's CAs. */
 export class RegistryConnections {
-  readonly #plain = new (loadUndici().Agent)({ connect: { lookup: lookupHost, ...slowHandshakes } });
+  readonly #plain = new (loadUndici().Agent)({ connect: { lookup: lookupHost, ...connecting } });
   /** By the proxy that they go through; "" for none. */
   readonly #agents = new Map<string, Dispatcher>();
   /** Selects the proxy for each request, because a redirect may lead to a host with another one. */
@@ -128,7 +131,7 @@ export class RegistryConnections {
       ca: isInsecure && proxy === "" ? [] : [...systemAuthorities(environment), ...(authority === undefined ? [] : [authority])],
       ...client,
     });
-    const proxyTls = { secureContext, ...slowHandshakes };
+    const proxyTls = { secureContext, ...connecting };
     const tls = { ...proxyTls, rejectUnauthorized: !isInsecure, lookup: lookupHost };
     const { Agent, ProxyAgent } = loadUndici();
     // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.

@@ -11,7 +11,7 @@ import { RuntimeError } from "../../core/errors.js";
 import { parseRetryAfter, parseServerMessage, RegistryError } from "../../core/registry-responses.js";
 import { loadUndici } from "./http-library.js";
 import { readRegistryCertificates } from "./registry-certificates.js";
-import { RegistryConnections } from "./registry-connections.js";
+import { proxyFor, RegistryConnections } from "./registry-connections.js";
 
 export interface RegistryCredentials {
   readonly username: string;
@@ -96,7 +96,11 @@ export class RegistrySession {
       return await sendTo(this.#base ?? `https://${this.#host}`);
     } catch (error) {
       if (this.#base !== undefined || !(error instanceof RegistryError)) throw error;
-      return sendTo(`http://${this.#host}`);
+      // A server that was too slow for TLS says nothing useful to plain HTTP.
+      const isSlow = (error.cause as NodeJS.ErrnoException | undefined)?.code === "UND_ERR_CONNECT_TIMEOUT";
+      return sendTo(`http://${this.#host}`).catch((plain: unknown) =>
+        Promise.reject(isSlow && plain instanceof RegistryError ? error : plain),
+      );
     }
   }
 
@@ -147,7 +151,9 @@ export class RegistrySession {
       // The query of a redirect's target is often a signature.
       const what = `${method[0]}${method.slice(1).toLowerCase()} "${url.origin}${url.pathname}"`;
       const isTransient = brokenConnection.includes((error as NodeJS.ErrnoException).code ?? "");
-      throw new RegistryError(`failed to do request: ${what}: ${describeNetworkError(error)}`, { isTransient, cause: error });
+      const proxy = proxyFor(url)?.replace(/\/\/.*@/, "//");
+      const route = proxy === undefined ? "" : ` (through the proxy ${proxy})`;
+      throw new RegistryError(`failed to do request: ${what}${route}: ${describeNetworkError(error)}`, { isTransient, cause: error });
     }
   }
 

@@ -1,7 +1,10 @@
 // In a network namespace of its own, a name has an IPv4 address that loses the first SYN of each connection, and an IPv6 address without a route.
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { describeNeeding, temporaryDirectory } from "@lenj/base/testing";
+import { RegistryConnections } from "./registry-connections.js";
 
 const rules = `table ip lenj {
   set seen { type inet_service; flags dynamic; }
@@ -42,3 +45,17 @@ describeNeeding(["namespaces", "ip", "nft", "ipv6"], "a TCP handshake of one sec
     expect(JSON.parse(stdout)).toEqual({ control: "ETIMEDOUT", direct: 200, secure: expect.stringMatching(/^ERR_SSL/), proxied: 200 });
   });
 });
+
+it("waits for a TLS handshake for longer than the HTTP library's ten seconds", async () => {
+  const server = createServer((socket) => setTimeout(() => socket.resume().end("HTTP/1.1 400 Bad Request\r\n\r\n"), 12_000));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const connections = new RegistryConnections(undefined, {});
+  try {
+    const origin = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const request = connections.dispatcher.request({ origin, path: "/", method: "GET" });
+    await expect(request).rejects.toMatchObject({ code: expect.stringMatching(/^ERR_SSL/) });
+  } finally {
+    await connections.close();
+    server.close();
+  }
+}, 60_000);
