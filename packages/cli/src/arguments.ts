@@ -170,7 +170,12 @@ export function parseMounts(text: string, previous: readonly NodeMount[] = []): 
     if (hostPath === undefined) throw new Error("an empty part, or too many colons");
     const { isReadOnly, unsupported } = parseMountOptions(mode);
     if (unsupported.length > 0) throw new Error(`unsupported ${unsupported.join(" and ")}`);
-    return [...previous, { hostPath, nodePath: nodePath ?? hostPath, readOnly: isReadOnly }];
+    const mount = { hostPath, nodePath: nodePath ?? hostPath, readOnly: isReadOnly };
+    const trim = (path: string): string => path.replace(/\/+$/, "");
+    const hidden = previous.find((other) => trim(other.nodePath) === trim(mount.nodePath));
+    if (hidden !== undefined && (trim(hidden.hostPath) !== trim(hostPath) || hidden.readOnly !== isReadOnly))
+      throw new Error(`${hidden.hostPath} is mounted at ${mount.nodePath} already`);
+    return [...previous, mount];
   } catch (error) {
     const form = "Must be HOST[:NODE][:ro] with an absolute path on the node, such as ./data:/data:ro";
     throw new InvalidArgumentError(`${form}: ${(error as Error).message}.`);

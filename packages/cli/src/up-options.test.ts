@@ -1,5 +1,5 @@
 import type { LabConfig } from "@lenj/lab/topology/config";
-import { parseGroups } from "./arguments.js";
+import { parseGroups, parseMounts } from "./arguments.js";
 import { checkUnchanged, describeUnenforcedLimits, planConfig, type UpFlags, type UpHost } from "./up-options.js";
 
 const host: UpHost = {
@@ -152,4 +152,9 @@ describe("`lenj up` on a running lab", () => {
 it("refuses a node group that repeats a setting other than a taint", () => {
   expect(() => parseGroups("a,max=2,cpu=1,max=3")).toThrow("node group a: max is given twice");
   expect(parseGroups("a,taint:t=1:NoSchedule,taint:t=1:NoExecute")).toHaveLength(1);
+});
+
+it("refuses a mount that would hide another", () => {
+  for (const text of ["/b:/x/", "/a:/x:ro"]) expect(() => parseMounts(text, parseMounts("/a:/x"))).toThrow("/a is mounted at /x");
+  expect(parseMounts("/b:/x/y", parseMounts("/a:/x"))).toHaveLength(2);
 });

@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import type { Command } from "commander";
 import { createProgram } from "../commands/program.js";
+import { describeKubeletLimits } from "../lab-file/drivers/check-components.js";
+import { kubeletFlagOf } from "../lab-file/kind.js";
 import type { UpFlags } from "../up-options.js";
 import { readUpConfig } from "./up-config.js";
 
@@ -38,4 +40,12 @@ it("expands ~, and reads the options of mounts", () => {
     { hostPath: `${directory}/1.10`, nodePath: `${directory}/1.10`, readOnly: false },
   ]);
   expect(() => read("mount: /a:/b:ro,z")).toThrow(/lab.yaml:1: mount .*unsupported option z/);
+});
+
+it("says where the settings of kubelets have no effect", () => {
+  const omittedFlags = ["podPidsLimit", "registerWithTaints"].flatMap((field) => kubeletFlagOf(field) ?? []);
+  const surroundings = (isLimited: boolean) => ({ hasFakeNodes: isLimited, hasPidsController: !isLimited, areRegistered: isLimited });
+  expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(true))).toHaveLength(3);
+  expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(false))).toEqual([]);
+  expect(describeKubeletLimits({ "node-1/kubelet": { args: ["--max-pods=3"] } }, surroundings(true))).toEqual([]);
 });

@@ -1,5 +1,6 @@
 // `lenj up`: creates a lab, or restarts one after `lenj down` or a crash, and waits until it is ready.
 import { availableParallelism, totalmem } from "node:os";
+import { isDeepStrictEqual } from "node:util";
 import { SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
@@ -9,6 +10,7 @@ import { findLab, kubeconfigVariableOf, type Lab, labPaths } from "@lenj/lab/sta
 import { findRepairedLab } from "@lenj/lab/state/drivers/repair-state";
 import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { quoteForShell } from "@lenj/lab/text/shell";
+import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
 import { parseEgressVariable } from "../egress-options.js";
@@ -77,7 +79,17 @@ async function startOn(backend: Backend, { state, ...flags }: UpOptions, existin
   for (const line of describeUnenforcedLimits(config, host)) say(line);
   // Every process of the lab inherits the variable.
   if (config.grpcDriver !== undefined) process.env[grpcDriverVariable] = config.grpcDriver;
-  return (await launcherOf(backend)).start({ state, flags, config: await withCheckedComponents(config, state), existing, say });
+  const checked = await withCheckedComponents(config, state);
+  if (checked.components !== undefined && backend === "namespaces") {
+    const { describeKubeletLimits } = await import("../lab-file/drivers/check-components.js");
+    const lab = {
+      hasFakeNodes: config.pretendNodes !== undefined || realGroupsOf(config.nodeGroups).length < (config.nodeGroups ?? []).length,
+      hasPidsController: controllers.includes("pids"),
+      areRegistered: existing !== undefined && !isDeepStrictEqual(existing.config.components, checked.components),
+    };
+    for (const line of describeKubeletLimits(checked.components, lab)) say(line);
+  }
+  return (await launcherOf(backend)).start({ state, flags, config: checked, existing, say });
 }
 
 async function withCheckedComponents(config: PlannedConfig, state: string): Promise<PlannedConfig> {

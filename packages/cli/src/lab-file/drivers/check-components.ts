@@ -85,6 +85,27 @@ function checkKubeletFile(file: string): void {
   }
 }
 
+interface KubeletSurroundings {
+  readonly hasFakeNodes: boolean;
+  readonly hasPidsController: boolean;
+  /** Whether nodes registered before these settings were given. */
+  readonly areRegistered: boolean;
+}
+
+/** One line for each setting of kubelets that this lab cannot honour everywhere. Call it after {@link checkComponents}. */
+export function describeKubeletLimits(components: Components, lab: KubeletSurroundings): string[] {
+  const kubelets = Object.entries(components).filter(([name]) => kindOfComponent(name) === "kubelet");
+  const sets = (flag: string): boolean =>
+    kubelets.some(([, { args = [], omittedFlags = [] }]) => [...args.map(flagOf), ...omittedFlags].includes(flag));
+  return [
+    ...(lab.hasFakeNodes && components["kubelet"] !== undefined ? ["the kubelet's settings do not apply to fake nodes"] : []),
+    ...(sets("pod-max-pids") && !lab.hasPidsController ? ["podPidsLimit is not enforced: no writable cgroup has the pids controller"] : []),
+    ...(sets("register-with-taints") && lab.areRegistered
+      ? ["registerWithTaints applies only to new nodes: use `kubectl taint` for the others"]
+      : []),
+  ];
+}
+
 /** The NodeRestriction admission plugin would refuse the node for good. */
 function checkNodeLabels(args: readonly string[], all: readonly ProcessSpec[]): void {
   if (!all.some((spec) => flagValue(spec, "enable-admission-plugins")?.split(",").includes("NodeRestriction"))) return;
