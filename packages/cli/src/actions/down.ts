@@ -2,7 +2,7 @@
 import { discardUnsyncedLayers } from "@lenj/lab/snapshots/drivers/node-images";
 import { forgetLab } from "@lenj/lab/state/drivers/known-labs";
 import { findLabToStop, labPaths, readLabPid } from "@lenj/lab/state/drivers/lab-state";
-import { namesIn, purgeStateDirectory } from "@lenj/lab/state/drivers/state-directory";
+import { namesIn, purgeStateDirectory, removeOwnTree, unfinishedFork } from "@lenj/lab/state/drivers/state-directory";
 import { recordStoreFiles } from "@lenj/lab/state/drivers/store-files";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf } from "../up-options.js";
@@ -14,6 +14,10 @@ export async function down(options: { state: string; purge: boolean }): Promise<
   const lab = findLabToStop(options.state);
   if (lab === undefined) {
     const { state } = labPaths(options.state);
+    if (options.purge && namesIn(state).includes(unfinishedFork)) {
+      removeOwnTree(`${state}/${unfinishedFork}`);
+      return void process.stdout.write("Removed an interrupted fork\n");
+    }
     process.stdout.write(`No lab here${options.purge && namesIn(state).length > 0 ? `: nothing in ${state} was removed` : ""}\n`);
     return;
   }

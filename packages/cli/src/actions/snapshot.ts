@@ -1,5 +1,6 @@
 // `lenj snapshot`, `lenj rewind` and `lenj fork`: going back in time, and going on from there twice.
 
+import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
@@ -9,7 +10,14 @@ import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
 import { run } from "@lenj/lab/host/drivers/run";
 import { forkState } from "@lenj/lab/snapshots/drivers/fork";
 import { rewindState } from "@lenj/lab/snapshots/drivers/rewind";
-import { listSnapshots, readFacts, removeSnapshot, saveSnapshot } from "@lenj/lab/snapshots/drivers/snapshots";
+import {
+  checkSnapshotFiles,
+  listSnapshots,
+  readFacts,
+  removeSnapshot,
+  saveSnapshot,
+  snapshotDirectory,
+} from "@lenj/lab/snapshots/drivers/snapshots";
 import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { withAccessOf } from "@lenj/lab/topology/host-access";
 import { formatTable } from "@lenj/lab-commands/table";
@@ -59,14 +67,17 @@ async function saveFromHost(lab: Lab, name: string): Promise<void> {
   }
 }
 
-export function list({ state }: StateOption): void {
-  const snapshots = listSnapshots(readOwnLab(state).paths);
+export async function list({ state }: StateOption): Promise<void> {
+  const { paths } = readOwnLab(state);
+  const snapshots = listSnapshots(paths);
+  for (const snapshot of snapshots)
+    await checkSnapshotFiles(paths, snapshot.name).catch((error: Error) => Object.assign(snapshot, { problem: error.message }));
   process.stdout.write(
     snapshots.length === 0
       ? "No snapshots: make one with `lenj snapshot save NAME`\n"
       : formatTable(
           ["SNAPSHOT", "SAVED"],
-          snapshots.map(({ name, savedAt }) => [name, savedAt || "damaged"]),
+          snapshots.map(({ name, savedAt, problem }) => [name, problem === undefined ? savedAt : "damaged"]),
         ),
   );
   for (const { problem } of snapshots) if (problem !== undefined) process.stderr.write(`Warning: ${problem}\n`);
@@ -91,9 +102,16 @@ export async function rewind(name: string, { state }: StateOption): Promise<void
   }
   say(`Going back to ${name}`);
   await rewindState(lab, name, () => down({ state, purge: false }));
+  noteMissingImages(lab, name);
   const restored = changedSettings(lab.config, readOwnLab(state).config);
   if (restored.length > 0) say(`These settings are the snapshot's again: ${restored.join(", ")}`);
   await up({ state });
+}
+
+/** Earlier releases saved none, and the user may have deleted damaged ones. */
+function noteMissingImages({ paths }: Lab, name: string): void {
+  if (existsSync(`${paths.state}/registry`) && !existsSync(`${snapshotDirectory(paths, name)}/registry`))
+    say("The snapshot has no images, so pods that pull one get the lab's current tags");
 }
 
 function changedSettings(before: object, after: object): string[] {
@@ -110,6 +128,7 @@ export async function fork(name: string, { state, target }: StateOption & { read
   say(`Making a lab of ${name} in ${target}`);
   for (const flag of await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) }))
     say(`The fork writes its own file: ${flag}`);
+  noteMissingImages(origin, name);
   const { id, ports } = origin.config;
   const differing = changedSettings(origin.config, { ...withAccessOf(origin.config, readFacts(origin.paths, name).config), id, ports });
   if (differing.length > 0) say(`These settings are the snapshot's, not the lab's: ${differing.join(", ")}`);

@@ -1,28 +1,31 @@
 // Finds and removes images whose files are damaged, as a power cut left them in earlier releases.
 //
 // R1. An intact registry costs one stat call for each blob. Blobs are read only after something was found.
-import { existsSync } from "node:fs";
-import { isDamaged, renameDurably } from "@lenj/base/durable";
+import { existsSync, rmSync } from "node:fs";
+import { dirname } from "node:path";
+import { isDamaged, renameDurably, syncPath } from "@lenj/base/durable";
 import { PushedImages } from "../local-registry/drivers/pushed-images.js";
-import { hasEmptiedBlob, isCutShort, removeCorrupt } from "./blob-files.js";
+import { hasEmptiedBlob, isCorrupt, isCutShort, removeCorrupt, shareBlob } from "./blob-files.js";
 import { type Descriptor, ImageStore, isBuiltIn, type Manifest } from "./image-store.js";
 
-/** The first blob of an image that is cut short. An index may lack other platforms. */
-function findWrongBlob(store: ImageStore, manifest: Descriptor): string | undefined {
+/** The first blob of an image that is cut short, or with `orMissing` absent. An index may lack other platforms. */
+function findWrongBlob(store: ImageStore, manifest: Descriptor, orMissing = false): string | undefined {
   const file = store.blobPath(manifest.digest);
   if (!existsSync(file) || isDamaged(file)) return file;
   const { config, layers = [], manifests = [] } = JSON.parse(store.readBlob(manifest.digest).toString("utf8")) as Manifest;
-  const isWrong = ({ digest, size }: Descriptor): boolean => isCutShort(store.blobPath(digest), size);
+  const isWrong = ({ digest, size }: Descriptor): boolean =>
+    (orMissing && !store.hasBlob(digest)) || isCutShort(store.blobPath(digest), size);
   const wrong = [...(config === undefined ? [] : [config]), ...layers].find(isWrong);
   if (wrong !== undefined) return store.blobPath(wrong.digest);
-  return manifests.flatMap((entry) => (store.hasBlob(entry.digest) ? (findWrongBlob(store, entry) ?? []) : []))[0];
+  return manifests.flatMap((entry) => (store.hasBlob(entry.digest) ? (findWrongBlob(store, entry, orMissing) ?? []) : []))[0];
 }
 
-/** A file of a named image that is damaged, or the directory of blobs if a blob is missing. */
+/** A file of a named image that is damaged, or the directory of blobs if no platform is left. */
 function findFault(store: ImageStore): string | undefined {
   if (isDamaged(store.namesFile)) return store.namesFile;
   const faultOf = (image: Descriptor): string | undefined =>
-    findWrongBlob(store, image) ?? (store.manifestsOf(image.digest) === undefined ? `${store.folder}/blobs` : undefined);
+    findWrongBlob(store, image) ??
+    (store.manifestsOf(image.digest) === undefined ? (findWrongBlob(store, image, true) ?? `${store.folder}/blobs`) : undefined);
   return Object.values(store.names()).flatMap((image) => faultOf(image) ?? [])[0];
 }
 
@@ -31,6 +34,19 @@ export const looksIntact = (store: ImageStore): boolean => findFault(store) === 
 /** A damaged file in a lab's registry directory, or in a copy of one. Changes nothing. */
 export const findDamagedImageFile = (directory: string): string | undefined =>
   findFault(new ImageStore(directory)) ?? new PushedImages(directory).findDamaged()[0]?.file;
+
+/** Replaces damaged blobs in `directory` with those of another registry directory, for as long as that has them intact. */
+export function mendImages(directory: string, source: string): void {
+  for (const tried = new Set<string>(); existsSync(directory); ) {
+    const file = findDamagedImageFile(directory) ?? "";
+    const spare = `${source}${file.slice(directory.length)}`;
+    if (tried.has(file) || !/blobs[\\/][\w-]+$/.test(file) || !existsSync(spare) || isCorrupt(spare)) return;
+    tried.add(file);
+    rmSync(file, { force: true });
+    shareBlob(spare, file);
+    syncPath(dirname(file));
+  }
+}
 
 /** Removes what cannot be pulled any more from a lab's registry directory. Returns a line for the user about each loss. */
 export function repairImages(directory: string): string[] {

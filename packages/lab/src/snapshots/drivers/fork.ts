@@ -9,7 +9,7 @@ import { copyImages } from "@lenj/images/copy";
 import { repairImages } from "@lenj/images/repair";
 import { listenLocally } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { type Lab, writeLab } from "../../state/drivers/lab-state.js";
-import { createStateDirectory, namesIn, removeOwnTree } from "../../state/drivers/state-directory.js";
+import { createStateDirectory, namesIn, removeOwnTree, unfinishedFork } from "../../state/drivers/state-directory.js";
 import { revisionsSkipped } from "../../state/drivers/store-revision.js";
 import type { LabPaths } from "../../topology/config.js";
 import { withAccessOf } from "../../topology/host-access.js";
@@ -19,8 +19,6 @@ import { copyFolder } from "./copy-folder.js";
 import { copyUnpackedImages } from "./node-images.js";
 import { layOut } from "./rewind.js";
 import { checkSnapshot, snapshotDirectory } from "./snapshots.js";
-
-const unfinishedFork = ".lenj-unfinished-fork";
 
 /** Returns the component flags that got other paths (K2), each as COMPONENT:--FLAG=VALUE. */
 export async function forkState(

@@ -8,7 +8,7 @@ import { existsSync, statSync } from "node:fs";
 import { isDamaged, makeDirectory, publishTree, readStateFile, renameDurably, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, resources } from "@lenj/client";
 import { copyImages } from "@lenj/images/copy";
-import { findDamagedImageFile, repairImages } from "@lenj/images/repair";
+import { findDamagedImageFile, mendImages, repairImages } from "@lenj/images/repair";
 import type { corev1 } from "@lenj/proto/k8s";
 import { run } from "../../host/drivers/run.js";
 import type { Lab } from "../../state/drivers/lab-state.js";
@@ -17,6 +17,7 @@ import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { nodesOf } from "../../topology/nodes.js";
 import { copyFolder } from "./copy-folder.js";
 import { FreezeBusyError, whileFrozen, whileLocked } from "./freeze.js";
+import { findChangedFile, inventoryOf, writeInventory } from "./inventory.js";
 import { findDamagedIndex, releaseNodeImages, saveNodeImages, saveRunningImages } from "./node-images.js";
 import { checkOwnStore, readRevisionOf } from "./store-members.js";
 
@@ -77,6 +78,7 @@ export async function createSnapshot(paths: LabPaths, name: string, write: (draf
     copyImages(`${paths.state}/registry`, `${draft}/registry`);
     // An image that was damaged before must not make the snapshot unusable.
     repairImages(`${draft}/registry`);
+    await writeInventory(draft);
     writeDurably(`${draft}/snapshot.json`, JSON.stringify(facts), { mode: 0o644 });
     await publishTree(draft, snapshotDirectory(paths, name));
   } catch (error) {
@@ -153,19 +155,33 @@ export function readFacts(paths: LabPaths, name: string): SnapshotFacts {
   return { boundVolumes: [], ...facts } as SnapshotFacts;
 }
 
-/** N3. Like {@link readFacts}, but also reads the store's data and checks the images. */
-export async function checkSnapshot(paths: LabPaths, name: string): Promise<SnapshotFacts> {
+/** Like {@link readFacts}, but also checks the names and sizes of all files, and the images. */
+export async function checkSnapshotFiles(paths: LabPaths, name: string): Promise<SnapshotFacts> {
   const facts = readFacts(paths, name);
   const directory = snapshotDirectory(paths, name);
   const hasNodeFiles = facts.config.backend !== "process" && facts.config.containers === undefined;
   if (hasNodeFiles && !existsSync(`${directory}/hosts`)) throw damaged(name, `${directory}/hosts`, "missing");
+  const changed = await findChangedFile(directory);
+  if (changed !== undefined)
+    throw new Error(
+      `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, delete ${inventoryOf(directory)}.`,
+    );
   const image = existsSync(`${directory}/registry`) ? findDamagedImageFile(`${directory}/registry`) : undefined;
   if (image !== undefined)
     throw new Error(
-      `Cannot use snapshot ${name}: ${image} is damaged. To use it with the lab's current tags, delete ${directory}/registry.`,
+      `Cannot use snapshot ${name}: ${image} is damaged. Load or push that image again, or delete ${directory}/registry to use the lab's current tags.`,
     );
   const file = findDamagedIndex(`${directory}/hosts`);
   if (file !== undefined) throw damaged(name, file);
+  return facts;
+}
+
+/** N3. Like {@link checkSnapshotFiles}, but also reads the store's data. A damaged blob is replaced if the lab has it intact. */
+export async function checkSnapshot(paths: LabPaths, name: string): Promise<SnapshotFacts> {
+  checkExists(paths, name);
+  const directory = snapshotDirectory(paths, name);
+  mendImages(`${directory}/registry`, `${paths.state}/registry`);
+  const facts = await checkSnapshotFiles(paths, name);
   await readRevisionOf(`${directory}/store.db`).catch((error: Error) => {
     throw damaged(name, `${directory}/store.db`, `damaged (${error.message.split("Error: ").at(-1)?.trim()})`);
   });

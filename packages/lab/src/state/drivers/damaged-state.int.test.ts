@@ -18,7 +18,9 @@ import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { copyImages } from "@lenj/images/copy";
 import { PushedImages } from "@lenj/images/pushed";
+import { findDamagedImageFile, mendImages } from "@lenj/images/repair";
 import { ImageStore } from "@lenj/images/store";
+import { writeInventory } from "../../snapshots/drivers/inventory.js";
 import { readLab, writeLab } from "./lab-state.js";
 import { ensureCredentials } from "./pki.js";
 import { findRepairedLab } from "./repair-state.js";
@@ -82,6 +84,37 @@ it.each(kinds.flatMap((kind) => ["snapshot.json", "store.db"].map((file) => [fil
     expect(readdirSync(`${state}/snapshots`)).toEqual(["earlier"]);
   },
 );
+
+it.each(kinds)("a snapshot in which a volume's file is %s is listed as damaged, and refused", async (kind) => {
+  const snapshot = `${state}/snapshots/earlier`;
+  mkdirSync(`${snapshot}/hosts/volumes/pvc-1`);
+  writeFileSync(`${snapshot}/hosts/volumes/pvc-1/däta`, "rows");
+  writeFileSync(Buffer.concat([Buffer.from(`${snapshot}/hosts/volumes/pvc-1/`), Buffer.of(0xff)]), "not UTF-8");
+  await writeInventory(snapshot);
+  expect(lenj("snapshot", "list")).toMatchObject({ stdout: expect.stringMatching(/^earlier +2/m), stderr: "" });
+  damages[kind](`${snapshot}/hosts/volumes/pvc-1/däta`);
+  expect(lenj("snapshot", "list").stdout).toMatch(/^earlier +damaged/m);
+  for (const command of [["rewind"], ["fork", "--state", `${directory}/fork`]])
+    expect(lenj(...command, "earlier")).toMatchObject({ status: 1, stderr: expect.stringContaining("/volumes/pvc-1/däta is ") });
+});
+
+it.each(kinds)("a snapshot's blob that is %s is replaced with the lab's", (kind) => {
+  const [registry, copy] = [`${state}/registry`, `${directory}/copy`];
+  cpSync(registry, copy, { recursive: true });
+  const [store, pushed] = [new ImageStore(copy), new PushedImages(copy)];
+  [store.blobPath([...store.usedDigests()].at(-1) ?? ""), pushed.blobPath([...pushed.usedDigests()].at(-1) ?? "")].forEach(damages[kind]);
+  mendImages(copy, `${directory}/absent`);
+  expect(findDamagedImageFile(copy)).toBeDefined();
+  mendImages(copy, registry);
+  expect(findDamagedImageFile(copy)).toBeUndefined();
+});
+
+it("an interrupted fork does not become a new lab, and can be purged", () => {
+  state = `${directory}/fork`;
+  mkdirSync(`${state}/.lenj-unfinished-fork/pki`, { recursive: true });
+  expect(lenj("up")).toMatchObject({ status: 1, stderr: expect.stringContaining("was interrupted. Repeat `lenj fork`") });
+  expect([lenj("down", "--purge").status, readdirSync(state)]).toEqual([0, []]);
+});
 
 it.each(kinds)("a store whose log is %s after a stop is not started without the user's consent", async (kind) => {
   await recordStoreFiles(readLab(state));

@@ -37,6 +37,9 @@ export const hasStoreData = (state: string): boolean => existsSync(`${state}/hos
 /** Where a snapshot is written until it is complete. No snapshot can have this name. */
 export const unfinishedSnapshot = ".lenj-unfinished";
 
+/** Where a fork is written, in its own state directory, until it is complete. */
+export const unfinishedFork = ".lenj-unfinished-fork";
+
 /** Earlier releases wrote to NAME.growing, starting with the store's file. The name alone proves nothing. */
 export function isUnfinishedSnapshot(name: string, path: string): boolean {
   if (name.startsWith(unfinishedSnapshot)) return true;
@@ -51,7 +54,7 @@ function ownPaths(state: string): string[] {
         .filter((name) => isOwn(name, `${state}/${directory}/${name}`))
         .map((name) => `${directory}/${name}`),
     ),
-    ...namesIn(state).filter((name) => ownEntry.test(name)),
+    ...namesIn(state).filter((name) => ownEntry.test(name) || name === unfinishedFork),
   ];
 }
 
@@ -65,6 +68,8 @@ export function checkNewStateDirectory(state: string): void {
   if (hidden !== undefined) refuse(`nodes cannot see the host's /${hidden}`);
   if (/\p{Cc}/u.test(state)) refuse("the path contains a control character");
   if (lstatSync(state, { throwIfNoEntry: false })?.isDirectory() === false) refuse("it is not a directory");
+  if (existsSync(`${state}/${unfinishedFork}`))
+    throw new Error(`A fork into ${state} was interrupted. Repeat \`lenj fork\`, or remove what it left with \`lenj down --purge\`.`);
   const taken = ownPaths(state);
   if (taken.length > 0) refuse(`the lab would overwrite ${taken.join(", ")}`);
 }
