@@ -36,6 +36,7 @@ describe("an experiment on the in-process backend", () => {
       `manifests: [${examples}/deployment.yaml]\nload: { writes: {} }\nfaults: ${faults}\nexpect: { writeGap: 1s }`,
     );
     expect(stdout).toMatch(/^healthy .*BROKEN: no write was acknowledged for/ms);
+    expect(stdout).toContain("not checked: loss of unsynced writes");
     expect(code).toBe(1);
   }, 120_000);
 

@@ -155,13 +155,16 @@ function blindSpotsOf({ calls, watches, final }: History): string[] {
   return Object.entries(seen).flatMap(([text, isSeen]) => (isSeen ? [] : [text]));
 }
 
-function notCheckedOf({ history, requests, workloadsSkipped, limits = [] }: ExperimentRecord, expect: Expectations): string[] {
+function notCheckedOf({ history, requests, workloadsSkipped, faults = [], limits = [] }: ExperimentRecord, expect: Expectations): string[] {
   return [
     ...(history === undefined ? ["API consistency (no load.writes)"] : []),
     ...(history !== undefined && expect.writeGapMsMax === undefined ? ["the gap between writes (no expect.writeGap)"] : []),
     ...(requests.length > 0 && !hasRequestBound(expect) ? ["the number of failed requests (no expect.failedRequests)"] : []),
     ...(workloadsSkipped.length > 0 ? [`recovery of ${abridge(workloadsSkipped).join(", ")} (unhealthy before the run)`] : []),
     ...limits,
+    ...(faults.some(({ key }) => key === "power-off" || key === "powerOff")
+      ? ["loss of unsynced writes (a power-off kills processes, but the host keeps what they wrote)"]
+      : []),
   ];
 }
 
