@@ -120,3 +120,21 @@ spec: { containers: [{ name: web, image: "web:1" }] }
   await cluster.until("the node to go", async () => (await nodesOf(cluster)).length === 1, "2m");
   await cluster.close();
 }, 120_000);
+
+it("keeps a node for as long as it is annotated with scale-down-disabled", async () => {
+  const cluster = await startCluster({ nodes: 1, nodeGroups: ["pool,max=1,cpu=16"] });
+  const annotate = (value: string | null): Promise<unknown> => {
+    const body = { metadata: { annotations: { "cluster-autoscaler.kubernetes.io/scale-down-disabled": value } } };
+    return cluster.client.patch(resources.nodes, { name: "pool-1" }, { type: "merge", body });
+  };
+  await cluster.apply(deployment("large", 1, "9"));
+  await cluster.until("the pod on the new node", () => areRunning(cluster, 1), "1m");
+  await cluster.advance("30s");
+  await annotate("true");
+  await cluster.client.delete(resources.deployments, { namespace: "default", name: "large" });
+  await cluster.advance("5m");
+  expect(await nodesOf(cluster)).toEqual(["node-1", "pool-1"]);
+  await annotate(null);
+  await cluster.until("the node to go", async () => (await nodesOf(cluster)).length === 1, "2m");
+  await cluster.close();
+}, 120_000);

@@ -202,7 +202,9 @@ export class Autoscaler {
     const { families: _, nodeStats: __, landscape: ___, changes: ____, nominated, ...snapshot } = this.#cache.snapshot();
     const nodes = snapshot.nodes.map((info) => {
       const pods = [...info.pods, ...(nominated?.get(info.name) ?? [])].filter(({ pod }) => !isExpendable(pod));
-      return pods.length === info.pods.length && !nominated?.has(info.name) ? info : createNodeInfo(info.node, pods);
+      // The scheduler's cache skips updates that scheduling does not depend on, such as annotations.
+      const node = this.#nodes.lister.get(undefined, info.name) ?? info.node;
+      return pods.length === info.pods.length && !nominated?.has(info.name) ? { ...info, node } : createNodeInfo(node, pods);
     });
     return { ...snapshot, nodes };
   }
