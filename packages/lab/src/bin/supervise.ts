@@ -24,6 +24,7 @@ import { GroupNodes } from "../backends/namespaces/nodes/drivers/group-nodes.js"
 import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
 import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
+import { keepPodRoutes } from "../backends/supervision/drivers/pod-routes.js";
 import { Progress } from "../backends/supervision/drivers/progress.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
@@ -123,6 +124,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       progress.step(`published on 127.0.0.1: ${published.map(formatPublishedPort).join(", ")}`);
     }
     supervisor.addCloser(recordAnswers({ status: summary, client, clock, events, logs: paths.logs }));
+    if (config.backend !== "process") supervisor.addCloser(keepPodRoutes(supervisor, client, clock, logger));
     progress.ready();
     groupNodes.start();
     ingress.watch();

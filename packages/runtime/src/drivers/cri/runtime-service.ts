@@ -55,9 +55,10 @@ export function createRuntimeService(runtime: Runtime, streaming: StreamingServe
     version: wrap("Version", () => ({ version: "0.1.0", runtimeName, runtimeVersion, runtimeApiVersion: "v1" })),
     status: wrap("Status", (request) => describeRuntime(runtime, request.verbose)),
     runtimeConfig: wrap("RuntimeConfig", () => ({ linux: { cgroupDriver: CgroupDriver.CGROUPFS } })),
-    updateRuntimeConfig: wrap("UpdateRuntimeConfig", (request) => {
+    updateRuntimeConfig: wrap("UpdateRuntimeConfig", async (request) => {
       const cidr = request.runtimeConfig?.networkConfig?.podCidr ?? "";
       if (cidr !== "") runtime.setPodCIDR(cidr);
+      await runtime.sandboxes.stopOutsideRange();
       return {};
     }),
 

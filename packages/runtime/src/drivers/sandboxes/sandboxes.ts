@@ -68,6 +68,13 @@ export class Sandboxes {
     this.#addresses = pool;
   }
 
+  /** Stops the sandboxes whose address is outside the range, which no other node routes. The kubelet creates them again. */
+  async stopOutsideRange(): Promise<void> {
+    const pool = this.#addresses && new AddressPool(this.#addresses.range);
+    const outside = [...this.records.values()].filter(({ id, ip, cni }) => ip !== "" && cni === undefined && pool?.adopt(id, ip) === false);
+    await Promise.all(outside.map(({ id }) => this.stop(id)));
+  }
+
   get hasAddresses(): boolean {
     return this.#addresses !== undefined;
   }
