@@ -38,6 +38,8 @@ export interface LabView {
   readLog(component: string): string | Promise<string>;
   /** Queries the DNS Service from a node. Absent where a proxy starts only after that Service exists. */
   readonly resolvesOn?: (node: string, name: string) => Promise<boolean>;
+  /** Differs whenever the network faults between a node and the DNS servers do. */
+  readonly dnsPathOf?: (node: string) => string;
 }
 
 interface Finding extends Pick<Condition, "type" | "subject" | "isOptional"> {
@@ -208,7 +210,11 @@ export class ConditionObserver {
     return endpoints.flatMap(({ addresses, conditions }) => (conditions?.ready === false ? [] : (addresses ?? [])));
   }
 
-  async #observeProxy({ connect, resolvesOn, components }: LabView, proxy: Component, dns: Promise<Finding[]>): Promise<Finding> {
+  async #observeProxy(
+    { connect, resolvesOn, dnsPathOf, components }: LabView,
+    proxy: Component,
+    dns: Promise<Finding[]>,
+  ): Promise<Finding> {
     const finding = (problem?: string): Finding => ({ type: "Proxy", subject: proxy.name, problem: problem && `${proxy.name} ${problem}` });
     if (proxy.startedAtMs === undefined) return finding("is not running");
     const endpoint = healthEndpointOf(proxy);
@@ -217,9 +223,12 @@ export class ConditionObserver {
     // A proxy may have synced before the DNS Service existed, and kube-proxy reports health before its first sync.
     if (resolvesOn === undefined || flagValue(proxy, "proxy-mode") === "routes") return finding();
     if ((await dns).some(({ problem, isOptional }) => problem !== undefined && !isOptional)) return finding();
-    const [fact, name] = [`dns ${this.#dnsService}`, apiNameOf(components.find(({ kind }) => kind === "dns"))];
+    const [fact, name] = [
+      `dns ${this.#dnsService} ${dnsPathOf?.(nodeOf(proxy))}`,
+      apiNameOf(components.find(({ kind }) => kind === "dns")),
+    ];
     const isForwarded = this.#hasSeen(proxy, fact, false) || this.#hasSeen(proxy, fact, await resolvesOn(nodeOf(proxy), name));
-    return finding(isForwarded ? undefined : "does not forward to the DNS Service");
+    return finding(isForwarded ? undefined : "does not forward to the DNS Service, or its node cannot reach the DNS servers");
   }
 
   #hasSeen({ name, startedAtMs }: Component, fact: string, isSeenNow: boolean): boolean {

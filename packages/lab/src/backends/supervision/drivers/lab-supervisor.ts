@@ -97,6 +97,10 @@ export abstract class LabSupervisor {
     });
   }
 
+  hostOfProcess(name: string): string {
+    return this.topology.processes.find((spec) => spec.name === name)?.host ?? name;
+  }
+
   get apiServers(): ProcessSpec[] {
     return this.topology.processes.filter(({ kind }) => kind === "apiserver");
   }

@@ -59,7 +59,15 @@ export class StatusObserver {
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readLog: (name) => supervisor.process(name).readLog(name),
       resolvesOn: resolvesOnNode,
+      dnsPathOf: (node) => this.#describeDNSPath(node),
     });
+  }
+
+  #describeDNSPath(node: string): string {
+    const { supervisor } = this;
+    const servers = supervisor.components.filter(({ kind }) => kind === "dns").map(({ name }) => supervisor.hostOfProcess(name));
+    const cuts = supervisor.cuts.filter((cut) => cut.includes(node) && servers.some((server) => cut.includes(server)));
+    return JSON.stringify([cuts, ...[node, ...servers].map((host) => supervisor.linkOf(host))]);
   }
 
   /** Fake nodes are left out, because there may be a thousand. Undefined if the api-server does not respond. */
