@@ -9,6 +9,7 @@ import { rewindContainers } from "@lenj/lab/backends/compose/drivers/snapshots";
 import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
 import { run } from "@lenj/lab/host/drivers/run";
 import { forkState } from "@lenj/lab/snapshots/drivers/fork";
+import { hasLostLayers } from "@lenj/lab/snapshots/drivers/node-images";
 import { rewindState } from "@lenj/lab/snapshots/drivers/rewind";
 import {
   checkSnapshotFiles,
@@ -112,6 +113,8 @@ export async function rewind(name: string, { state }: StateOption): Promise<void
 function noteMissingImages({ paths }: Lab, name: string): void {
   if (existsSync(`${paths.state}/registry`) && !existsSync(`${snapshotDirectory(paths, name)}/registry`))
     say("The snapshot has no images, so pods that pull one get the lab's current tags");
+  if (hasLostLayers(`${snapshotDirectory(paths, name)}/hosts`, paths.hosts))
+    say(`Layers of the snapshot's images are missing in ${paths.hosts}/images, so some pods get what their tags name in the registry`);
 }
 
 function changedSettings(before: object, after: object): string[] {

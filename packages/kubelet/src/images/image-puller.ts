@@ -89,6 +89,8 @@ export class ImagePuller implements PodImages {
       const restoredID = this.options.takeRestored?.(podUID(input.pod), container);
       const restored = restoredID === undefined ? undefined : await this.options.cri.imageStatus(restoredID, { signal });
       if (restored !== undefined) return usePresent(restored);
+      if (restoredID !== undefined)
+        event("Warning", "SnapshotImageMissing", `The node no longer has ${restoredID}, which ran at the snapshot; using ${image}`);
       present = await this.options.cri.imageStatus(image, { signal });
     } catch (error) {
       if (signal.aborted) throw error;

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { isDamaged, makeDirectory, writeAllDurably, writeDurably } from "@lenj/base/durable";
 import type { corev1 } from "@lenj/proto/k8s";
-import { holdTrees, imageIndexOf, releaseTrees, treesOf } from "@lenj/runtime/image-holds";
+import { holdTrees, imageIndexOf, releaseTrees, treesNamedBy, treesOf } from "@lenj/runtime/image-holds";
 import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
 import { namesIn, removeOwnTree } from "../../state/drivers/state-directory.js";
 import { copyFolder } from "./copy-folder.js";
@@ -59,6 +59,10 @@ export async function copyUnpackedImages(hosts: string, target: string): Promise
   if (existsSync(`${hosts}/images/has-owners`)) writeDurably(`${target}/images/has-owners`, "");
 }
 
+/** Whether the nodes in a snapshot's hosts directory had unpacked layers that the lab's nodes in `hosts` no longer have. */
+export const hasLostLayers = (saved: string, hosts: string): boolean =>
+  indexesIn(saved).some((index) => treesOf(`${saved}/${index}`, `${hosts}/images`).length < treesNamedBy(`${saved}/${index}`).length);
+
 export const findDamagedIndex = (hosts: string): string | undefined =>
   indexesIn(hosts)
     .map((index) => `${hosts}/${index}`)
@@ -71,11 +75,16 @@ export function discardUnsyncedLayers(lab: Lab): void {
   for (const node of namesIn(hosts)) if (existsSync(`${hosts}/${node}/containerd/root`)) removeOwnTree(`${hosts}/${node}/containerd/root`);
 }
 
-/** For a stopped lab. Layers cannot be verified, and an index is written just after them. Returns a line for the user if one was damaged. */
+/**
+ * For a stopped lab. Layers cannot be verified, and an index is written just after them. Returns a line for the user if one was damaged.
+ * The layers that snapshots hold stay: they were synced, and may be the only copy of an image.
+ */
 export function repairNodeImages(hosts: string): string[] {
   const damaged = findDamagedIndex(hosts);
   if (damaged === undefined) return [];
   const roots = indexesIn(hosts).map((index) => dirname(`${hosts}/${index}`));
-  for (const path of [`${hosts}/images`, ...roots]) removeOwnTree(path);
+  const isHeld = (key: string): boolean => namesIn(`${hosts}/images/users/${key}`).some((user) => user.startsWith(holderOf("")));
+  const unheld = namesIn(`${hosts}/images/rootfs`).flatMap((key) => (isHeld(key) ? [] : `${hosts}/images/rootfs/${key}`));
+  for (const path of [...unheld, `${hosts}/images/blobs`, ...roots]) removeOwnTree(path);
   return [`${damaged} was damaged: the nodes pull their images again`];
 }

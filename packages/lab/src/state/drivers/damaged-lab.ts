@@ -14,7 +14,7 @@ export class DamagedLabError extends Error {
   ) {
     super(
       `${lab.paths.state}/lab.json ${problem}. To keep the lab's data, restore the file from a backup, or write this line to it and run ` +
-        `\`lenj up\` with the lab's options again:\n${JSON.stringify(lab.config)}\nTo delete the lab, run \`lenj down --purge\`.`,
+        `\`lenj up\` with the lab's options again, including --egress if it had egress:\n${JSON.stringify(lab.config)}\nTo delete the lab, run \`lenj down --purge\`.`,
     );
   }
 }

@@ -21,6 +21,7 @@ import { PushedImages } from "@lenj/images/pushed";
 import { findDamagedImageFile, mendImages } from "@lenj/images/repair";
 import { ImageStore } from "@lenj/images/store";
 import { writeInventory } from "../../snapshots/drivers/inventory.js";
+import { hasLostLayers } from "../../snapshots/drivers/node-images.js";
 import { readLab, writeLab } from "./lab-state.js";
 import { ensureCredentials } from "./pki.js";
 import { findRepairedLab } from "./repair-state.js";
@@ -107,6 +108,19 @@ it.each(kinds)("a snapshot's blob that is %s is replaced with the lab's", (kind)
   expect(findDamagedImageFile(copy)).toBeDefined();
   mendImages(copy, registry);
   expect(findDamagedImageFile(copy)).toBeUndefined();
+});
+
+it("a node's damaged index of images costs the layers that no snapshot holds", () => {
+  const [images, index] = [`${state}/hosts/images`, "hosts/node-1/runtime/images.json"];
+  for (const path of ["rootfs/held", "rootfs/free", "users/held/snapshot-earlier"]) mkdirSync(`${images}/${path}`, { recursive: true });
+  for (const root of [state, `${state}/snapshots/earlier`]) mkdirSync(`${root}/hosts/node-1/runtime`, { recursive: true });
+  writeFileSync(`${state}/snapshots/earlier/${index}`, '[{ "id": "sha256:a", "trees": ["held"] }]');
+  writeFileSync(`${state}/${index}`, "");
+  expect(repair()).toContain("images.json was damaged");
+  expect(readdirSync(`${images}/rootfs`)).toEqual(["held"]);
+  expect(hasLostLayers(`${state}/snapshots/earlier/hosts`, `${state}/hosts`)).toBe(false);
+  rmSync(`${images}/rootfs/held`, { recursive: true });
+  expect(hasLostLayers(`${state}/snapshots/earlier/hosts`, `${state}/hosts`)).toBe(true);
 });
 
 it("an interrupted fork does not become a new lab, and can be purged", () => {

@@ -6,12 +6,15 @@ import { makeDirectory, readStateFile, removeDurably, writeAllDurably } from "@l
 /** `root` is the runtime's --root. */
 export const imageIndexOf = (root: string): string => join(root, "images.json");
 
-/** The trees that an index refers to and that the store has, relative to the store's directory. */
-export function treesOf(index: string, store: string): string[] {
+/** The trees that an index refers to and that the store has. */
+export const treesOf = (index: string, store: string): string[] => treesNamedBy(index).filter((tree) => existsSync(join(store, tree)));
+
+/** Relative to the store's directory. */
+export function treesNamedBy(index: string): string[] {
   const entries = readStateFile<{ id: string; trees?: string[] }[]>(index, "") ?? [];
   // Earlier releases flattened every image.
   const keys = entries.flatMap(({ id, trees }) => trees ?? [id.slice("sha256:".length)]);
-  return [...new Set(keys)].map((key) => `rootfs/${key}`).filter((tree) => existsSync(join(store, tree)));
+  return [...new Set(keys)].map((key) => `rootfs/${key}`);
 }
 
 /** No node removes these trees until `releaseTrees`. */
