@@ -39,13 +39,18 @@ export function dockerHubMirrors(environment: NodeJS.ProcessEnv = process.env): 
   return [...new Set(mirrors.map((mirror) => mirror.replace(/(\/v2)?\/*$/, "")))];
 }
 
+const reported = new Set<string>();
+
 function readDaemonLists(key: string, environment: NodeJS.ProcessEnv): string[] {
   return daemonDirectories(environment).flatMap((directory) => {
     try {
-      const { [key]: list = [] } = JSON.parse(readFileSync(`${directory}/daemon.json`, "utf8").trim()) as Record<string, unknown[]>;
+      const { [key]: list = [] } = JSON.parse(readFileSync(`${directory}/daemon.json`, "utf8").trim() || "{}") as Record<string, unknown[]>;
       return list.filter((entry) => typeof entry === "string");
-    } catch {
-      // Missing, or readable only by root. A file that docker cannot parse sets nothing either.
+    } catch (error) {
+      // A file that is missing, or readable only by root, needs no mention.
+      if (error instanceof SyntaxError && !reported.has(directory))
+        process.stderr.write(`Warning: ignoring ${directory}/daemon.json: ${error.message}\n`);
+      if (error instanceof SyntaxError) reported.add(directory);
       return [];
     }
   });

@@ -153,7 +153,7 @@ export class RegistrySession {
       const isTransient = brokenConnection.includes((error as NodeJS.ErrnoException).code ?? "");
       const proxy = proxyFor(url)?.replace(/\/\/.*@/, "//");
       const route = proxy === undefined ? "" : ` (through the proxy ${proxy})`;
-      throw new RegistryError(`failed to do request: ${what}${route}: ${describeNetworkError(error)}`, { isTransient, cause: error });
+      throw new RegistryError(`failed to do request: ${what}: ${describeNetworkError(error)}${route}`, { isTransient, cause: error });
     }
   }
 
