@@ -128,8 +128,9 @@ export function parseBits(text: string): number {
   return bits;
 }
 
-/** "8080:30080" or "8080:shop/web:80", collected from a repeated flag. */
+/** "8080:30080" or "8080:shop/web:80", collected from a repeated flag; "none" clears the list. */
 export function parsePublished(text: string, previous: readonly PublishedPort[] = []): PublishedPort[] {
+  if (text === "none") return [];
   const published = publishedPortOf(text);
   if (published === undefined)
     throw new InvalidArgumentError("Must be PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:30080 or 8080:shop/web:80.");

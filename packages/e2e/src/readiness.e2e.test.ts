@@ -1,6 +1,8 @@
 // What "lab is ready" means, what `lenj up` and `lenj status` say when it is not, and the logs of a healthy lab.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { findProgram } from "@lenj/base/programs";
+import { freePort } from "@lenj/base/testing";
 import { errorsIn } from "@lenj/lab/status/log-errors";
 import { runFirstPod } from "./first-pod.js";
 import { describeLab, directoryForLab, eventually, Lab } from "./lab.js";
@@ -33,6 +35,9 @@ describeLab("a new default lab", () => {
     try {
       expect(await runFirstPod(lab)).toBe("HTTP 200");
       await expectQuietLogs(lab, 16);
+      await lab.mustLenj("partition", "dns-1");
+      expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("cannot reach the DNS servers") });
+      await lab.mustLenj("heal");
       await lab.mustLenj("kill", "store-1", "--hold");
       await lab.mustLenj("power-off", "node-3");
       expect(await lab.mustLenj("up")).toMatch(/lab works, but not all of it:\n +store-1 is down.*\n( .*\n)* +node-3 is powered off/);
@@ -157,6 +162,47 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await lab.mustLenj("down");
     expect(await lab.mustLenj("up", "--nodes=1", "--fake-nodes=0", "--node-group=none")).toContain("removed g-1, node-2, pretend-1,");
     expect(await lab.must(["get", "nodes", "-o", "name"])).toBe("node/node-1\n");
+  });
+
+  it("gives pods new addresses when their node registers again, and routes to them", async () => {
+    const read = (object: string, path: string) => lab.must(["get", object, "-o", `jsonpath={${path}}`]);
+    await lab.must(["delete", "quota", "none"]);
+    await lab.must(["run", "moved", "--image=lenj.local/web:1"]);
+    await lab.must(["wait", "--for=condition=Ready", "pod/moved", "--timeout=120s"]);
+    const before = await read("pod/moved", ".status.podIP");
+    const readRange = async () => (await lab.kubectl(["get", "node", "node-1", "-o", "jsonpath={.spec.podCIDR}"])).stdout;
+    const first = await readRange();
+    // A controller manager that has just started may hand out the same range once more.
+    await eventually("another pod CIDR", async () => {
+      await lab.must(["delete", "node", "node-1", "--wait=false"]);
+      return (await eventually("a pod CIDR", async () => (await readRange()) || undefined)) !== first;
+    });
+    await eventually("another address", async () => ![before, ""].includes(await read("pod/moved", ".status.podIP")));
+    const network = (address: string): string => address.split(".", 3).join(".");
+    expect(network(await read("pod/moved", ".status.podIP"))).toBe(network(await read("node/node-1", ".spec.podCIDR")));
+    const proxy = ["get", "--raw", "/api/v1/namespaces/default/pods/moved:80/proxy/", "--request-timeout=5s"];
+    await eventually("a response through the api-server", async () => (await lab.kubectl(proxy)).code === 0);
+  });
+
+  it("keeps a port that the user chose, and says when it replaces its own", async () => {
+    const port = await freePort();
+    await lab.mustLenj("down");
+    await lab.up(`--registry-port=${port}`);
+    await lab.mustLenj("down");
+    const [ingress] = JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports.ingress;
+    // Another lab may have taken it already.
+    const servers = [port, ingress].map((one) =>
+      createServer()
+        .on("error", () => {})
+        .listen(one, "127.0.0.1"),
+    );
+    try {
+      expect(await lab.lenj("up")).toMatchObject({ code: 1, stderr: expect.stringContaining("Choose another port with --registry-port") });
+      servers[0]?.close();
+      expect(await lab.mustLenj("up")).toContain(`port ${ingress} is in use, so the lab's --ingress-port is now`);
+    } finally {
+      for (const server of servers) server.close();
+    }
   });
 
   it("is not ready while a CNI plugin is missing", async () => {

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
-import { followLinks, isDamaged, makeDirectory, readStateFile, removeDurably, writeDurably } from "@lenj/base/durable";
+import { followLinks, isDamaged, makeDirectory, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { contextNameOf } from "@lenj/lab/state/drivers/known-labs";
 import { type Lab, readLab, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
@@ -101,6 +101,8 @@ function change(path: string, edit: (text: string) => string): void {
       throw new Error(`Cannot change ${file}: ${(error as Error).message}`, { cause: error });
     }
     if (changed !== text) writeDurably(file, changed, { draftSuffix: `.lenj-${randomUUID()}` });
+    // Another program may have written it without a sync.
+    else if (existsSync(file)) syncPath(file);
   } finally {
     // A lock that came back after a power cut would block kubectl and `lenj up`.
     removeDurably(lock);

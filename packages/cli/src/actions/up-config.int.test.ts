@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import type { Command } from "commander";
 import { createProgram } from "../commands/program.js";
-import { describeKubeletLimits } from "../lab-file/drivers/check-components.js";
+import { checkAddressRanges, describeKubeletLimits } from "../lab-file/drivers/check-components.js";
 import { kubeletFlagOf } from "../lab-file/kind.js";
 import type { UpFlags } from "../up-options.js";
 import { readUpConfig } from "./up-config.js";
@@ -48,4 +48,11 @@ it("says where the settings of kubelets have no effect", () => {
   expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(true))).toHaveLength(3);
   expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(false))).toEqual([]);
   expect(describeKubeletLimits({ "node-1/kubelet": { args: ["--max-pods=3"] } }, surroundings(true))).toEqual([]);
+});
+
+it("refuses a Service range that a new lab cannot use, and says that an existing lab keeps its own", () => {
+  const range = (cidr: string) => ({ apiserver: { args: [`--service-cluster-ip-range=${cidr}`] } });
+  expect(() => checkAddressRanges(range("10.100.0.0/16"), undefined)).toThrow("must begin at 10.96.0.0");
+  expect(checkAddressRanges(range("10.96.0.0/12"), undefined)).toEqual([]);
+  expect(checkAddressRanges(range("10.100.0.0/16"), {})).toEqual([expect.stringContaining("does not change")]);
 });

@@ -77,11 +77,14 @@ async function startOn(backend: Backend, { state, ...flags }: UpOptions, existin
   };
   const config = planConfig({ backend, ...flags }, existing?.config, host);
   for (const line of describeUnenforcedLimits(config, host)) say(line);
+  if (config.pullThrough === false && existing !== undefined && existing.config.pullThrough !== false)
+    say("pull-through is off from now on, until `lenj up --pull-through`");
   // Every process of the lab inherits the variable.
   if (config.grpcDriver !== undefined) process.env[grpcDriverVariable] = config.grpcDriver;
   const checked = await withCheckedComponents(config, state);
   if (checked.components !== undefined && backend === "namespaces") {
-    const { describeKubeletLimits } = await import("../lab-file/drivers/check-components.js");
+    const { checkAddressRanges, describeKubeletLimits } = await import("../lab-file/drivers/check-components.js");
+    for (const line of checkAddressRanges(checked.components, existing && (existing.config.components ?? {}))) say(line);
     const lab = {
       hasFakeNodes: config.pretendNodes !== undefined || realGroupsOf(config.nodeGroups).length < (config.nodeGroups ?? []).length,
       hasPidsController: controllers.includes("pids"),

@@ -108,7 +108,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option("--ingress-tls-port <port>", "HTTPS port of Ingresses and Gateways on 127.0.0.1 (default: 9443, or a free port)", parsePort)
     .option(
       "--publish <mapping>",
-      "publish a Service on 127.0.0.1 as PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:shop/web:80. Repeatable",
+      "publish a Service on 127.0.0.1 as PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:shop/web:80. Repeatable; `none` removes all",
       parsePublished,
     )
     .option(

@@ -60,16 +60,22 @@ export interface Listeners {
   readonly listeners: readonly { readonly name: string; readonly server: Server }[];
 }
 
-/** Binds the lab's ports on 127.0.0.1: the requested ones, else those of the previous start, else free ones. The caller closes them. */
-export async function openListeners({ config, flags, existing }: StartRequest): Promise<Listeners> {
+/** Binds the lab's ports on 127.0.0.1: the chosen ones, else those of the previous start, else free ones. The caller closes them. */
+export async function openListeners({ config, flags, existing, say }: StartRequest): Promise<Listeners> {
   const last = existing?.config.ports;
   const listeners: { name: string; server: Server }[] = [];
-  const requested = [
-    ["apiserver", flags.port, "--port"],
-    ["registry", flags.registryPort, "--registry-port"],
-    ["ingress-http", flags.ingressPort, "--ingress-port"],
-    ["ingress-https", flags.ingressTlsPort, "--ingress-tls-port"],
+  const named = [
+    ["apiserver", flags.port, last?.apiserver, "--port"],
+    ["registry", flags.registryPort, last?.registry, "--registry-port"],
+    ["ingress-http", flags.ingressPort, last?.ingress?.[0], "--ingress-port"],
+    ["ingress-https", flags.ingressTlsPort, last?.ingress?.[1], "--ingress-tls-port"],
   ] as const;
+  const requested = named.flatMap(([name, given, before, flag]) => {
+    const port = given ?? (last?.chosen?.includes(flag) ? before : undefined);
+    return port === undefined ? [] : [{ name, port, flag }];
+  });
+  const flagsChosen = requested.flatMap(({ port, flag }) => (port === 0 ? [] : flag));
+  const chosen = flagsChosen.length > 0 && { chosen: flagsChosen };
   const open = async (name: string, preferred: number, flag?: string): Promise<number> => {
     const opened = flag === undefined ? listeners.find((listener) => listener.name === name) : undefined;
     if (opened !== undefined) return (opened.server.address() as AddressInfo).port;
@@ -78,22 +84,25 @@ export async function openListeners({ config, flags, existing }: StartRequest): 
       throw new Error(`Cannot start the lab: ${error.message}. Choose another port with ${flag}.`, { cause: error });
     });
     listeners.push({ name, server });
-    return (server.address() as AddressInfo).port;
+    const { port } = server.address() as AddressInfo;
+    const moved = named.find(([one, , before]) => one === name && flag === undefined && before !== undefined && before !== port);
+    if (moved !== undefined) say(`port ${preferred} is in use, so the lab's ${moved[3]} is now ${port}`);
+    return port;
   };
   try {
     // First, so that no default takes a port that the user asked for.
     for (const { port } of config.published ?? []) await open(publishedListener(port), port, "--publish");
-    for (const [name, port, flag] of requested) if (port !== undefined) await open(name, port, flag);
+    for (const { name, port, flag } of requested) await open(name, port, flag);
     const apiserver = await open("apiserver", last?.apiserver ?? 6443);
     const grpc = await open("grpc", last?.grpc ?? 0);
     const labApi = await open("lab-api", last?.labApi ?? 0);
     const stores: number[] = [];
     for (const n of ordinals(config.storeReplicas)) stores.push(await open(`store-${n}`, last?.stores[n - 1] ?? 0));
-    if (config.backend === "process") return { ports: { apiserver, grpc, labApi, stores }, listeners };
+    if (config.backend === "process") return { ports: { apiserver, grpc, labApi, stores, ...chosen }, listeners };
     const registry = await open("registry", last?.registry ?? 9500);
     const [http = 9080, https = 9443] = last?.ingress ?? [];
     const ingress = [await open("ingress-http", http), await open("ingress-https", https)] as const;
-    return { ports: { apiserver, grpc, labApi, stores, ingress, registry }, listeners };
+    return { ports: { apiserver, grpc, labApi, stores, ingress, registry, ...chosen }, listeners };
   } catch (error) {
     for (const { server } of listeners) server.close();
     throw error;

@@ -22,6 +22,8 @@ export interface LabConfig {
     readonly ingress?: readonly [number, number];
     /** The image registry, over plain HTTP. */
     readonly registry?: number;
+    /** The flags by which the user chose ports, such as "--port". Those ports are never replaced with free ones. */
+    readonly chosen?: readonly string[];
     /** Further ports that a backend must keep between starts, by name. */
     readonly internal?: Readonly<Record<string, number>>;
   };

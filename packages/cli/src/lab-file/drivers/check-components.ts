@@ -85,6 +85,19 @@ function checkKubeletFile(file: string): void {
   }
 }
 
+/** The lab's Services have fixed addresses, and a cluster keeps the ranges that it began with. `last` is undefined for a new lab. */
+export function checkAddressRanges(components: Components, last: Components | undefined): string[] {
+  const valuesOf = (some: Components, flag: string): string[] =>
+    Object.values(some).flatMap(({ args = [] }) => flagValue({ args }, flag) ?? []);
+  if (last !== undefined)
+    return ["service-cluster-ip-range", "cluster-cidr"]
+      .filter((flag) => valuesOf(components, flag).some((value) => !valuesOf(last, flag).includes(value)))
+      .map((flag) => `--${flag} does not change the address ranges of an existing cluster`);
+  const wrong = valuesOf(components, "service-cluster-ip-range").find((value) => !value.startsWith("10.96.0.0/"));
+  if (wrong === undefined) return [];
+  throw new Error(`Cannot use --service-cluster-ip-range=${wrong}: it must begin at 10.96.0.0, where the lab's own Services are.`);
+}
+
 interface KubeletSurroundings {
   readonly hasFakeNodes: boolean;
   readonly hasPidsController: boolean;

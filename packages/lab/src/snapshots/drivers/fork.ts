@@ -36,7 +36,8 @@ export async function forkState(
   const { joinAddress: _, ...own } = withAccessOf(current, config);
   const published = config.published && { published: await atFreePorts(config.published) };
   const { components, changed } = redirectOutputs(config.components ?? {}, `${state}/component-output`);
-  const forked = { ...own, ...published, ...(changed.length > 0 && { components }), id: fork.id };
+  const { chosen: __, ...ports } = own.ports;
+  const forked = { ...own, ports, ...published, ...(changed.length > 0 && { components }), id: fork.id };
   // A fork that was killed leaves this one directory and no lab.
   const draft = `${state}/${unfinishedFork}`;
   removeOwnTree(draft);
