@@ -180,7 +180,7 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await eventually("another address", async () => ![before, ""].includes(await read("pod/moved", ".status.podIP")));
     const network = (address: string): string => address.split(".", 3).join(".");
     expect(network(await read("pod/moved", ".status.podIP"))).toBe(network(await read("node/node-1", ".spec.podCIDR")));
-    const proxy = ["get", "--raw", "/api/v1/namespaces/default/pods/moved:80/proxy/", "--request-timeout=5s"];
+    const proxy = ["get", "--raw", "/api/v1/namespaces/default/pods/moved:8080/proxy/", "--request-timeout=5s"];
     await eventually("a response through the api-server", async () => (await lab.kubectl(proxy)).code === 0);
   });
 
