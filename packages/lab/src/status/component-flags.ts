@@ -77,10 +77,14 @@ export function isControllerEnabled(manager: Pick<Component, "args">, names: rea
 
 /** Whether the component wrote this time after it was last started. Its clock may be fast or skewed. */
 export function isSinceStart(component: Component, time: string | null | undefined): boolean {
-  const { startedAtMs } = component;
-  if (startedAtMs === undefined || !time) return false;
+  return component.startedAtMs !== undefined && isWrittenSince(component, time, component.startedAtMs);
+}
+
+/** Whether the component wrote this time after `hostMs` by the host's clock. */
+export function isWrittenSince(component: Pick<Component, "args">, time: string | null | undefined, hostMs: number): boolean {
+  if (!time) return false;
   const { rate = 1, sinceMs = 0, skewMs = 0 } = parseClockSpeed(flagValue(component, "clock-speed") ?? "") ?? {};
-  const startMs = sinceMs + (startedAtMs - sinceMs) * rate + skewMs;
+  const startMs = sinceMs + (hostMs - sinceMs) * rate + skewMs;
   // Times in conditions have whole seconds.
   return Date.parse(time) >= (time.includes(".") ? startMs : Math.floor(startMs / 1_000) * 1_000);
 }

@@ -14,6 +14,7 @@ import {
   healthEndpointOf,
   isControllerEnabled,
   isSinceStart,
+  isWrittenSince,
   leaseOf,
 } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
@@ -127,9 +128,14 @@ export class ConditionObserver {
     if (startedAtMs === undefined) return finding("is not running");
     const [name, endpoint] = [await this.leaseOf(component), healthEndpointOf(component)];
     if (name !== undefined) {
-      const { holderIdentity, renewTime } = (await this.#get<coordinationv1.Lease>(resources.leases, name))?.spec ?? {};
+      const readAtMs = Date.now();
+      const { holderIdentity, renewTime, leaseDurationSeconds } =
+        (await this.#get<coordinationv1.Lease>(resources.leases, name))?.spec ?? {};
       const isLeader = holderIdentity && this.#hasSeen(component, "lease", isSinceStart(component, renewTime));
       if (!isLeader) return finding(`has not acquired the Lease ${name.namespace}/${name.name}`);
+      // A leader that cannot renew stops writing, but keeps running and passes its health check.
+      if (!isWrittenSince(component, renewTime, readAtMs - (leaseDurationSeconds ?? 15) * 1_000))
+        return finding(`has let the Lease ${name.namespace}/${name.name} expire`);
     }
     if (endpoint === undefined) return finding();
     let code = await probeHealth(connect, endpoint, "/readyz", true);
