@@ -1,6 +1,6 @@
 import type { LabConfig } from "@lenj/lab/topology/config";
-import { parseGroups, parseMounts } from "./arguments.js";
-import { checkUnchanged, describeUnenforcedLimits, planConfig, type UpFlags, type UpHost } from "./up-options.js";
+import { parseGroups, parseMounts, parsePublished } from "./arguments.js";
+import { checkUnchanged, describeGroupChanges, describeUnenforcedLimits, planConfig, type UpFlags, type UpHost } from "./up-options.js";
 
 const host: UpHost = {
   isRoot: true,
@@ -139,9 +139,12 @@ describe("node limits without cgroups", () => {
 describe("`lenj up` on a running lab", () => {
   it("accepts the flags that the lab was started with", () => expect(() => checkUnchanged(everything, labOf(everything))).not.toThrow());
 
-  it.each(Object.entries(everything))("refuses a different %s", (flag, value) =>
-    expect(() => checkUnchanged({ [flag]: value }, labOf({ egress: false }))).toThrow("cannot change while it runs"),
-  );
+  it.each(Object.entries(everything))("refuses a different %s", (flag, value) => {
+    // A restart does not help with these, so it must not be the advice.
+    const isFixed = ["storeReplicas", "nodeDisk", "ipFamilies", "clock"].includes(flag);
+    const advice = isFixed ? "delete it with `lenj down --purge`" : "cannot change while it runs";
+    expect(() => checkUnchanged({ [flag]: value }, labOf({ egress: false }))).toThrow(advice);
+  });
 
   it("suggests `lenj scale` only if that is enough", () => {
     expect(() => checkUnchanged({ nodes: 5 }, labOf({}))).toThrow(/up with 3 nodes,.* Run `lenj scale nodes 5`, or `lenj down`/);
@@ -158,3 +161,17 @@ it("refuses a mount that would hide another", () => {
   for (const text of ["/b:/x/", "/a:/x:ro"]) expect(() => parseMounts(text, parseMounts("/a:/x"))).toThrow("/a is mounted at /x");
   expect(parseMounts("/b:/x/y", parseMounts("/a:/x"))).toHaveLength(2);
 });
+
+it("refuses a port that is published twice", () =>
+  expect(() => parsePublished("8080:b", parsePublished("8080:a"))).toThrow("published twice"));
+
+it.each([
+  ["s,label:a=2,label:b=2,taint:t:NoSchedule,cpu=1", []],
+  ["s,taint:t:NoSchedule", ["keep their old labels"]],
+  ["s,label:a=1,max=1", ["keep their old labels", "above its max of 1"]],
+  ["other", []],
+])("says what the change to the node group %s does to its nodes", (group, lines) =>
+  expect(describeGroupChanges({ nodeGroups: [group] }, { nodeGroups: ["s,label:a=1,taint:t:NoSchedule"] })).toEqual(
+    lines.map((line) => expect.stringContaining(line)),
+  ),
+);

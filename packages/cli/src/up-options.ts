@@ -6,6 +6,7 @@ import { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "@
 import { formatHostPort } from "@lenj/lab/topology/host-access";
 import { type ClockOptions, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
 import { formatPublishedPort, type PublishedPort } from "@lenj/lab/topology/published-port";
+import { groupLabel, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import type { IPFamily } from "./arguments.js";
 import { type EgressHost, hasEgress, planEgress } from "./egress-options.js";
 import { mergeComponents } from "./lab-file/components.js";
@@ -116,11 +117,20 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
   return Object.fromEntries(different.map(([flag, , , description]) => [flag, description ?? `a different --${flag}`]));
 }
 
+function checkFixed(different: Record<string, string>): void {
+  for (const flag of ["backend", "store-replicas", "ip-families", "clock", "node-disk"])
+    if (flag in different)
+      throw new Error(
+        `Cannot change --${flag}: this lab was created with ${different[flag]}. To start over, delete it with \`lenj down --purge\`.`,
+      );
+}
+
 /** Throws Error if the flags would change a lab that is running. */
 export function checkUnchanged(flags: UpFlags, running: LabConfig): void {
   const different = differencesOf(flags, running);
   const names = Object.keys(different).join();
   if (names === "") return;
+  checkFixed(different);
   const scale = names === "nodes" ? `\`lenj scale nodes ${flags.nodes}\`, or ` : "";
   throw new Error(
     `The lab is up with ${Object.values(different).join(" and ")}, which \`lenj up\` cannot change while it runs. ` +
@@ -132,12 +142,7 @@ export function checkUnchanged(flags: UpFlags, running: LabConfig): void {
 export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: UpHost): PlannedConfig {
   if (flags.nodeDisk !== undefined && flags.nodeDisk < nodeDiskBytesMin)
     throw new Error(`--node-disk is ${flags.nodeDisk} bytes, must be at least ${nodeDiskBytesMin / 2 ** 20}Mi`);
-  const different = last === undefined ? {} : differencesOf(flags, last);
-  for (const flag of ["backend", "store-replicas", "ip-families", "clock", "node-disk"])
-    if (flag in different)
-      throw new Error(
-        `Cannot change --${flag}: this lab was created with ${different[flag]}. To start over, delete it with \`lenj down --purge\`.`,
-      );
+  if (last !== undefined) checkFixed(differencesOf(flags, last));
   const isCompact = flags.compact ?? last?.isCompact;
   const nodeGroups = flags.nodeGroup ?? last?.nodeGroups ?? [];
   const realGroups = realGroupsOf(nodeGroups);
@@ -222,6 +227,21 @@ export function describeUnenforcedLimits(config: PlannedConfig, host: UpHost): s
   return (backendOf(config) === "namespaces" ? nodeLimits : []).flatMap((limit) => {
     const problem = limitProblem(limit, config, host);
     return problem === undefined ? [] : `the lab's ${limit.flag} is not enforced: ${problem}`;
+  });
+}
+
+/** One line for each change of a node group that costs nodes, or does not reach those that exist. */
+export function describeGroupChanges(config: Pick<LabConfig, "nodeGroups">, last: Pick<LabConfig, "nodeGroups"> | undefined): string[] {
+  const earlier = (last?.nodeGroups ?? []).map(parseNodeGroup);
+  return (config.nodeGroups ?? []).map(parseNodeGroup).flatMap(({ name, max, labels, taints }) => {
+    const before = earlier.find((group) => group.name === name) ?? { max, labels, taints };
+    const isKept =
+      Object.keys(before.labels).some((key) => !Object.hasOwn(labels, key)) || JSON.stringify(before.taints) !== JSON.stringify(taints);
+    const remedy = `\`kubectl delete node -l ${groupLabel}=${name} --wait=false\` makes them register again`;
+    return [
+      ...(isKept ? [`existing nodes of the group ${name} keep their old labels and taints: ${remedy}`] : []),
+      ...(max < before.max ? [`nodes of the group ${name} above its max of ${max} are deleted without being drained`] : []),
+    ];
   });
 }
 

@@ -38,6 +38,13 @@ describeLab("a new default lab", () => {
       await lab.mustLenj("partition", "dns-1");
       expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("cannot reach the DNS servers") });
       await lab.mustLenj("heal");
+      await lab.mustLenj("partition", "scheduler-1", "apiserver-1");
+      await eventually("the Lease to expire", async () =>
+        (await lab.status()).includes("has let the Lease kube-system/kube-scheduler expire"),
+      );
+      expect((await lab.lenj("status")).code).toBe(1);
+      await lab.mustLenj("heal");
+      await lab.up();
       await lab.mustLenj("kill", "store-1", "--hold");
       await lab.mustLenj("power-off", "node-3");
       expect(await lab.mustLenj("up")).toMatch(/lab works, but not all of it:\n +store-1 is down.*\n( .*\n)* +node-3 is powered off/);
@@ -145,6 +152,9 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
 
   it("names the fields of a kubelet's file that have no effect, and the settings that a rewind restores", async () => {
     await lab.mustLenj("snapshot", "save", "plain");
+    // As if it had been saved without LENJ_PULL_THROUGH=off, which tests always have.
+    const facts = `${lab.state}/snapshots/plain/snapshot.json`;
+    writeFileSync(facts, readFileSync(facts, "utf8").replace('"pullThrough":false', '"pullThrough":true'));
     await lab.mustLenj("down");
     const fields = { maxpods: 5, registryBurst: 3, clusterDNS: ["192.0.2.1"] };
     const file = `${directory}/kubelet.yaml`;
@@ -152,13 +162,20 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     const { stdout, stderr } = await lab.lenj("up", `--component-arg=kubelet:--config=${file}`, "--timeout=60s");
     expect(stderr).toContain(`Warning: the kubelet ignores these settings in ${file}:\n  unknown field "maxpods"\n  registryBurst`);
     expect(stdout).toContain("node-1/kubelet has clusterDNS: 192.0.2.1");
-    expect(await lab.mustLenj("rewind", "plain")).toContain("These settings are the snapshot's again: components\n");
+    expect(await lab.mustLenj("rewind", "plain")).toContain("These settings are the snapshot's again: components, pull through\n");
+    expect(JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).pullThrough).toBe(false);
   });
 
   it("removes the nodes that it no longer has", async () => {
     await lab.mustLenj("down");
-    await lab.up("--nodes=2", "--fake-nodes=1", "--node-group=g,min=1");
-    await eventually("the group's node", async () => (await lab.kubectl(["get", "node", "g-1"])).code === 0);
+    await lab.up("--nodes=2", "--fake-nodes=1", "--node-group=g,min=1,taint:old:NoSchedule");
+    const isTainted = async () => (await lab.kubectl(["get", "node", "g-1", "-o", "json"])).stdout.includes('"key": "old"');
+    await eventually("the group's node", isTainted);
+    await lab.mustLenj("down");
+    const [, remedy = ""] = /old labels and taints: `kubectl (.*)`/.exec(await lab.mustLenj("up", "--node-group=g,min=1")) ?? [];
+    await lab.must(remedy.split(" "));
+    await eventually("the node to register again", async () => (await lab.kubectl(["get", "node", "g-1"])).code === 0);
+    expect(await isTainted()).toBe(false);
     await lab.mustLenj("down");
     expect(await lab.mustLenj("up", "--nodes=1", "--fake-nodes=0", "--node-group=none")).toContain("removed g-1, node-2, pretend-1,");
     expect(await lab.must(["get", "nodes", "-o", "name"])).toBe("node/node-1\n");

@@ -19,6 +19,7 @@ import {
   type Backend,
   backendOf,
   checkUnchanged,
+  describeGroupChanges,
   describeUnenforcedLimits,
   type PlannedConfig,
   planConfig,
@@ -30,7 +31,8 @@ import { hasExamples } from "./examples.js";
 type UpOptions = UpFlags & { readonly state: string };
 
 /** Starts the lab and prints each step. Throws Error with what the user has to change if it cannot. */
-export async function up({ timeout, ...options }: UpOptions & { readonly timeout?: number }): Promise<void> {
+export async function up({ timeout, ...given }: UpOptions & { readonly timeout?: number }): Promise<void> {
+  const options: UpOptions = { ...(process.env["LENJ_PULL_THROUGH"] === "off" && { pullThrough: false }), ...given };
   const say = startProgress();
   const deadlineMs = timeout === undefined ? undefined : performance.now() + timeout * 1_000;
   const isEgressOff = parseEgressVariable(process.env["LENJ_EGRESS"], options.egress);
@@ -76,7 +78,7 @@ async function startOn(backend: Backend, { state, ...flags }: UpOptions, existin
     nowMs: new SystemClock().wallMs(),
   };
   const config = planConfig({ backend, ...flags }, existing?.config, host);
-  for (const line of describeUnenforcedLimits(config, host)) say(line);
+  for (const line of [...describeUnenforcedLimits(config, host), ...describeGroupChanges(config, existing?.config)]) say(line);
   if (config.pullThrough === false && existing !== undefined && existing.config.pullThrough !== false)
     say("pull-through is off from now on, until `lenj up --pull-through`");
   // Every process of the lab inherits the variable.

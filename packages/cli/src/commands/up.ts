@@ -154,12 +154,11 @@ export function addUp(program: Command, context: ProgramContext): void {
       const fromFile = flags.config === undefined ? {} : (await import("../actions/up-config.js")).readUpConfig(flags.config, command);
       const hasPaths = (flags.mount ?? flags.componentArg ?? flags.componentBinary) !== undefined;
       const given = hasPaths ? (await import("../actions/up-config.js")).withAbsolutePaths(flags, ".") : flags;
-      const fromEnvironment = process.env["LENJ_PULL_THROUGH"] === "off" ? { pullThrough: false } : {};
       const { up } = await importBundled("cli/dist/actions/up.js", () => import("../actions/up.js"));
       const parent = context.parentState();
       if (parent !== undefined)
         context.stderr(`Creating a lab in this directory. To start the lab in ${parent} instead, name it with --state.\n`);
-      await up({ ...fromEnvironment, ...fromFile, ...given, state: context.stateHere() });
+      await up({ ...fromFile, ...given, state: context.stateHere() });
     });
   addDeprecatedOptions(up);
 }
