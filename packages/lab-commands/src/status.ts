@@ -2,6 +2,7 @@
 import type { LabStatus, ProcessStatus } from "@lenj/lab/api/control";
 import { describeLink } from "@lenj/lab/backends/netem/link-plan";
 import { formatFailingReconciles } from "@lenj/lab/status/failing-reconciles";
+import { dryRunPendingText } from "@lenj/lab/status/pod-obstacles";
 import { findProblems, isReady } from "@lenj/lab/status/problems";
 import type { LabContext } from "./context.js";
 import { formatTable } from "./table.js";
@@ -15,7 +16,9 @@ export interface StatusOptions {
 
 export async function showStatus(context: LabContext, read: () => Promise<LabStatus>, options: StatusOptions): Promise<void> {
   const format = async (): Promise<string> => {
-    const found = await read();
+    let found = await read();
+    // Each read waits for the dry run, which has a timeout.
+    while (!options.watch && found.conditions?.some(({ message }) => message === dryRunPendingText)) found = await read();
     if (!options.watch && !isReady(found)) context.fail();
     return options.output === "json" ? `${JSON.stringify(found, null, 2)}\n` : formatStatus(found);
   };

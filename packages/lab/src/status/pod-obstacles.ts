@@ -41,6 +41,9 @@ export interface NodeObstacle {
   readonly isOptional: boolean;
 }
 
+/** It lasts no longer than the webhook's timeout. */
+export const dryRunPendingText = "the dry run of a pod has no response yet: an admission webhook may be slow or unreachable";
+
 export const uncordonAdvice = "`kubectl uncordon NODE`";
 
 /** Undefined if a node that is Ready accepts an ordinary pod, or if none is Ready. `hasOthers`: the lab has fake or autoscaled nodes too. */

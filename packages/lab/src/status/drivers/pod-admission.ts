@@ -5,6 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { type ApiClient, isApiError, resources } from "@lenj/client";
 import type { authorizationv1, corev1 } from "@lenj/proto/k8s";
 import { messageOf } from "../../api/errors.js";
+import { dryRunPendingText } from "../pod-obstacles.js";
 import { probeMsMax } from "./probes.js";
 
 export const schedulerUser = "system:kube-scheduler";
@@ -27,21 +28,26 @@ const probePod: corev1.Pod = {
 /** Each method returns the problem, or undefined. */
 export class AdmissionObserver {
   #dryRun: Promise<unknown> | undefined;
-  #problem: string | undefined = "the dry run of a pod has no response yet: an admission webhook may be slow or unreachable";
+  #last: { readonly problem: string | undefined; readonly expiresAtMs: number } | undefined;
 
   constructor(private readonly client: ApiClient) {}
 
-  /** After the time of a probe, the previous result stands. */
+  /** After the time of a probe, the previous result stands if it is recent, so that a slow webhook does not make a polled status flap. */
   async observeCreation(): Promise<string | undefined> {
-    this.#dryRun ??= this.client
-      .create(resources.pods, probePod, { dryRun: true, signal: AbortSignal.timeout(dryRunMsMax) })
-      .then(
-        () => undefined,
-        (error: unknown) => (isDenial(error) ? undefined : `no pod can be created in the namespace default: ${messageOf(error)}`),
-      )
-      .then((problem) => ([this.#problem, this.#dryRun] = [problem, undefined]));
+    this.#dryRun ??= this.#executeDryRun();
     await Promise.race([this.#dryRun, setTimeout(probeMsMax, undefined, { ref: false })]);
-    return this.#problem;
+    return this.#last !== undefined && performance.now() < this.#last.expiresAtMs ? this.#last.problem : dryRunPendingText;
+  }
+
+  async #executeDryRun(): Promise<void> {
+    const startedAtMs = performance.now();
+    const problem = await this.client.create(resources.pods, probePod, { dryRun: true, signal: AbortSignal.timeout(dryRunMsMax) }).then(
+      () => undefined,
+      (error: unknown) => (isDenial(error) ? undefined : `no pod can be created in the namespace default: ${messageOf(error)}`),
+    );
+    const nowMs = performance.now();
+    this.#last = { problem, expiresAtMs: nowMs + (nowMs - startedAtMs) + probeMsMax };
+    this.#dryRun = undefined;
   }
 
   /** A scheduler without this permission is healthy and holds its Lease. */
