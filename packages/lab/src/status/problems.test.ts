@@ -42,6 +42,11 @@ describe("problemsOf()", () => {
     ]);
   });
 
+  it.each(["its raft log is damaged", "it has no peers to recover from"])("does not advise replacing the only member if %s", (lastExit) => {
+    const [problem] = problemsOf(status([process("store-1", { state: "backoff", pid: null, lastExit })]));
+    expect(problem).toMatch(/^store-1 has lost its data .*`lenj rewind SNAPSHOT`/);
+  });
+
   it("says of a node without power only that", () => {
     const off = process("node-1/kubelet", { state: "stopped", pid: null });
     expect(problemsOf(status([off], [{ power: "off", ready: false }]))).toEqual(["node-1 is powered off: `lenj power on node-1`"]);

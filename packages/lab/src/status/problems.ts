@@ -25,7 +25,8 @@ export function findProblems(status: LabStatus): Problem[] {
   const { processes, nodes, apiAnswers, isDiskFull, conditions = [], failedUndos = [] } = status;
   const blocking = (text: string): Problem => ({ text, isBlocking: true });
   const off = new Set(nodes.filter(({ power }) => power === "off").map(({ name }) => name));
-  const down = new Map(processes.map((process) => [process.name, off.has(hostOf(process.name)) ? undefined : problemOf(process)]));
+  const isLost = hasLostQuorum(status);
+  const down = new Map(processes.map((process) => [process.name, off.has(hostOf(process.name)) ? undefined : problemOf(process, isLost)]));
   const unmet = conditions.filter(({ isMet }) => !isMet);
   const isRequired = requirementsOf(status);
   const ofCondition = (condition: Condition): Problem => {
@@ -112,18 +113,31 @@ export function needsCommand(problem: string): boolean {
   return ["`lenj ", "--controllers disables", uncordonAdvice].some((advice) => problem.includes(advice));
 }
 
-function problemOf({ name, kind, state, lastExit, store }: ProcessStatus): string | undefined {
+function problemOf(process: ProcessStatus, isQuorumLost: boolean): string | undefined {
+  const { name, kind, state, lastExit, store } = process;
   const why = lastExit === undefined ? "" : ` (${lastExit})`;
   if (state === "paused") return `${name} is paused: \`lenj resume ${name}\``;
   if (state === "held" || state === "stopped") return `${name} is down${why}: \`lenj start ${name}\``;
-  if (kind === "store" && lastExit !== undefined && store === undefined && isBeyondRestart(lastExit))
-    return `${name} cannot rejoin as the same member${why}: \`lenj replace ${name}\` replaces it with a new one`;
+  if (hasLostData(process) && isQuorumLost) return `${name} has lost its data${why}. ${lostQuorumAdvice}`;
+  if (hasLostData(process)) return `${name} cannot rejoin as the same member${why}: \`lenj replace ${name}\` replaces it with a new one`;
   if (state === "backoff") return `${name} is down${why}; it is restarting`;
   if (kind === "store" && store === undefined) return `${name} is not responding`;
   return store?.hasLeader === false ? `${name} has no leader` : undefined;
 }
 
+export const lostQuorumAdvice =
+  "Too few store members are left to replace it: use `lenj rewind SNAPSHOT`, or start over with `lenj down --purge`";
+
+const hasLostData = ({ kind, store, lastExit = "" }: ProcessStatus): boolean =>
+  kind === "store" && store === undefined && isBeyondRestart(lastExit);
+
+/** Replacing a member takes a majority of the others. */
+export function hasLostQuorum({ processes }: LabStatus): boolean {
+  const lost = processes.filter(hasLostData).length;
+  return lost > 0 && lost * 2 >= processes.filter(({ kind }) => kind === "store").length;
+}
+
 /** Whether a replica ended for want of what it had promised to the others: its disk was lost, or its log is damaged. */
 export function isBeyondRestart(lastExit: string): boolean {
-  return /has already been bootstrapped|raft log is damaged/.test(lastExit);
+  return /has already been bootstrapped|raft log is damaged|no peers to recover from/.test(lastExit);
 }

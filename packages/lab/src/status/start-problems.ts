@@ -3,7 +3,7 @@
 // W1. Progress is a step of the start, or a condition that is met for the first time. Both are finite, so every wait ends.
 import type { LabStatus, ProcessStatus } from "../api/control.js";
 import { uncordonAdvice } from "./pod-obstacles.js";
-import { diskFullText, findProblems, needsCommand, type Problem, requirementsOf } from "./problems.js";
+import { diskFullText, findProblems, hasLostQuorum, lostQuorumAdvice, needsCommand, type Problem, requirementsOf } from "./problems.js";
 
 /** A process that has exited this often, and once more since the last progress, will not succeed. */
 const restartsMax = 5;
@@ -43,7 +43,8 @@ export class StartWatch {
       if (!this.#firstRestarts.has(name)) this.#firstRestarts.set(name, status.phase === "starting" ? 0 : restarts);
     if (status.isDiskFull === true) return diskFullText;
     const crashing = this.#findCrashing(status);
-    if (crashing !== undefined) return `${crashing.name} keeps exiting (${crashing.lastExit})`;
+    if (crashing !== undefined)
+      return `${crashing.name} keeps exiting (${crashing.lastExit})${hasLostQuorum(status) ? `. ${lostQuorumAdvice}` : ""}`;
     const blocking = findProblems(status).filter(({ isBlocking }) => isBlocking);
     const stalledMs = nowMs - (this.#progressMs ?? nowMs);
     const failing = blocking.filter((problem) => this.#countRepeats(problem) >= repeatsMax && stalledMs >= repeatsMsMin);
