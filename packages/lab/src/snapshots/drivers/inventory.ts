@@ -29,11 +29,11 @@ async function listFiles(snapshot: string): Promise<string> {
 export const writeInventory = async (snapshot: string): Promise<void> => writeDurably(inventoryOf(snapshot), await listFiles(snapshot));
 
 /** The first file that is not as it was saved, and how it differs. */
-export async function findChangedFile(snapshot: string): Promise<{ file: string; problem: string } | undefined> {
+export async function findChangedFile(snapshot: string, hasInventory: boolean): Promise<{ file: string; problem: string } | undefined> {
   const inventory = inventoryOf(snapshot);
   if (isDamaged(inventory)) return { file: inventory, problem: "damaged" };
   const saved = readStateFile<Entry[]>(inventory, "");
-  if (saved === undefined) return undefined;
+  if (saved === undefined) return hasInventory ? { file: inventory, problem: "missing" } : undefined;
   const found = new Map(JSON.parse(await listFiles(snapshot)) as Entry[]);
   const [path, size] = saved.find(([path, size]) => found.get(path) !== size) ?? [];
   if (path === undefined) return undefined;

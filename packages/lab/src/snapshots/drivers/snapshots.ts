@@ -28,6 +28,8 @@ export interface SnapshotFacts {
   readonly savedAt: string;
   /** Volumes of earlier versions: their objects name a place in the lab's own folder. */
   readonly boundVolumes: readonly string[];
+  /** Tells a snapshot that lost its files.json from one of an earlier release. */
+  readonly hasInventory?: boolean;
 }
 
 export const snapshotDirectory = ({ state }: LabPaths, name: string): string => `${state}/snapshots/${name}`;
@@ -79,7 +81,7 @@ export async function createSnapshot(paths: LabPaths, name: string, write: (draf
     // An image that was damaged before must not make the snapshot unusable.
     repairImages(`${draft}/registry`);
     await writeInventory(draft);
-    writeDurably(`${draft}/snapshot.json`, JSON.stringify(facts), { mode: 0o644 });
+    writeDurably(`${draft}/snapshot.json`, JSON.stringify({ ...facts, hasInventory: true }), { mode: 0o644 });
     await publishTree(draft, snapshotDirectory(paths, name));
   } catch (error) {
     releaseNodeImages(paths.hosts, name);
@@ -161,10 +163,10 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string): Promise
   const directory = snapshotDirectory(paths, name);
   const hasNodeFiles = facts.config.backend !== "process" && facts.config.containers === undefined;
   if (hasNodeFiles && !existsSync(`${directory}/hosts`)) throw damaged(name, `${directory}/hosts`, "missing");
-  const changed = await findChangedFile(directory);
+  const changed = await findChangedFile(directory, facts.hasInventory === true);
   if (changed !== undefined)
     throw new Error(
-      `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, delete ${inventoryOf(directory)}.`,
+      `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, write [] to ${inventoryOf(directory)}.`,
     );
   const image = existsSync(`${directory}/registry`) ? findDamagedImageFile(`${directory}/registry`) : undefined;
   if (image !== undefined)

@@ -99,6 +99,17 @@ it.each(kinds)("a snapshot in which a volume's file is %s is listed as damaged, 
     expect(lenj(...command, "earlier")).toMatchObject({ status: 1, stderr: expect.stringContaining("/volumes/pvc-1/däta is ") });
 });
 
+it("a snapshot that lost its list of files does not pass as one of an earlier release", () => {
+  const snapshot = `${state}/snapshots/earlier`;
+  writeFileSync(
+    `${snapshot}/snapshot.json`,
+    JSON.stringify({ ...JSON.parse(read("snapshots/earlier/snapshot.json")), hasInventory: true }),
+  );
+  expect(lenj("rewind", "earlier")).toMatchObject({ status: 1, stderr: expect.stringContaining("files.json is missing") });
+  writeFileSync(`${snapshot}/files.json`, "[]\n");
+  expect(lenj("snapshot", "list").stdout).toMatch(/^earlier +2/m);
+});
+
 it.each(kinds)("a snapshot's blob that is %s is replaced with the lab's", (kind) => {
   const [registry, copy] = [`${state}/registry`, `${directory}/copy`];
   cpSync(registry, copy, { recursive: true });
