@@ -43,9 +43,13 @@ it("expands ~, and reads the options of mounts", () => {
 });
 
 it("says where the settings of kubelets have no effect", () => {
-  const omittedFlags = ["podPidsLimit", "registerWithTaints"].flatMap((field) => kubeletFlagOf(field) ?? []);
-  const surroundings = (isLimited: boolean) => ({ hasFakeNodes: isLimited, hasPidsController: !isLimited, areRegistered: isLimited });
-  expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(true))).toHaveLength(3);
+  const omittedFlags = ["podPidsLimit", "cpuManagerPolicy", "registerWithTaints"].flatMap((field) => kubeletFlagOf(field) ?? []);
+  const surroundings = (isLimited: boolean) => ({
+    hasFakeNodes: isLimited,
+    controllers: isLimited ? [] : ["pids", "cpuset"],
+    areRegistered: isLimited,
+  });
+  expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(true))).toHaveLength(4);
   expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(false))).toEqual([]);
   expect(describeKubeletLimits({ "node-1/kubelet": { args: ["--max-pods=3"] } }, surroundings(true))).toEqual([]);
 });

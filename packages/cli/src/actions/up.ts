@@ -89,7 +89,7 @@ async function startOn(backend: Backend, { state, ...flags }: UpOptions, existin
     for (const line of checkAddressRanges(checked.components, existing && (existing.config.components ?? {}))) say(line);
     const lab = {
       hasFakeNodes: config.pretendNodes !== undefined || realGroupsOf(config.nodeGroups).length < (config.nodeGroups ?? []).length,
-      hasPidsController: controllers.includes("pids"),
+      controllers,
       areRegistered: existing !== undefined && !isDeepStrictEqual(existing.config.components, checked.components),
     };
     for (const line of describeKubeletLimits(checked.components, lab)) say(line);

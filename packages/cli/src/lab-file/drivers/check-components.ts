@@ -100,10 +100,16 @@ export function checkAddressRanges(components: Components, last: Components | un
 
 interface KubeletSurroundings {
   readonly hasFakeNodes: boolean;
-  readonly hasPidsController: boolean;
+  /** Those of the cgroups that the lab can write. */
+  readonly controllers: readonly string[];
   /** Whether nodes registered before these settings were given. */
   readonly areRegistered: boolean;
 }
+
+const cgroupSettings = [
+  { field: "podPidsLimit", flag: "pod-max-pids", controller: "pids" },
+  { field: "cpuManagerPolicy", flag: "cpu-manager-policy", controller: "cpuset" },
+];
 
 /** One line for each setting of kubelets that this lab cannot honour everywhere. Call it after {@link checkComponents}. */
 export function describeKubeletLimits(components: Components, lab: KubeletSurroundings): string[] {
@@ -112,7 +118,9 @@ export function describeKubeletLimits(components: Components, lab: KubeletSurrou
     kubelets.some(([, { args = [], omittedFlags = [] }]) => [...args.map(flagOf), ...omittedFlags].includes(flag));
   return [
     ...(lab.hasFakeNodes && components["kubelet"] !== undefined ? ["the kubelet's settings do not apply to fake nodes"] : []),
-    ...(sets("pod-max-pids") && !lab.hasPidsController ? ["podPidsLimit is not enforced: no writable cgroup has the pids controller"] : []),
+    ...cgroupSettings
+      .filter(({ flag, controller }) => sets(flag) && !lab.controllers.includes(controller))
+      .map(({ field, controller }) => `${field} is not enforced: no writable cgroup has the ${controller} controller`),
     ...(sets("register-with-taints") && lab.areRegistered
       ? ["registerWithTaints applies only to new nodes: use `kubectl taint` for the others"]
       : []),
