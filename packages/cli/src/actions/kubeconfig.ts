@@ -1,6 +1,6 @@
 // `lenj kubeconfig merge`: the lab as a context in the user's own kubeconfig, until `remove` or `down --purge`.
 import { randomUUID } from "node:crypto";
-import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
+import { closeSync, existsSync, openSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { followLinks, isDamaged, makeDirectory, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
@@ -101,8 +101,8 @@ function change(path: string, edit: (text: string) => string): void {
       throw new Error(`Cannot change ${file}: ${(error as Error).message}`, { cause: error });
     }
     if (changed !== text) writeDurably(file, changed, { draftSuffix: `.lenj-${randomUUID()}` });
-    // Another program may have written it without a sync.
-    else if (existsSync(file)) syncPath(file);
+    // Another program may have written it without a sync. Windows cannot sync a read-only file.
+    else if (((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o200) !== 0) syncPath(file);
   } finally {
     // A lock that came back after a power cut would block kubectl and `lenj up`.
     removeDurably(lock);
