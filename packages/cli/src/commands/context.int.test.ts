@@ -32,6 +32,10 @@ it("finds the lab of a parent directory, and says so", () =>
     stderr: expect.stringContaining(`Using the lab in ${top}/.lenj`),
   }));
 
+it.each([["--state", "x"], ["--name=demo"]])("says where %s belongs", (...option) =>
+  expect(lenj("status", ...option)).toMatchObject({ status: 1, stderr: expect.stringContaining("goes before the command: lenj --") }),
+);
+
 it("does not delete the lab of a parent directory", () => {
   expect(lenj("down", "--purge")).toMatchObject({ status: 1, stderr: expect.stringContaining(`--state ${top}/.lenj down --purge`) });
   expect(findParentState(`${top}/a`)).toBe(`${top}/.lenj`);

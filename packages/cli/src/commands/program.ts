@@ -64,10 +64,15 @@ export function createProgram(): Command {
   return program;
 }
 
+const misplacedOption = /^error: unknown option '(--state|--name)['=].*/s;
+
 /** A full page of help after an error would scroll the error out of sight. */
 function hintAfterErrors(command: Command): void {
   const usage = command.createHelp().commandUsage(command);
   command.showHelpAfterError(`Usage: ${usage}\nSee \`${usage.replace(/ [[<].*/, "")} --help\`.`);
+  command.configureOutput({
+    outputError: (text, write) => write(text.replace(misplacedOption, "error: $1 goes before the command: lenj $1 VALUE COMMAND\n")),
+  });
   command.commands.forEach(hintAfterErrors);
 }
 
