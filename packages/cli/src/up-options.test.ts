@@ -1,6 +1,14 @@
 import type { LabConfig } from "@lenj/lab/topology/config";
 import { parseGroups, parseMounts, parsePublished } from "./arguments.js";
-import { checkUnchanged, describeGroupChanges, describeUnenforcedLimits, planConfig, type UpFlags, type UpHost } from "./up-options.js";
+import {
+  checkUnchanged,
+  describeEvictionChange,
+  describeGroupChanges,
+  describeUnenforcedLimits,
+  planConfig,
+  type UpFlags,
+  type UpHost,
+} from "./up-options.js";
 
 const host: UpHost = {
   isRoot: true,
@@ -175,3 +183,9 @@ it.each([
     lines.map((line) => expect.stringContaining(line)),
   ),
 );
+
+it("says that a new --eviction-after does not reach existing pods", () => {
+  const [before, after] = [labOf({}), labOf({ evictionAfter: 10 })];
+  expect(describeEvictionChange(after, before)).toEqual([expect.stringContaining("only to new pods")]);
+  expect([describeEvictionChange(after, after), describeEvictionChange(after, undefined)]).toEqual([[], []]);
+});

@@ -245,6 +245,12 @@ export function describeGroupChanges(config: Pick<LabConfig, "nodeGroups">, last
   });
 }
 
+/** Admission writes the time into each pod. */
+export function describeEvictionChange(config: PlannedConfig, last: PlannedConfig | undefined): string[] {
+  if (last === undefined || config.evictionAfterSeconds === last.evictionAfterSeconds) return [];
+  return ["--eviction-after applies only to new pods: `kubectl rollout restart` replaces those of a workload"];
+}
+
 /** lab.json leaves out default values. */
 const unless = <T>(defaultValue: T, value: T | undefined): T | undefined => (value === defaultValue ? undefined : value);
 

@@ -19,6 +19,7 @@ import {
   type Backend,
   backendOf,
   checkUnchanged,
+  describeEvictionChange,
   describeGroupChanges,
   describeUnenforcedLimits,
   type PlannedConfig,
@@ -79,6 +80,7 @@ async function startOn(backend: Backend, { state, ...flags }: UpOptions, existin
   };
   const config = planConfig({ backend, ...flags }, existing?.config, host);
   for (const line of [...describeUnenforcedLimits(config, host), ...describeGroupChanges(config, existing?.config)]) say(line);
+  for (const line of describeEvictionChange(config, existing?.config)) say(line);
   if (config.pullThrough === false && existing !== undefined && existing.config.pullThrough !== false)
     say("pull-through is off from now on, until `lenj up --pull-through`");
   // Every process of the lab inherits the variable.

@@ -58,7 +58,10 @@ export class ProgramContext implements LabContext {
   async describeEviction(): Promise<string> {
     const { formatDistance } = await import("@lenj/dashboard/model/story");
     const { evictionAfterSeconds = evictionAfterSecondsDefault } = readLab(this.state()).config;
-    return `Its pods are evicted after ${formatDistance(evictionAfterSeconds * 1_000)}. To change that, use \`lenj up --eviction-after\`.`;
+    return (
+      `Its pods are evicted after ${formatDistance(evictionAfterSeconds * 1_000)}, unless their tolerations differ or no node is Ready. ` +
+      "`lenj up --eviction-after` sets the tolerations of new pods."
+    );
   }
 
   stdout(text: string): void {

@@ -89,7 +89,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     )
     .option(
       "--eviction-after <duration>",
-      "how long pods stay bound to a NotReady or unreachable node, such as 10s (default: 5m)",
+      "how long new pods stay bound to a NotReady or unreachable node, such as 10s (default: 5m)",
       parseSeconds,
     )
     .option("--isolate-nodes", "hide the host's directories from nodes and hostPath volumes, except those given with --mount")
