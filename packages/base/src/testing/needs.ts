@@ -59,6 +59,7 @@ const requirements = () =>
     java: programs("java mvn", "default-jdk-headless", "maven"),
     kubectl: programs("kubectl"),
     llvm: programs("llvm-mc llvm-objcopy", "llvm"),
+    microsocks: programs("microsocks", "microsocks"),
     nft: programs("nft", "nftables"),
     nginx: programs("/usr/sbin/nginx", "nginx"),
     openssl: programs("openssl", "openssl"),

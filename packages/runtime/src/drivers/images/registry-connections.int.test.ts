@@ -1,9 +1,11 @@
 // A proxy and an authority of the host's own, as in a company's network: the registry's name is known to the proxy alone.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, request, type Server } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
-import { describeNeeding } from "@lenj/base/testing";
+import { describeNeeding, freePort, temporaryDirectory } from "@lenj/base/testing";
 import { fetch } from "undici";
 import { makeCertificates } from "../../testing/test-certificates.js";
 import { TestRegistry } from "../../testing/test-registry.js";
@@ -65,6 +67,39 @@ describeNeeding(["openssl"], "registries behind a proxy", () => {
       } finally {
         await connections.close();
         await registry.close();
+      }
+    },
+    30_000,
+  );
+});
+
+describeNeeding(["openssl", "microsocks"], "registries behind a SOCKS proxy", () => {
+  const directory = temporaryDirectory("socks");
+
+  it.each(["http", "https"])(
+    "are reached over %s, with the right password",
+    async (scheme) => {
+      const [registry, port] = [new TestRegistry(), await freePort()];
+      await registry.listen(scheme === "https" ? { tls: makeCertificates(directory).tls } : {});
+      const proxy = spawn("microsocks", ["-i", "127.0.0.1", "-p", String(port), "-u", "me", "-P", "100%"], { stdio: "ignore" });
+      const request = async (password: string): Promise<unknown> => {
+        const uri = `socks5h://me:${password}@127.0.0.1:${port}`;
+        const connections = new RegistryConnections(undefined, { HTTP_PROXY: uri, HTTPS_PROXY: uri }, { isInsecure: true });
+        // This address leads to loopback, but is not exempt from the proxy.
+        const url = `${registry.url.replace("127.0.0.1", "0.0.0.0")}/v2/a/manifests/b`;
+        const result = await fetch(url, { dispatcher: connections.dispatcher }).then(
+          ({ status }) => status,
+          ({ cause }) => cause.message,
+        );
+        await connections.close();
+        return result;
+      };
+      try {
+        while (String(await request("wrong")).includes("ECONNREFUSED"));
+        expect([await request("wrong"), await request("100%25")]).toEqual([expect.stringMatching(/authentication failed/i), 404]);
+      } finally {
+        proxy.kill();
+        await Promise.all([once(proxy, "exit"), registry.close()]);
       }
     },
     30_000,

@@ -9,6 +9,10 @@ describe("proxyFor()", () => {
     expect(proxyFor(new URL("https://quay.example/v2/"), {})).toBeUndefined();
   });
 
+  it.each(["http://me:100%@proxy:3128", "http://me:a#b@proxy:3128", "socks4://proxy:1080"])("refuses %s without quoting it", (value) =>
+    expect(() => proxyFor(new URL("https://quay.example"), { HTTPS_PROXY: value })).toThrow(/^HTTPS_PROXY must be an http.*for %$/),
+  );
+
   it.each([
     ["https://a.example", "a.example", true],
     ["https://b.a.example", "a.example", true],

@@ -31,9 +31,15 @@ export function systemAuthorities(environment: Environment = process.env): reado
 /** The proxy for a URL, as HTTPS_PROXY, HTTP_PROXY and NO_PROXY, in capitals or not, say; undefined: none. */
 export function proxyFor(url: URL, environment: Environment = process.env): string | undefined {
   const read = (name: string): string => environment[name] || environment[name.toLowerCase()] || "";
-  const proxy = read(url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY");
+  const variable = url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY";
+  const proxy = read(variable).trim();
   if (proxy === "" || isExempt(url, read("NO_PROXY"))) return undefined;
-  return proxy.includes("://") ? proxy : `http://${proxy}`;
+  // The proxy resolves names with either SOCKS scheme, as in Go.
+  const uri = proxy.includes("://") ? proxy.replace(/^socks5h:/i, "socks5:") : `http://${proxy}`;
+  // The value may hold a password, so it is not quoted.
+  if (!/^(https?|socks5):\/\/[^?#]+$/i.test(uri) || /%(?![0-9a-f]{2})/i.test(uri) || !URL.canParse(uri))
+    throw new Error(`${variable} must be an http, https or socks5 URL. Percent-encode special characters of a password, such as %25 for %`);
+  return uri;
 }
 
 const hostnameOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
@@ -92,6 +98,12 @@ export interface RegistryTLS {
 /** For the TCP and TLS handshakes together. Go's default is the same for TCP alone. */
 const connecting = { ...slowHandshakes, timeout: 30_000 };
 
+/** Undefined for an HTTP proxy. The library does not decode a SOCKS URL's credentials, and would speak TLS if it got `proxyTls`. */
+function socksOptionsOf(proxy: string): object | undefined {
+  const { protocol, username, password } = new URL(proxy);
+  return protocol === "socks5:" ? { username: decodeURIComponent(username), password: decodeURIComponent(password) } : undefined;
+}
+
 /** Connections of one pull. `authority` is the registry's own CA, PEM, trusted in addition to the host's CAs. */
 export class RegistryConnections {
   readonly #plain = new (loadUndici().Agent)({ connect: { lookup: lookupHost, ...connecting } });
@@ -136,7 +148,9 @@ export class RegistryConnections {
     const { Agent, ProxyAgent } = loadUndici();
     // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.
     const agent =
-      proxy === "" ? new Agent({ connect: tls }) : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTls, proxyTunnel: false });
+      proxy === ""
+        ? new Agent({ connect: tls })
+        : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTunnel: false, ...(socksOptionsOf(proxy) ?? { proxyTls }) });
     this.#agents.set(proxy, agent);
     return agent;
   }
