@@ -30,6 +30,14 @@ import {
 const fileNameOf = (digest: string): string => checkDigest(digest).replace(":", "-");
 const readIfPresent = (file: string): string | undefined => (existsSync(file) ? readFileSync(file, "utf8") : undefined);
 
+/** With the algorithm of `expected`. */
+async function digestOfFile(file: string, expected: string): Promise<string> {
+  const [algorithm = ""] = checkDigest(expected).split(":");
+  const hash = createHash(algorithm);
+  for await (const chunk of createReadStream(file, { highWaterMark: 1024 * 1024 })) hash.update(chunk as Buffer);
+  return `${algorithm}:${hash.digest("hex")}`;
+}
+
 interface DamagedReference {
   readonly repository: string;
   readonly reference: string;
@@ -38,6 +46,8 @@ interface DamagedReference {
 
 export class PushedImages {
   readonly #root: string;
+  /** The modification time at which each blob was last found intact. */
+  readonly #verified = new Map<string, number>();
 
   /** `directory` is that of the lab's ImageStore. */
   constructor(directory: string) {
@@ -46,6 +56,15 @@ export class PushedImages {
 
   blobPath(digest: string): string {
     return `${this.#root}/blobs/${fileNameOf(digest)}`;
+  }
+
+  /** A client skips the upload of a blob that the registry has, so a damaged one must count as missing. */
+  async hasIntactBlob(digest: string): Promise<boolean> {
+    const writtenMs = statSync(this.blobPath(digest), { throwIfNoEntry: false })?.mtimeMs;
+    if (writtenMs === undefined) return false;
+    if (this.#verified.get(digest) !== writtenMs && (await digestOfFile(this.blobPath(digest), digest)) !== digest) return false;
+    this.#verified.set(digest, writtenMs);
+    return true;
   }
 
   /** Returns the upload's ID. */
@@ -66,10 +85,7 @@ export class PushedImages {
 
   /** Turns an upload into a blob, or discards it if it has another digest. */
   async finishUpload(id: string, digest: string): Promise<void> {
-    const [algorithm = ""] = checkDigest(digest).split(":");
-    const hash = createHash(algorithm);
-    for await (const chunk of createReadStream(this.uploadPath(id), { highWaterMark: 1024 * 1024 })) hash.update(chunk as Buffer);
-    const actual = `${algorithm}:${hash.digest("hex")}`;
+    const actual = await digestOfFile(this.uploadPath(id), digest);
     if (actual === digest) return this.#move(id, this.blobPath(digest));
     rmSync(this.uploadPath(id));
     throw new DistributionError(400, "DIGEST_INVALID", `the content has the digest ${actual}, not ${digest}`);

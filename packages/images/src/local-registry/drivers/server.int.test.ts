@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -48,6 +48,15 @@ it("takes a blob in chunks that are in order, and serves ranges of it", async ()
   expect((await call("PATCH", location, "f", { "content-range": "5-5" })).status).toBe(416);
   const { location: blob = "" } = (await call("PUT", `${location}?digest=${digestOf("abcdef")}`, "def")).headers;
   expect(await call("GET", blob, "", { range: "bytes=2-3" })).toMatchObject({ status: 206, body: "cd" });
+});
+
+it("reports a damaged blob as missing, so that another push repairs it", async () => {
+  await push("1", ["layer"]);
+  writeFileSync(new PushedImages(directory).blobPath(digestOf("layer")), "LAYER");
+  expect(await hasBlob("layer")).toBe(false);
+  expect((await call("POST", `/v2/c/blobs/uploads/?mount=${digestOf("layer")}&from=a/b`)).status).toBe(202);
+  await push("1", ["layer"]);
+  expect(await hasBlob("layer")).toBe(true);
 });
 
 it("refuses wrong digests, names and manifests", async () => {

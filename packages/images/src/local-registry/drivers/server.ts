@@ -50,7 +50,7 @@ export function serveLocalRegistry(listener: Server, directory: string, hostPort
 }
 
 const handlers: Readonly<Record<string, (call: Call) => unknown>> = {
-  "GET blobs": ({ images, response, reference }) => sendBlob(response, images.blobPath(reference), reference),
+  "GET blobs": getBlob,
   "DELETE blobs": deleteBlob,
   "POST blobs/uploads": startUpload,
   "GET blobs/uploads": (call) => sendUploadState(call, 204),
@@ -82,7 +82,7 @@ export async function route(images: PushedImages, request: IncomingMessage, resp
 async function startUpload(call: Call): Promise<void> {
   const { images, url } = call;
   const mounted = url.searchParams.get("mount") ?? "";
-  if (isDigest(mounted) && existsSync(images.blobPath(mounted))) return sendCreated(call, "blobs", mounted);
+  if (isDigest(mounted) && (await images.hasIntactBlob(mounted))) return sendCreated(call, "blobs", mounted);
   const upload = { ...call, reference: images.startUpload() };
   return url.searchParams.has("digest") ? finishUpload(upload) : sendUploadState(upload, 202);
 }
@@ -106,6 +106,12 @@ async function finishUpload(call: Call): Promise<void> {
 function cancelUpload({ images, response, reference }: Call): void {
   rmSync(images.uploadPath(reference));
   response.writeHead(204).end();
+}
+
+async function getBlob({ images, request, response, reference }: Call): Promise<void> {
+  if (request.method === "HEAD" && !(await images.hasIntactBlob(reference)))
+    throw new DistributionError(404, "BLOB_UNKNOWN", "blob unknown to registry");
+  sendBlob(response, images.blobPath(reference), reference);
 }
 
 function deleteBlob({ images, response, reference }: Call): void {
