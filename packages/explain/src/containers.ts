@@ -1,6 +1,8 @@
 // Why the containers of a pod on a node are not ready. Pure.
+import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Cause } from "./cause.js";
+import type { ClusterView } from "./view.js";
 
 export function containerCauses(pod: corev1.Pod): Cause[] {
   const { spec, status } = pod;
@@ -10,6 +12,19 @@ export function containerCauses(pod: corev1.Pod): Cause[] {
     ...causesOf("init container", spec?.initContainers, status?.initContainerStatuses),
     ...causesOf("container", spec?.containers, status?.containerStatuses),
   ];
+}
+
+/** A container's status does not tell a pull from other preparations; its events do. */
+export function pullCauses({ metadata, status }: corev1.Pod, view: ClusterView): Cause[] {
+  const events = view.list<corev1.Event>(resources.events).filter(({ involvedObject }) => involvedObject?.uid === metadata?.uid);
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ name, image, state }) => {
+    if (!["ContainerCreating", "PodInitializing"].includes(state?.waiting?.reason ?? "")) return [];
+    const timeOf = (wanted: string): string | undefined =>
+      events.findLast(({ reason, involvedObject }) => reason === wanted && involvedObject?.fieldPath?.endsWith(`{${name}}`))?.lastTimestamp;
+    const since = timeOf("Pulling");
+    if (since === undefined || (timeOf("Pulled") ?? "") >= since) return [];
+    return { text: `container ${name} waits for the pull of ${image}`, since, remedies: ["the lab's logs/images.log shows the progress"] };
+  });
 }
 
 export function readinessGateCauses({ metadata, spec, status }: corev1.Pod): Cause[] {
@@ -63,9 +78,9 @@ function containerCause(kind: string, container: corev1.Container, status: corev
 
 function describeExit(
   { exitCode, reason, finishedAt = "?", message }: corev1.ContainerStateTerminated,
-  { resources }: corev1.Container,
+  container: corev1.Container,
 ): string {
-  const limit = resources?.limits?.["memory"];
+  const limit = container.resources?.limits?.["memory"];
   const oom =
     limit === undefined ? "OOMKilled: it has no memory limit, so its pod or node ran out" : `OOMKilled: its memory limit is ${limit}`;
   const why = reason === "OOMKilled" ? ` (${oom})` : reason === undefined || reason === "Error" ? "" : ` (${reason})`;

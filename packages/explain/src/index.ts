@@ -52,7 +52,7 @@ export function parseAbout(about: string): { readonly kind: Kind; readonly name:
   const kind = kinds.find(({ names, resource }) => names.some((known) => known === wanted || `${known}.${resource.group}` === wanted));
   if (kind === undefined || name === "" || more.length > 0)
     throw new Error(
-      `Cannot explain ${JSON.stringify(about)}: must be KIND/NAME, with one of the kinds ${kinds.map(({ names }) => names[0]).join(", ")}`,
+      `Cannot explain ${JSON.stringify(about)}: must be KIND/NAME${more.length > 0 ? " (give the namespace with -n)" : ""}, with one of the kinds ${kinds.map(({ names }) => names[0]).join(", ")}`,
     );
   return { kind, name };
 }

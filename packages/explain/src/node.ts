@@ -69,7 +69,10 @@ function labCauses(name: string, { lab }: ClusterView): Cause[] {
   const isOwn = (subject: string): boolean => subject === name || subject.startsWith(`${name}/`);
   const peers = lab.cuts.flatMap(([a, b]) => (a === name ? [b] : b === name ? [a] : []));
   return [
-    ...problemsOf(lab).filter((problem) => isOwn(problem.split(" ")[0] ?? "") && !problem.startsWith(`${name} is not Ready`)),
+    ...problemsOf(lab).filter(
+      (problem) =>
+        isOwn(problem.split(" ")[0] ?? "") && !["is not Ready", "is partitioned"].some((text) => problem.startsWith(`${name} ${text}`)),
+    ),
     ...(peers.length > 0 ? [`${name} is partitioned from ${peers.join(", ")}: \`lenj heal ${name}\``] : []),
     ...(lab.hardships ?? []).flatMap(([subject, text]) => (isOwn(subject) ? [`${subject} ${text} (an injected fault)`] : [])),
   ].map((text) => ({ text }));

@@ -6,7 +6,7 @@ import { explainPlacement, type NodeSnapshot, type NodeVerdict, type PreemptionP
 import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import { type Cause, sinceCreation, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
-import { containerCauses, readinessGateCauses } from "./containers.js";
+import { containerCauses, pullCauses, readinessGateCauses } from "./containers.js";
 import type { Decider } from "./log-line.js";
 import { isFake, nodeCauses } from "./node.js";
 import { snapshotOf, verdictsNow } from "./scheduler-view.js";
@@ -84,6 +84,7 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
   const causes = [
     ...doubts,
     ...containerCauses(pod),
+    ...pullCauses(pod, view),
     ...(isLive(pod) ? readinessGateCauses(pod) : []),
     ...warningCauses(pod, view, { since }),
   ];

@@ -70,6 +70,21 @@ describe("lenj why", () => {
     expect(text.match(/NetworkNotReady|Unhealthy/g)).toEqual(["Unhealthy"]);
   });
 
+  it("names a pull that has not finished", () => {
+    const event = (reason: string): string =>
+      object(
+        "v1",
+        "Event",
+        `name: ${reason}`,
+        `reason: ${reason}\ninvolvedObject: { uid: p, fieldPath: "spec.containers{main}" }\nlastTimestamp: "2026-01-01T00:00:01Z"`,
+      );
+    const pulling =
+      pod({ status: 'containerStatuses: [{ name: main, image: "web:1", state: { waiting: { reason: ContainerCreating } } }]' }) +
+      event("Pulling");
+    expect(why("pod/web", pulling)).toContain("container main waits for the pull of web:1");
+    expect(why("pod/web", pulling + event("Pulled"))).not.toContain("the pull");
+  });
+
   it("names an OOM kill and the limit", () => {
     const status = "containerStatuses: [{ name: main, state: { terminated: { exitCode: 137, reason: OOMKilled } } }]";
     expect(why("pod/web", pod({ container: "resources: { limits: { memory: 32Mi } }", status }))).toContain(
