@@ -14,9 +14,12 @@ interface Merged {
   readonly file: string;
   readonly context: string;
   readonly before: string;
+  /** The lab's directory at the time, which tells a copy of it. Earlier releases did not record it. */
+  readonly state?: string;
 }
 
-const recordOf = ({ paths }: Lab): string => `${paths.state}/merged-kubeconfig.json`;
+const recordName = "merged-kubeconfig.json";
+const recordOf = ({ paths }: Lab): string => `${paths.state}/${recordName}`;
 
 export function mergeIntoKubeconfig(options: { readonly state: string; readonly file?: string; readonly switch: boolean }): void {
   const lab = readOwnLab(options.state);
@@ -32,7 +35,7 @@ export function mergeIntoKubeconfig(options: { readonly state: string; readonly 
     }
     return mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), context, options.switch);
   });
-  writeDurably(recordOf(lab), JSON.stringify({ file, context, before } satisfies Merged));
+  writeDurably(recordOf(lab), JSON.stringify({ file, context, before, state: lab.paths.state } satisfies Merged));
   process.stdout.write(`Added context ${context} to ${file}${options.switch ? " and switched to it" : ""}\n`);
 }
 
@@ -72,7 +75,11 @@ export function useNamespace(lab: Lab, namespace: string): string | undefined {
 }
 
 function readRecord(lab: Lab): Merged | undefined {
-  if (!isDamaged(recordOf(lab))) return readStateFile<Merged>(recordOf(lab), "");
+  if (!isDamaged(recordOf(lab))) {
+    const merged = readStateFile<Merged>(recordOf(lab), "");
+    const { state = lab.paths.state } = merged ?? {};
+    return state !== lab.paths.state && existsSync(`${state}/${recordName}`) ? undefined : merged;
+  }
   process.stderr.write(
     `Warning: ${recordOf(lab)} was damaged. Delete the lab's context, cluster and user from your kubeconfig, and merge it again.\n`,
   );

@@ -4,10 +4,10 @@
 // R2. Renaming hosts to hosts.before commits the rewind. `finishRewind` does the rest, also after a crash.
 // R3. The revision continues past every one that a client may have seen, also after earlier rewinds, so watchers relist.
 import { existsSync } from "node:fs";
-import { makeDirectory, removeDurably, renameDurably, syncTree } from "@lenj/base/durable";
+import { makeDirectory, readStateFile, removeDurably, renameDurably, syncTree } from "@lenj/base/durable";
 import { copyImages } from "@lenj/images/copy";
 import { repairImages } from "@lenj/images/repair";
-import { type Lab, readLab, writeLab } from "../../state/drivers/lab-state.js";
+import { type Lab, writeLab } from "../../state/drivers/lab-state.js";
 import { namesIn, removeOwnTree } from "../../state/drivers/state-directory.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { withAccessOf } from "../../topology/host-access.js";
@@ -49,9 +49,10 @@ export function finishRewind(paths: LabPaths): void {
     if (existsSync(`${hosts}.before/images`)) renameDurably(`${hosts}.before/images`, `${hosts}.rewound/images`);
     renameDurably(`${hosts}.rewound`, hosts);
   }
-  if (existsSync(`${hosts}/${pending}/lab.json`)) {
+  const config = readStateFile<LabConfig>(`${hosts}/${pending}/lab.json`, "");
+  if (config !== undefined) {
     copyImages(`${hosts}/${pending}/registry`, `${state}/registry`);
-    writeLab({ config: readLab(`${hosts}/${pending}`).config, paths });
+    writeLab({ config, paths });
     removeDurably(`${hosts}/${pending}/lab.json`);
   }
   for (const rest of [`${hosts}/${pending}`, `${hosts}.rewound`, `${hosts}.before`]) removeOwnTree(rest);

@@ -2,7 +2,7 @@
 //
 // Owns:  one link for each lab, in the user's directory for state. A lab whose state is gone is forgotten at the next look.
 
-import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, normalize } from "node:path";
 import { makeDirectory, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
@@ -45,6 +45,16 @@ export function rememberLab(id: string, state: string): void {
 
 const stateOfId = (id: string): string =>
   hasSymlinks ? readlinkSync(`${directory()}/known/${id}`) : readFileSync(`${directory()}/known/${id}`, "utf8");
+
+/** Where the lab with this ID was last started, if it is still there and that is not `state`. */
+export function findOriginal(id: string, state: string): string | undefined {
+  try {
+    const known = realpathSync(stateOfId(id));
+    return known !== state && (JSON.parse(readFileSync(`${known}/lab.json`, "utf8")) as { id: string }).id === id ? known : undefined;
+  } catch {
+    return undefined; // It was moved or deleted.
+  }
+}
 
 export const knownIdOf = (state: string): string | undefined => namesIn(`${directory()}/known`).find((id) => stateOfId(id) === state);
 

@@ -7,6 +7,7 @@ import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { DamagedLabError, guessConfig, hasLabFiles } from "./damaged-lab.js";
+import { findOriginal } from "./known-labs.js";
 import { hasStoreData } from "./state-directory.js";
 
 export interface Lab {
@@ -51,9 +52,18 @@ export function findLab(state: string): Lab | undefined {
   }
   const text = readFileSync(file, "utf8");
   const config = parseLabConfig(text);
-  if (config !== undefined) return { config, paths };
+  if (config !== undefined) return { config: withOwnIdentity(config, paths), paths };
   if (hasLabFiles(paths.state)) throw damaged(text === "" ? "is empty" : "is damaged");
   throw new Error(`${file} is damaged or was not written by Lenj. Remove it, or choose another directory with --state.`);
+}
+
+/** A copy of a state directory has the ID and the process of the original, which it must not stop or delete. */
+function withOwnIdentity(config: LabConfig, { state }: LabPaths): LabConfig {
+  const id = labIdentity(state);
+  const original = config.id === id ? undefined : findOriginal(config.id, state);
+  if (original === undefined) return config;
+  if (config.containers === undefined) return { ...config, id };
+  throw new Error(`${state} is a copy of the Compose lab in ${original}, and names its volumes. Use that lab, or delete the copy by hand.`);
 }
 
 /** For stopping and purging: the same, but with guessed settings if lab.json is damaged. */
