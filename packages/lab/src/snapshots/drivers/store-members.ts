@@ -36,6 +36,9 @@ export async function restoreMembers(file: string, config: LabConfig, { target, 
       ...[ownProgram("store"), "restore", file, `--name=store-${n}`, `--data-dir=${target}/store-${n}`],
       ...[`--initial-cluster=${cluster.join(",")}`, `--initial-cluster-token=${config.id}`, `--initial-advertise-peer-urls=${peerOf(n)}`],
       ...[`--bump-revision=${bump}`, "--mark-compacted"],
-    ]);
+    ]).catch((cause: Error) => {
+      if (!cause.message.includes("expected sha256")) throw cause;
+      throw new Error(`Cannot use ${file}: it is damaged, and fails its checksum. Use another snapshot or backup.`, { cause });
+    });
   }
 }

@@ -30,7 +30,7 @@ export class CredentialFiles {
     throw new Error(
       `Cannot start the lab: ${bad.join(", ")} ${bad.length === 1 ? "is" : "are"} damaged or missing. Restore from a backup, or delete ` +
         `${toDelete.join(", ")} in that directory and run \`lenj up\` again. That keeps the lab's data and creates new keys, so ` +
-        "copies of its kubeconfig, earlier tokens and nodes on other hosts may stop working.",
+        "copies of its kubeconfig, earlier tokens and nodes on other hosts may stop working. Pods get the new CA within two minutes.",
     );
   }
 
