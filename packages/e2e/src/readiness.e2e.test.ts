@@ -1,5 +1,5 @@
 // What "lab is ready" means, what `lenj up` and `lenj status` say when it is not, and the logs of a healthy lab.
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { findProgram } from "@lenj/base/programs";
 import { freePort } from "@lenj/base/testing";
@@ -98,6 +98,17 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
 
   it("logs no error", () => expectQuietLogs(lab, 8));
 
+  it("keeps running and stays merged when a copy of its directory is purged", async () => {
+    const [copy, file] = [`${directory}/copy`, `${directory}/merged`];
+    await lab.mustLenj("kubeconfig", "merge", "--file", file);
+    mkdirSync(copy);
+    for (const name of ["lab.json", "world.pid", "merged-kubeconfig.json"]) copyFileSync(`${lab.state}/${name}`, `${copy}/${name}`);
+    expect(await new Lab(copy).mustLenj("down", "--purge")).toBe("Lab is down, its state is gone\n");
+    await lab.mustLenj("status");
+    expect(await lab.mustLenj("list")).toContain(lab.state);
+    expect(await lab.mustLenj("kubeconfig", "remove")).toContain("Removed context");
+  });
+
   it("is not ready while its proxy's syncs fail, and quotes nft", async () => {
     writeFileSync(`${directory}/refused`, "lenj-proxy\n");
     await lab.must(["create", "service", "clusterip", "late", "--tcp=80"]);
@@ -126,6 +137,8 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     ];
     const subject = (name: string) => replace("clusterrolebinding/system:kube-scheduler", "/subjects/0/name", name);
     expect(await expectProblem("may not bind pods", subject("nobody"), subject("system:kube-scheduler"))).toBe(1);
+    const account = (name: string) => replace("clusterrolebinding/system:controller:endpointslice-controller", "/subjects/0/name", name);
+    expect(await expectProblem("may not create EndpointSlices", account("nobody"), account("endpointslice-controller"))).toBe(1);
     const port = (number: number) => replace("service/kube-dns", "/spec/ports/0/port", number);
     expect(await expectProblem("does not forward to the DNS Service", port(54), port(53))).toBe(1);
     expect(await expectProblem("node-1 is cordoned", ["cordon", "node-1"], ["uncordon", "node-1"])).toBe(1);

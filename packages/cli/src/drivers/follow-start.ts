@@ -6,6 +6,7 @@ import { createLabClient } from "@lenj/lab/api/drivers/grpc-lab-client";
 import { type LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-channel";
 import { messageOf } from "@lenj/lab/api/errors";
 import type { Lab } from "@lenj/lab/state/drivers/lab-state";
+import { readStatusWithReconciles, reconcileProblems } from "@lenj/lab/status/failing-reconciles";
 import { isReady, needsCommand, problemsOf } from "@lenj/lab/status/problems";
 import { describeWait, StartWatch } from "@lenj/lab/status/start-problems";
 
@@ -55,11 +56,11 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
       const isLate = nowMs > (deadlineMs ?? Number.POSITIVE_INFINITY);
       if (isReady(status)) {
         await steps;
+        if (readyMs === undefined && (status.faults ?? []).length > 0) say("injected faults are in effect: see `lenj faults`");
         readyMs ??= nowMs;
         const warnings = problemsOf(status);
-        if (warnings.length === 0) return say("lab is ready");
-        if (isLate || warnings.some(needsCommand) || nowMs - readyMs > settlingMsMax)
-          return say(`lab works, but not all of it:${warnings.map((text) => `\n          ${text}`).join("")}`);
+        if (warnings.length === 0 || isLate || warnings.some(needsCommand) || nowMs - readyMs > settlingMsMax)
+          return say(describeReady([...warnings, ...(wasUp ? await readReconcileProblems(channel, status) : [])]));
       } else {
         const reason = watch.onStatus(status, nowMs) ?? (isLate ? `--timeout has passed: ${describeWait(status)}` : undefined);
         if (reason !== undefined) throw new Error(`${reason}\nThe lab keeps trying until \`lenj down\`.`);
@@ -76,6 +77,15 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
   } finally {
     done.abort();
   }
+}
+
+const describeReady = (warnings: readonly string[]): string =>
+  warnings.length === 0 ? "lab is ready" : `lab works, but not all of it:${warnings.map((text) => `\n          ${text}`).join("")}`;
+
+/** In a lab that has just started, no reconcile has failed for long enough. */
+async function readReconcileProblems(channel: LabChannel, status: LabStatus): Promise<string[]> {
+  const { failingReconciles } = await readStatusWithReconciles({ ...createLabClient(channel), status: async () => status });
+  return reconcileProblems(failingReconciles).map((text) => `${text}: see \`lenj status\``);
 }
 
 const pause = (durationMs: number, { signal }: AbortController): Promise<void> =>

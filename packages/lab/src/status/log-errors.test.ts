@@ -34,6 +34,12 @@ describe("lastError()", () => {
     expect(lastError([line, ...later].join("\n"))?.text).toBe(text);
   });
 
+  it("leaves out what was logged before a given time", () => {
+    const log = '{"time":"2026-01-01T00:00:01.000Z","level":"error","message":"No pod CIDR"}';
+    const at = (second: number) => lastError(log, Date.UTC(2026, 0, 1, 0, 0, second))?.text;
+    expect([at(0), at(2)]).toEqual(["No pod CIDR", undefined]);
+  });
+
   it("passes over an outage of the api-server that has ended", () => {
     const outage = [
       '{"level":"warn","message":"No runtime","error":"ENOENT"}',

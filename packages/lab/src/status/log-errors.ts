@@ -19,11 +19,12 @@ const shorten = (text: string): string => (text.length <= lengthMax ? text : `${
 /** The lines at level error. */
 export const errorsIn = (log: string): string[] => linesOf(log).filter((line) => parseLine(line)?.severity === "error");
 
-/** The last thing that failed in a process that keeps running. */
-export function lastError(log: string): LogError | undefined {
+/** The last thing that failed in a process that keeps running. `sinceMs` leaves out earlier lines, if their time has a year. */
+export function lastError(log: string, sinceMs = 0): LogError | undefined {
   let isReachable = false;
   for (const line of linesOf(log).reverse()) {
     const { severity = "other", text = "", time = "" } = parseLine(line) ?? {};
+    if (/^\d{4}-/.test(time) && Date.parse(time) < sinceMs) return undefined;
     isReachable ||= text.startsWith("The api-server is reachable again");
     // Requests that failed while the api-server was away explain nothing now.
     const isOver = isReachable && /^Cannot reach the api-server|^Failed to watch|dial tcp/.test(text);

@@ -1,11 +1,16 @@
 // Settings and states of nodes that keep an ordinary pod from running or from reaching a Service. Pure.
 import type { corev1 } from "@lenj/proto/k8s";
 import { addressPlan } from "../topology/addresses.js";
-import { type Component, type ConfigFile, flagValue } from "./component-flags.js";
+import { type Component, type ConfigFile, flagValue, isControllerEnabled } from "./component-flags.js";
 import { isNodeReady } from "./node-ready.js";
 
 export const clusterDomainOf = (component: Pick<Component, "args"> | undefined): string =>
   (component && flagValue(component, "cluster-domain")) ?? addressPlan.clusterDomain;
+
+const endpointSliceController = ["endpointslice-controller", "endpointslice"];
+
+export const usesEndpointSliceAccount = (manager: Component): boolean =>
+  isControllerEnabled(manager, endpointSliceController) && flagValue(manager, "use-service-account-credentials") === "true";
 
 /** One sentence for each. They do not fail a start: the user may be about to install a scheduler, a proxy or a DNS cache. */
 export function findSettingObstacles(components: readonly (Component & { readonly file?: ConfigFile })[]): string[] {
@@ -25,6 +30,8 @@ export function findSettingObstacles(components: readonly (Component & { readonl
       const isDefault = names.some((one) => !one || one === "default-scheduler");
       return isDefault ? [] : [`${name} has no profile default-scheduler: it schedules only pods that name ${names.join(" or ")}`];
     }
+    if (kind === "controller-manager" && !isControllerEnabled(component, endpointSliceController))
+      return [`Services get no endpoints: --controllers disables ${endpointSliceController[0]}`];
     if (name.endsWith("/proxy") && flagValue(component, "proxy-mode") === "routes")
       return [`${name} has --proxy-mode=routes: it does not forward to Services`];
     if (!name.endsWith("/kubelet") || dns === undefined) return [];

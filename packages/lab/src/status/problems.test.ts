@@ -1,5 +1,5 @@
 import type { LabStatus, ProcessStatus } from "../api/control.js";
-import { needsCommand, problemsOf } from "./problems.js";
+import { isReady, needsCommand, problemsOf } from "./problems.js";
 
 const process = (name: string, rest: Partial<ProcessStatus> = {}): ProcessStatus => ({
   name,
@@ -45,6 +45,19 @@ describe("problemsOf()", () => {
   it.each(["its raft log is damaged", "it has no peers to recover from"])("does not advise replacing the only member if %s", (lastExit) => {
     const [problem] = problemsOf(status([process("store-1", { state: "backoff", pid: null, lastExit })]));
     expect(problem).toMatch(/^store-1 has lost its data .*`lenj rewind SNAPSHOT`/);
+  });
+
+  it.each([
+    [["dns-1", "apiserver-1"], ["dns-1"], 1, false],
+    [["dns-1", "all others"], ["dns-1"], 1, false],
+    [["dns-1", "apiserver-1"], ["dns-1", "dns-2"], 1, true],
+    [["apiserver-1", "scheduler-1"], ["scheduler-1"], 1, false],
+    [["node-1", "apiserver-1"], [], 1, false],
+    [["node-1", "apiserver-1"], [], 2, true],
+  ] as const)("reports the partition %j at once, with %j and %i nodes", (cut, names, count, expected) => {
+    const processes = [process("apiserver-1"), ...names.map((name) => process(name))];
+    const found = { ...status(processes, [{}, { name: "node-2" }].slice(0, count)), cuts: [cut] };
+    expect([problemsOf(found), isReady(found)]).toEqual([[expect.stringContaining("is partitioned from the api-server")], expected]);
   });
 
   it("says of a node without power only that", () => {

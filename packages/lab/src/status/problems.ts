@@ -2,6 +2,7 @@
 //
 // A lab is ready if a pod could run in it and reach a Service. `lenj up`, `lenj status` and the lab API all decide that here.
 import type { Condition, LabStatus, NodeStatus, ProcessStatus } from "../api/control.js";
+import { everybody } from "../backends/compose/network-rules.js";
 import { reconcileProblems } from "./failing-reconciles.js";
 import { uncordonAdvice } from "./pod-obstacles.js";
 
@@ -50,6 +51,12 @@ export function findProblems(status: LabStatus): Problem[] {
       const text = down.get(process.name);
       return text === undefined ? [] : [{ text, isBlocking: isRequired.process(process) }];
     }),
+    ...[...processes.filter(({ kind }) => apiClientKinds.includes(kind)), ...nodes]
+      .filter(({ name }) => isCutFromAPI(name, status))
+      .map((one) => ({
+        text: `${one.name} is partitioned from the api-server: end that fault with \`lenj clear\``,
+        isBlocking: "kind" in one ? isRequired.process(one) : isRequired.node(one.name) === true,
+      })),
     ...(apiAnswers ? [] : [blocking("the api-server is not responding")]),
     ...nodes.flatMap(ofNode),
     // A process that is down explains its conditions.
@@ -59,6 +66,16 @@ export function findProblems(status: LabStatus): Problem[] {
 }
 
 const hostOf = (name: string): string => name.split("/")[0] ?? "";
+
+const apiClientKinds = ["scheduler", "controller-manager", "dns"];
+
+/** A Lease shows this only when it expires, and DNS keeps answering from what it last saw. */
+function isCutFromAPI(name: string, { processes, cuts }: LabStatus): boolean {
+  const named = (kind: string): string[] => processes.filter((process) => process.kind === kind).map((process) => process.name);
+  const servers = named("balancer").length > 0 ? named("balancer") : named("apiserver");
+  const isCut = (server: string): boolean => cuts.some((cut) => cut.includes(name) && (cut.includes(server) || cut.includes(everybody)));
+  return servers.length > 0 && servers.every(isCut);
+}
 
 /** A joined node has no store of its own. */
 const hasStoreLeader = ({ processes }: LabStatus): boolean =>
@@ -77,6 +94,7 @@ export function requirementsOf(status: LabStatus): Requirements {
   const isWorking = ({ name, power, ready }: NodeStatus): boolean =>
     power === "on" &&
     ready &&
+    !isCutFromAPI(name, status) &&
     processes.every((process) => hostOf(process.name) !== name || isUp(process)) &&
     (conditions ?? []).every(({ subject, isMet }) => hostOf(subject) !== name || isMet);
   const hasWorkingNode = nodes.some(isWorking);
@@ -90,7 +108,8 @@ export function requirementsOf(status: LabStatus): Requirements {
     process: ({ name, kind }) => {
       if (kind === "store") return !hasStoreLeader(status);
       if (kind === "apiserver" || kind === "balancer") return !apiAnswers;
-      if (kind === "dns") return !processes.some((other) => other.kind === kind && other.name !== name && isUp(other));
+      if (kind === "dns")
+        return !processes.some((other) => other.kind === kind && other.name !== name && isUp(other) && !isCutFromAPI(other.name, status));
       return required.get(hostOf(name)) ?? (kind === "scheduler" || kind === "controller-manager");
     },
   };

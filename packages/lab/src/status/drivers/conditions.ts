@@ -18,8 +18,8 @@ import {
   leaseOf,
 } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
-import { clusterDomainOf, findNodeObstacle, findSettingObstacles } from "../pod-obstacles.js";
-import { AdmissionObserver, schedulerUser } from "./pod-admission.js";
+import { clusterDomainOf, findNodeObstacle, findSettingObstacles, usesEndpointSliceAccount } from "../pod-obstacles.js";
+import { AdmissionObserver, bindPods, createEndpointSlices } from "./pod-admission.js";
 import { type Connect, probeDNS, probeHealth, probeMsMax } from "./probes.js";
 
 /** What a backend knows about its lab at one moment. */
@@ -75,6 +75,8 @@ const isKubelet = ({ name }: Component): boolean => name.endsWith("/kubelet");
 export class ConditionObserver {
   /** For each fact, the start time of the run in which it was seen. A step of the host's clock does not undo it. */
   readonly #seen = new Map<string, number | undefined>();
+  /** Since when each condition has been met, or was last. */
+  readonly #met = new Map<string, { readonly sinceMs: number; readonly isMet: boolean }>();
   readonly #files = new Map<string, { readonly startedAtMs: number | undefined; readonly file: Promise<ConfigFile> }>();
   readonly #admission: AdmissionObserver;
 
@@ -99,7 +101,16 @@ export class ConditionObserver {
       ...of("proxy").map((proxy) => this.#observeProxy(view, proxy, dns)),
     ]);
     if ((await view.nodes) === undefined) return [];
-    return Promise.all(findings.flat().map((finding) => conditionOf(finding, view)));
+    return Promise.all(findings.flat().map((finding) => conditionOf(finding, view, this.#noteMet(finding))));
+  }
+
+  /** When the condition last became met. Earlier errors are over. */
+  #noteMet({ type, subject, problem }: Finding): number | undefined {
+    const [key, isMet] = [`${type} ${subject}`, problem === undefined];
+    const known = this.#met.get(key);
+    if (isMet && known?.isMet !== true) this.#met.set(key, { sinceMs: Date.now(), isMet });
+    else if (known !== undefined) this.#met.set(key, { ...known, isMet });
+    return known?.sinceMs;
   }
 
   /** The Lease of a scheduler or controller manager; undefined without leader election. */
@@ -149,10 +160,16 @@ export class ConditionObserver {
     const configured = await Promise.all(components.map(async (component) => ({ ...component, file: await this.#fileOf(component) })));
     const settings = findSettingObstacles(configured).map((problem) => ({ type: "Settings", subject: "lab", problem, isOptional: true }));
     if (!hasControlPlane) return settings;
-    const [binding, creation] = await Promise.all([this.#admission.observeBinding(), this.#admission.observeCreation()]);
+    const manager = components.find(({ kind }) => kind === "controller-manager");
+    const [binding, creation, endpoints] = await Promise.all([
+      this.#admission.observePermission(bindPods),
+      this.#admission.observeCreation(),
+      manager !== undefined && usesEndpointSliceAccount(manager) ? this.#admission.observePermission(createEndpointSlices) : undefined,
+    ]);
     return [
       ...settings,
-      { type: "Scheduler", subject: schedulerUser, problem: binding },
+      { type: "Scheduler", subject: bindPods.user, problem: binding },
+      { type: "Controllers", subject: createEndpointSlices.user, problem: endpoints },
       { type: "Admission", subject: "lab", problem: creation },
       { type: "Schedulable", subject: "lab", problem: undefined, ...findNodeObstacle((await nodes) ?? [], hasOtherNodes) },
     ];
@@ -253,11 +270,12 @@ const apiNameOf = (dns: Component | undefined): string => `kubernetes.default.sv
 async function conditionOf(
   { problem, culprit, ...finding }: Finding,
   { components, optionalNodes = [], readLog }: LabView,
+  metSinceMs: number | undefined,
 ): Promise<Condition> {
   const base = { ...finding, ...(optionalNodes.includes(finding.subject.split("/")[0] ?? "") && { isOptional: true }) };
   if (problem === undefined) return { ...base, isMet: true, message: "" };
   const process = components.find(({ name }) => name === (culprit ?? finding.subject))?.name;
-  const error = process === undefined ? undefined : lastError(await readLog(process));
+  const error = process === undefined ? undefined : lastError(await readLog(process), metSinceMs);
   return { ...base, isMet: false, message: problem, ...(process && error && { lastError: { process, ...error } }) };
 }
 

@@ -1,4 +1,4 @@
-// Asks the api-server whether a pod could be created and bound. Neither request stores anything.
+// Asks the api-server whether a pod could be created, and whether components have their permissions. No request stores anything.
 //
 // Owns:  the dry run in flight, which a slow webhook can hold for longer than a status may take.
 import { setTimeout } from "node:timers/promises";
@@ -8,7 +8,25 @@ import { messageOf } from "../../api/errors.js";
 import { dryRunPendingText } from "../pod-obstacles.js";
 import { probeMsMax } from "./probes.js";
 
-export const schedulerUser = "system:kube-scheduler";
+/** What a component must be allowed to do for a pod to run and reach a Service. */
+export interface Permission {
+  readonly user: string;
+  readonly action: string;
+  readonly attributes: authorizationv1.ResourceAttributes;
+}
+
+export const bindPods: Permission = {
+  user: "system:kube-scheduler",
+  action: "bind pods",
+  attributes: { verb: "create", resource: "pods", subresource: "binding" },
+};
+
+export const createEndpointSlices: Permission = {
+  user: "system:serviceaccount:kube-system:endpointslice-controller",
+  action: "create EndpointSlices",
+  attributes: { verb: "create", group: "discovery.k8s.io", resource: "endpointslices" },
+};
+
 /** A webhook may take 30 s. */
 const dryRunMsMax = 35_000;
 
@@ -50,19 +68,18 @@ export class AdmissionObserver {
     this.#dryRun = undefined;
   }
 
-  /** A scheduler without this permission is healthy and holds its Lease. */
-  async observeBinding(): Promise<string | undefined> {
-    const resourceAttributes = { namespace: "default", verb: "create", resource: "pods", subresource: "binding" };
-    const spec = { user: schedulerUser, groups: ["system:authenticated"], resourceAttributes };
+  /** A component without its permission is healthy and holds its Lease. */
+  async observePermission({ user, action, attributes }: Permission): Promise<string | undefined> {
+    const spec = { user, groups: ["system:authenticated"], resourceAttributes: { namespace: "default", ...attributes } };
     try {
       const { status } = await this.client.create<authorizationv1.SubjectAccessReview>(
         resources.subjectAccessReviews,
         { apiVersion: "authorization.k8s.io/v1", kind: "SubjectAccessReview", spec },
         { signal: AbortSignal.timeout(probeMsMax) },
       );
-      return status?.allowed === true ? undefined : `${schedulerUser} may not bind pods: check its ClusterRole and ClusterRoleBinding`;
+      return status?.allowed === true ? undefined : `${user} may not ${action}: check its ClusterRole and ClusterRoleBinding`;
     } catch (error) {
-      return `cannot check that ${schedulerUser} may bind pods: ${messageOf(error)}`;
+      return `cannot check that ${user} may ${action}: ${messageOf(error)}`;
     }
   }
 }
