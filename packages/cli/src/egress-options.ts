@@ -12,10 +12,15 @@ export interface EgressHost {
   readonly slirpProblem?: string | undefined;
 }
 
+/** Whether a variable turns its feature off. Throws Error for an unknown value, such as "false", which must not leave it on. */
+export function parseOffVariable(name: string, value: string | undefined): boolean {
+  if (value && value !== "off") throw new Error(`${name} is ${JSON.stringify(value)}, must be "off" or unset.`);
+  return value === "off";
+}
+
 /** Whether the value of LENJ_EGRESS turns egress off. Throws Error for an unknown value, and if `flag` asks for the opposite. */
 export function parseEgressVariable(value: string | undefined, flag: boolean | undefined): boolean {
-  if (value === undefined || value === "") return false;
-  if (value !== "off") throw new Error(`LENJ_EGRESS is ${JSON.stringify(value)}, must be "off" or unset.`);
+  if (!parseOffVariable("LENJ_EGRESS", value)) return false;
   if (flag === true) throw new Error("Cannot turn --egress on while LENJ_EGRESS is off. Unset the variable, or leave out the option.");
   return true;
 }

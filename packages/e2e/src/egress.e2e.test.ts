@@ -188,7 +188,10 @@ describeLab("egress", () => {
       expect(await off.mustLenj("up")).toContain("egress is off in this start");
       expect(await responses(onNode, named, server, "http://web.test:8000")).toEqual(["host", "", ""]);
       expect(JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8"))).toMatchObject({ egress: "default" });
-    }, 180_000);
+      await lab.mustLenj("snapshot", "save", "closed");
+      expect(await lab.mustLenj("rewind", "closed")).toContain("egress is off in this start: it was off before");
+      expect(await responses(onNode, named, server)).toEqual(["host", ""]);
+    }, 240_000);
   });
 
   describe("of a root lab", () => {

@@ -24,12 +24,12 @@ import { withAccessOf } from "@lenj/lab/topology/host-access";
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
 import { startProgress } from "../drivers/follow-start.js";
-import { parseEgressVariable } from "../egress-options.js";
+import { hasEgress } from "../egress-options.js";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf, checkUnchanged } from "../up-options.js";
 import { down } from "./down.js";
 import { storeCommand } from "./store.js";
-import { up } from "./up.js";
+import { readSwitches, up } from "./up.js";
 
 interface StateOption {
   readonly state: string;
@@ -92,7 +92,7 @@ export function remove(name: string, { state }: StateOption): void {
 export async function rewind(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
   readFacts(lab.paths, name); // An unknown name leaves the lab running.
-  const isEgressOff = parseEgressVariable(process.env["LENJ_EGRESS"], undefined);
+  const { isEgressOff } = readSwitches();
   if (backendOf(lab.config) === "compose") {
     // Its containers are kept, with their environment.
     if (isEgressOff) checkUnchanged({ egress: false }, lab.config);
@@ -106,7 +106,7 @@ export async function rewind(name: string, { state }: StateOption): Promise<void
   noteMissingImages(lab, name);
   const restored = changedSettings(lab.config, readOwnLab(state).config);
   if (restored.length > 0) say(`These settings are the snapshot's again: ${restored.join(", ")}`);
-  await up({ state });
+  await up({ state, isEgressSuspended: !hasEgress(lab.config) });
 }
 
 /** Earlier releases saved none, and the user may have deleted damaged ones. */
@@ -128,6 +128,7 @@ export async function fork(name: string, { state, target }: StateOption & { read
   const origin = readOwnLab(state);
   if (backendOf(origin.config) === "compose")
     throw new Error("Cannot fork a Compose lab: Docker can run only one at a time. Use `lenj rewind`.");
+  readSwitches(); // An unknown value leaves no half-made lab.
   say(`Making a lab of ${name} in ${target}`);
   for (const flag of await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) }))
     say(`The fork writes its own file: ${flag}`);
@@ -135,5 +136,5 @@ export async function fork(name: string, { state, target }: StateOption & { read
   const { id, ports } = origin.config;
   const differing = changedSettings(origin.config, { ...withAccessOf(origin.config, readFacts(origin.paths, name).config), id, ports });
   if (differing.length > 0) say(`These settings are the snapshot's, not the lab's: ${differing.join(", ")}`);
-  await up({ state: target });
+  await up({ state: target, isEgressSuspended: !hasEgress(origin.config) });
 }

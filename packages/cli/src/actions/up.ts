@@ -13,7 +13,7 @@ import { quoteForShell } from "@lenj/lab/text/shell";
 import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
-import { parseEgressVariable } from "../egress-options.js";
+import { parseEgressVariable, parseOffVariable } from "../egress-options.js";
 import { launcherOf, startOnBestBackend } from "../launchers/choose.js";
 import {
   type Backend,
@@ -29,14 +29,24 @@ import {
 import { down } from "./down.js";
 import { hasExamples } from "./examples.js";
 
-type UpOptions = UpFlags & { readonly state: string };
+interface UpOptions extends UpFlags {
+  readonly state: string;
+  /** Like LENJ_EGRESS=off: this start has no egress, and the lab keeps its setting. */
+  readonly isEgressSuspended?: boolean;
+}
+
+/** Throws Error for an unknown value. */
+export const readSwitches = (egress?: boolean): { isEgressOff: boolean; isPullThroughOff: boolean } => ({
+  isEgressOff: parseEgressVariable(process.env["LENJ_EGRESS"], egress),
+  isPullThroughOff: parseOffVariable("LENJ_PULL_THROUGH", process.env["LENJ_PULL_THROUGH"]),
+});
 
 /** Starts the lab and prints each step. Throws Error with what the user has to change if it cannot. */
 export async function up({ timeout, ...given }: UpOptions & { readonly timeout?: number }): Promise<void> {
-  const options: UpOptions = { ...(process.env["LENJ_PULL_THROUGH"] === "off" && { pullThrough: false }), ...given };
+  const { isEgressOff, isPullThroughOff } = readSwitches(given.egress);
+  const options: UpOptions = { ...(isPullThroughOff && { pullThrough: false }), ...given };
   const say = startProgress();
   const deadlineMs = timeout === undefined ? undefined : performance.now() + timeout * 1_000;
-  const isEgressOff = parseEgressVariable(process.env["LENJ_EGRESS"], options.egress);
   const existing = findRepairedLab(options.state, say);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing?.config.member !== undefined)
@@ -62,13 +72,14 @@ async function start(options: UpOptions, existing: Lab | undefined, say: Progres
   return startOnBestBackend((backend) => startOn(backend, options, undefined, say), undo, say);
 }
 
-async function startOn(backend: Backend, { state, ...flags }: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
+async function startOn(backend: Backend, options: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
+  const { state, isEgressSuspended = false, ...flags } = options;
   if (backend === "process" && flags.backend === undefined)
     say("using the process backend, whose pods run no containers; the lab keeps it until `lenj down --purge`");
   const controllers = backend === "namespaces" ? probeControllers() : [];
   const host = {
     isRoot: isRoot(),
-    isEgressOff: parseEgressVariable(process.env["LENJ_EGRESS"], flags.egress),
+    isEgressOff: isEgressSuspended || readSwitches(flags.egress).isEgressOff,
     slirpProblem: backend === "namespaces" ? (await import("../launchers/egress.js")).slirpProblem() : undefined,
     hasMkfs: findProgram("mkfs.ext4") !== undefined,
     hasContainerd: findProgram("containerd") !== undefined,

@@ -20,8 +20,8 @@ afterEach(() => {
   rmSync(top, { recursive: true, force: true });
 });
 
+const main = fileURLToPath(new URL("../../dist/main.js", import.meta.url));
 function lenj(...args: string[]): unknown {
-  const main = fileURLToPath(new URL("../../dist/main.js", import.meta.url));
   return spawnSync(process.execPath, [main, ...args], { cwd: `${top}/a/b`, env: { HOME: top, LENJ_EGRESS: "off" }, encoding: "utf8" });
 }
 
@@ -35,6 +35,13 @@ it("finds the lab of a parent directory, and says so", () =>
 it.each([["--state", "x"], ["--name=demo"]])("says where %s belongs", (...option) =>
   expect(lenj("status", ...option)).toMatchObject({ status: 1, stderr: expect.stringContaining("goes before the command: lenj --") }),
 );
+
+it.each(["LENJ_EGRESS", "LENJ_PULL_THROUGH"])("refuses %s=false, which would leave the feature on", (name) => {
+  const options = { cwd: `${top}/own`, env: { HOME: top, LENJ_EGRESS: "off", [name]: "false" }, encoding: "utf8" } as const;
+  expect(spawnSync(process.execPath, [main, "up", "--backend=process", "--dns-replicas=2"], options).stderr).toContain(
+    `${name} is "false"`,
+  );
+});
 
 it("does not delete the lab of a parent directory", () => {
   expect(lenj("down", "--purge")).toMatchObject({ status: 1, stderr: expect.stringContaining(`--state ${top}/.lenj down --purge`) });

@@ -38,7 +38,7 @@ export class ProgramContext implements LabContext {
   #selectedState(): string | undefined {
     const { state, name } = this.program.opts<{ state?: string; name?: string }>();
     if (name !== undefined && state !== undefined) throw new Error("Specify the lab with --name or --state, not both");
-    return name === undefined ? (state ?? process.env["LENJ_STATE"]) : stateOfName(name);
+    return name === undefined ? (state ?? (process.env["LENJ_STATE"] || undefined)) : stateOfName(name);
   }
 
   async namespace(): Promise<string> {

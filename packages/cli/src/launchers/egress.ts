@@ -18,8 +18,10 @@ export function slirpProblem(): string | undefined {
 /** Waits until the host helper has brought up what the configuration asks for. */
 export async function reportEgress(lab: Lab, say: Progress): Promise<void> {
   const { egress, hasOutside, usesSlirp, allowedHostPorts = [] } = lab.config;
-  if (egress !== undefined && !hasOutside)
-    say(`egress is off in this start: ${process.env["LENJ_EGRESS"] === "off" ? "LENJ_EGRESS is off" : slirpProblem()}`);
+  if (egress !== undefined && !hasOutside) {
+    const reason = process.env["LENJ_EGRESS"] === "off" ? "LENJ_EGRESS is off" : slirpProblem();
+    say(`egress is off in this start: ${reason ?? "it was off before. `lenj down` and `lenj up` turn it on"}`);
+  }
   const deadlineMs = performance.now() + waitMsMax;
   for (;;) {
     const pid = readLabPid(lab);

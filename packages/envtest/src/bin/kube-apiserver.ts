@@ -13,7 +13,10 @@ else {
   for (const flag of unknown.filter((argument) => argument.startsWith("-")))
     process.stderr.write(`Warning: ${flag} changes nothing here\n`);
   const { values, given } = parseFlags(apiserverFlags, known);
-  if (["1", "true"].includes(process.env["LENJ_ENVTEST_CONTROLLERS"] ?? "") && values.certDir !== "" && !given.has("token-auth-file")) {
+  const controllers = process.env["LENJ_ENVTEST_CONTROLLERS"] ?? "";
+  if (!/^(|0|1|true|false)$/i.test(controllers))
+    process.stderr.write(`Warning: ignoring LENJ_ENVTEST_CONTROLLERS=${controllers}: must be true or false\n`);
+  if (/^(1|true)$/i.test(controllers) && values.certDir !== "" && !given.has("token-auth-file")) {
     const { admitControllers, startControllers } = await import("../drivers/controllers.js");
     const { flag, token } = admitControllers(values.certDir);
     known.push(flag);
