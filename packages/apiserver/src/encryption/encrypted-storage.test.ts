@@ -94,6 +94,29 @@ describe("a server whose secrets are encrypted", () => {
   });
 });
 
+describe("a server that lacks the key of a secret", () => {
+  it.each(["before", "after"])("reports an error instead of its absence, if it was written %s the start", async (time) => {
+    const storage = new MemoryStorage();
+    const at = "/registry/secrets/ns/a";
+    const write = () => encrypted(storage, configuration(`[${named("aescbc", ["k1", 1])}]`)).create(at, Buffer.from("{}"));
+    if (time === "before") await write();
+    const test = await startTestAssembly({ declarations: builtinResources, storage });
+    if (time === "after") await write();
+    const front = new TestFront(test);
+    const path = "/api/v1/namespaces/ns/secrets";
+    const message = expect.stringContaining(`cannot read the stored object ${at}: it is encrypted with aescbc:v1:k1`);
+    for (const url of [`${path}/a`, `${path}/a?resourceVersion=0`, path, `${path}?resourceVersion=0`, "/api/v1/secrets?limit=1"])
+      expect(await front.request("GET", url)).toMatchObject({ code: 500, document: { message } });
+    for (const url of [`${path}/a`, path]) expect(await front.request("DELETE", url)).toMatchObject({ code: 500, document: { message } });
+    expect((await front.request("GET", `${path}?watch=true`)).document).toMatchObject({ type: "ERROR", object: { message } });
+    expect((await front.request("GET", `${path}/b`)).code).toBe(404);
+    expect((await front.request("GET", "/api/v1/namespaces/other/secrets")).code).toBe(200);
+    await storage.delete(at, (await storage.get(at)).record?.revision ?? 0);
+    expect(await front.request("GET", path)).toMatchObject({ code: 200, document: { items: [] } });
+    await test.close();
+  });
+});
+
 describe("parseEncryptionConfiguration()", () => {
   it.each([
     ["kind: Other", "kind must be EncryptionConfiguration"],

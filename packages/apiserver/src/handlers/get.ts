@@ -29,7 +29,10 @@ export async function getObject(context: HandlerContext, call: Call, resourceVer
 async function getFromCache(store: ObjectStore, key: string, { signal }: Call, resourceVersion: string): Promise<CachedObject | undefined> {
   const isNewest = resourceVersion === "";
   const revision = isNewest ? await store.storage.currentRevision({ signal }) : requireRevision(resourceVersion);
-  if (await store.freshness.waitFor(revision, { timeoutMs: freshnessTimeoutMs, signal })) return store.cache.get(key);
+  if (await store.freshness.waitFor(revision, { timeoutMs: freshnessTimeoutMs, signal })) {
+    store.checkReadable({ keyPrefix: "", exactKey: key });
+    return store.cache.get(key);
+  }
   // The caches are late: the store answers by itself.
   if (isNewest) return store.get(key, signal);
   throw tooLargeResourceVersion(store, revision);

@@ -41,6 +41,7 @@ export async function listObjects(context: HandlerContext, call: Call, options: 
     // The caches are late: the store answers by itself.
     return listFromStore(store, page, storeStart(plan), call.signal);
   }
+  store.checkReadable(selection);
   return listFromCache(context, call, page, "token" in plan ? plan.token.startKey : undefined);
 }
 

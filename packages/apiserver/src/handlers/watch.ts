@@ -39,8 +39,12 @@ export function watchObjects(
     isInitialWanted,
     after,
     taker,
-    open: (from) =>
-      store.cache.watch(selection, from, { markInitialEventsEnd: options.sendInitialEvents === true && options.allowWatchBookmarks }),
+    open: (from) => {
+      if (from === "initial") store.checkReadable(selection);
+      return store.cache.watch(selection, from, {
+        markInitialEventsEnd: options.sendInitialEvents === true && options.allowWatchBookmarks,
+      });
+    },
   });
 }
 

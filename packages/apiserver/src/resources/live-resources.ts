@@ -137,11 +137,22 @@ export class LiveResources {
       return new VersionView({ form, feed, clock, logger, name, onOverflow: () => feed.read(fed), indexOf });
     });
     const written = versions.length === 1 && versions[0]?.form.isDirect === true ? new WrittenStates() : undefined;
-    const fed: FedResource = { prefix: versions[0]?.declaration.storage?.prefix ?? "", views, written };
+    const unreadable = new Map<string, string>();
+    const fed: FedResource = { prefix: versions[0]?.declaration.storage?.prefix ?? "", views, written, unreadable };
     feed.add(fed);
     const resources = versions.map(({ declaration, codec, form, convert, extension }, position): ServedResource => {
       const view = views[position] as VersionView;
-      const store = new ObjectStore({ declaration, form, storage, slicer, keyRoot, cache: view.cache, freshness: view, written });
+      const store = new ObjectStore({
+        declaration,
+        form,
+        storage,
+        slicer,
+        keyRoot,
+        cache: view.cache,
+        freshness: view,
+        written,
+        unreadable,
+      });
       return { declaration, codec, store, extension, convert };
     });
     return { resources, fed };

@@ -17,11 +17,13 @@ import {
   type StoragePlacement,
   semanticEqual,
 } from "@lenj/apimachinery";
+import type { Selection } from "../core/cache-event.js";
 import type { CachedObject } from "../core/cached-object.js";
 import type { CacheFreshness } from "../core/feed.js";
 import { isStorageError, type ListPage, type ObjectStorage, StorageError, type StoredRecord } from "../core/storage.js";
 import type { WatchCache } from "../core/watch-cache.js";
 import type { TimeSlicer } from "../request/time-slicer.js";
+import { describeUnreadable, newUnreadable } from "./unreadable.js";
 import type { VersionForm } from "./version-form.js";
 import type { WrittenStates } from "./written-states.js";
 import { stamp } from "./written-states.js";
@@ -38,6 +40,8 @@ export interface ObjectStoreOptions {
   readonly keyRoot: string;
   /** Where the feed finds what was written here; undefined where it has to read that as it reads others'. */
   readonly written?: WrittenStates | undefined;
+  /** The keys that `cache` lacks, or has an earlier state of, because their values cannot be decoded; and why. */
+  readonly unreadable?: ReadonlyMap<string, string>;
 }
 
 /** What becomes of an object: it is left as it is, replaced, or taken away (leaving `remove` as its last state). */
@@ -62,6 +66,7 @@ export class ObjectStore {
   readonly #slicer: TimeSlicer;
   readonly #form: VersionForm;
   readonly #written: WrittenStates | undefined;
+  readonly #unreadable: ReadonlyMap<string, string>;
 
   constructor(options: ObjectStoreOptions) {
     this.cache = options.cache;
@@ -72,6 +77,7 @@ export class ObjectStore {
     this.#slicer = options.slicer;
     this.#form = options.form;
     this.#written = options.written;
+    this.#unreadable = options.unreadable ?? new Map();
     this.keyPrefix = `${options.keyRoot}${this.#placement.prefix}/`;
   }
 
@@ -82,6 +88,12 @@ export class ObjectStore {
 
   keyOf(namespace: string, name: string): string {
     return this.#declaration.scope === "Namespaced" ? `${namespace}/${name}` : name;
+  }
+
+  /** Throws StatusError if the cache cannot show all of a selection. */
+  checkReadable({ keyPrefix, exactKey }: Pick<Selection, "keyPrefix" | "exactKey">): void {
+    for (const [key, problem] of this.#unreadable)
+      if (exactKey === undefined ? key.startsWith(keyPrefix) : key === exactKey) throw newUnreadable(this.keyPrefix + key, problem);
   }
 
   /** The present state as the store has it (linearizable). */
@@ -157,7 +169,7 @@ export class ObjectStore {
       const state = this.cache.get(keys[position] as string);
       return state?.revision === revision ? state : undefined;
     });
-    const unknown = records.filter((_, position) => known[position] === undefined).map(({ value }) => this.#form.read(value));
+    const unknown = records.filter((_, position) => known[position] === undefined).map((record) => this.#read(record));
     const served = unknown.length === 0 ? [] : await this.#form.toServed(unknown, signal);
     let next = 0;
     return records.map(({ revision }, position) => {
@@ -166,6 +178,14 @@ export class ObjectStore {
       const isOutdated = this.#form.isOutdated?.(unknown[next] as KubernetesObject) === true;
       return stamp(keys[position] as string, served[next++] as KubernetesObject, revision, isOutdated);
     });
+  }
+
+  #read({ key, value }: StoredRecord): KubernetesObject {
+    try {
+      return this.#form.read(value);
+    } catch (error) {
+      throw newUnreadable(key, describeUnreadable(value, error));
+    }
   }
 
   async #guarded(

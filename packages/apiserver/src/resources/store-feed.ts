@@ -6,11 +6,13 @@
 // F2. When history was compacted or rolled back, a view is reset to the store's current state and its watchers end.
 // F3. The loop has one suspension point a message; between two of them all views have been given the same.
 // F4. A resource that is added later is read by itself, and joins the watch without a gap.
+// F5. An object that cannot be decoded is in `unreadable`, so that no reader takes it for absent.
 // Source: k8s.io/apiserver pkg/storage/cacher (reflector, progress requests).
 import { type Clock, delay, type Logger, TaskGroup } from "@lenj/base";
 import type { CacheFreshness } from "../core/feed.js";
 import { RevisionClock } from "../core/revision-clock.js";
 import { isStorageError, type ObjectStorage, type StorageChange, type StorageMessage } from "../core/storage.js";
+import { describeUnreadable } from "./unreadable.js";
 import type { ReadRecord, VersionView } from "./version-view.js";
 import type { WrittenStates } from "./written-states.js";
 
@@ -28,6 +30,8 @@ export interface FedResource {
   readonly views: readonly VersionView[];
   /** What comes back from here; undefined where it has to be read like the rest. */
   readonly written?: WrittenStates | undefined;
+  /** The feed keeps it up to date: for each key below the prefix, why its value cannot be decoded. */
+  readonly unreadable?: Map<string, string>;
 }
 
 interface Place {
@@ -43,6 +47,8 @@ export interface StoreFeedOptions {
   /** Ends with a slash. */
   readonly keyRoot: string;
 }
+
+type Found = ReadRecord | { readonly key: string; readonly problem: string };
 
 interface Located {
   readonly place: Place;
@@ -160,7 +166,7 @@ export class StoreFeed implements CacheFreshness {
   /** Reads the whole key space at one revision into the views. Returns that revision. */
   async #fill(signal: AbortSignal): Promise<number> {
     const places = [...this.#places.values()];
-    const found = new Map<Place, ReadRecord[]>(places.map((place) => [place, []]));
+    const found = new Map<Place, Found[]>(places.map((place) => [place, []]));
     const revision = await this.#scan("", signal, (place, record) => found.get(place)?.push(record));
     if (this.#isWarm && revision <= this.revision) this.#rewind(revision);
     for (const [place, records] of found) this.#deliver(place, records, revision);
@@ -191,7 +197,7 @@ export class StoreFeed implements CacheFreshness {
     const isWanted = (): boolean => place.early === early && this.#places.get(place.fed.prefix) === place;
     while (isWanted() && !signal.aborted) {
       try {
-        const records: ReadRecord[] = [];
+        const records: Found[] = [];
         const revision = await this.#scan(`${place.fed.prefix}/`, signal, (at, record) => at === place && records.push(record));
         if (isWanted()) this.#deliver(place, records, revision);
       } catch (error) {
@@ -205,7 +211,7 @@ export class StoreFeed implements CacheFreshness {
   }
 
   /** Calls `take` for every object below `prefix` at one revision, and returns that revision. */
-  async #scan(prefix: string, signal: AbortSignal, take: (place: Place, record: ReadRecord) => void): Promise<number> {
+  async #scan(prefix: string, signal: AbortSignal, take: (place: Place, record: Found) => void): Promise<number> {
     const { keyRoot, storage } = this.#options;
     let revision: number | undefined;
     let startKey: string | undefined;
@@ -214,8 +220,7 @@ export class StoreFeed implements CacheFreshness {
       revision ??= page.revision;
       for (const stored of page.records) {
         const at = this.#locate(stored.key);
-        const record = at && this.#read(at, stored);
-        if (record !== undefined) take((at as Located).place, record);
+        if (at !== undefined) take(at.place, this.#read(at, stored));
       }
       const last = page.records.at(-1);
       if (!page.more || last === undefined) return revision;
@@ -223,7 +228,10 @@ export class StoreFeed implements CacheFreshness {
     }
   }
 
-  #deliver(place: Place, records: readonly ReadRecord[], revision: number): void {
+  #deliver(place: Place, found: readonly Found[], revision: number): void {
+    place.fed.unreadable?.clear();
+    for (const one of found) if ("problem" in one) place.fed.unreadable?.set(one.key, one.problem);
+    const records = found.filter((one): one is ReadRecord => !("problem" in one));
     for (const view of place.fed.views) view.reset(records, revision);
     const early = place.early ?? [];
     place.early = undefined;
@@ -245,17 +253,19 @@ export class StoreFeed implements CacheFreshness {
     const { revision } = change;
     const record =
       change.type === "delete" ? { key: at.key, revision, object: undefined } : (ownWrite(at, change) ?? this.#read(at, change));
-    if (record !== undefined) for (const view of at.place.fed.views) view.take(record);
+    if ("problem" in record) return void at.place.fed.unreadable?.set(record.key, record.problem);
+    at.place.fed.unreadable?.delete(record.key);
+    for (const view of at.place.fed.views) view.take(record);
   }
 
-  /** Undefined for damaged values: one broken object must not stop the whole server. */
-  #read({ place, key }: Located, { value, revision }: { value: Uint8Array; revision: number }): ReadRecord | undefined {
+  /** One broken object must not stop the whole server. */
+  #read({ place, key }: Located, { value, revision }: { value: Uint8Array; revision: number }): Found {
     try {
       // All versions of a resource read alike.
       return { key, revision, object: place.fed.views[0]?.form.read(value) };
     } catch (error) {
       this.#options.logger.error("Cannot decode stored object", { key, revision, resource: place.fed.prefix, error });
-      return undefined;
+      return { key, problem: describeUnreadable(value, error) };
     }
   }
 
