@@ -90,6 +90,7 @@ function isWaitingForUser({ processes, nodes }: LabStatus, blocking: readonly Pr
   const isStopped = (name: string): boolean => blocking.some(({ text }) => text.startsWith(`${name} `) && needsCommand(text));
   const isNodeStopped = (node: string): boolean => [node, `${node}/kubelet`, `${node}/runtime`].some(isStopped);
   return (
+    blocking.some(({ condition }) => condition?.type === "Storage") ||
     (blocking.length > 0 && blocking.every(({ text }) => text.includes(uncordonAdvice))) ||
     (nodes.length > 0 && nodes.every(({ name }) => isNodeStopped(name))) ||
     processes.some(({ name, kind }) => {

@@ -97,6 +97,7 @@ export class ConditionObserver {
       manager === undefined ? [] : this.#observePrerequisites(manager),
       view.nodes.then((nodes = []) => view.components.filter(isKubelet).flatMap((kubelet) => this.#judgeNode(kubelet, nodes, manager))),
       view.isComponentsOnly === true ? [] : this.#observeObstacles(view, of("scheduler").length > 0),
+      view.isComponentsOnly === true || manager === undefined ? [] : this.#observeStoredObjects(),
       dns,
       ...of("proxy").map((proxy) => this.#observeProxy(view, proxy, dns)),
     ]);
@@ -173,6 +174,17 @@ export class ConditionObserver {
       { type: "Admission", subject: "lab", problem: creation },
       { type: "Schedulable", subject: "lab", problem: undefined, ...findNodeObstacle((await nodes) ?? [], hasOtherNodes) },
     ];
+  }
+
+  /** These are the resources that users encrypt. */
+  async #observeStoredObjects(): Promise<Finding> {
+    const options = { limit: 1, signal: AbortSignal.timeout(probeMsMax) };
+    const lists = await Promise.allSettled([resources.secrets, resources.configMaps].map((one) => this.client.list<object>(one, options)));
+    const [found] = lists.flatMap(
+      (list) => (list.status === "rejected" && /cannot read the stored object.*/.exec(String(list.reason))) || [],
+    );
+    const advice = "Restart with the --encryption-provider-config that wrote it, or delete it with `etcdctl del` (see `lenj env`)";
+    return { type: "Storage", subject: "lab", problem: found && `the api-server ${found}. ${advice}` };
   }
 
   #observePrerequisites(manager: Component): Promise<Finding[]> {
