@@ -9,7 +9,7 @@ import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { programFile } from "@lenj/base/programs";
 import { nodeArgs } from "../../../host/drivers/own-programs.js";
-import { descendantsOf } from "../../../host/drivers/process-tree.js";
+import { descendantsOf, threadStatesOf } from "../../../host/drivers/process-tree.js";
 import { systemPath } from "../../../host/drivers/run.js";
 import { inDelegatedScope } from "../../../host/drivers/systemd-scope.js";
 import { asLabRoot, isRoot, readSystemFile } from "../../../host/drivers/user-namespace.js";
@@ -79,12 +79,20 @@ export async function startNamespaces(lab: Lab, listeners: readonly { readonly n
   await handOver(child, lab.paths, listeners);
 }
 
+/** A process in an uninterruptible sleep may never exit. */
+const exitMsMax = 10_000;
+
 /** Ends what is left of the lab outside its state directory. Safe to call at any time, again and again. */
 export async function removeNamespaces(lab: Lab): Promise<void> {
   const pid = readLabPid(lab);
   if (pid !== undefined) {
+    const processes = descendantsOf(pid);
     process.kill(pid, "SIGKILL");
-    while (readLabPid(lab) !== undefined) await new Promise((resolve) => setTimeout(resolve, 10));
+    // The others die a little later, and hold the lab's ports and file locks until then.
+    const deadlineMs = performance.now() + exitMsMax;
+    const isLeft = (): boolean => processes.some((one) => threadStatesOf(one.pid).some((state) => state !== "Z"));
+    while (readLabPid(lab) !== undefined || (isLeft() && performance.now() < deadlineMs))
+      await new Promise((resolve) => setTimeout(resolve, 10));
   }
   for (let attempt = 0; attempt < 250 && !removeCgroups(lab.config.id, recordedHierarchies(lab.paths.hosts)); attempt++)
     await new Promise((resolve) => setTimeout(resolve, 20));
