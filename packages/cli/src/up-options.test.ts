@@ -6,6 +6,7 @@ import {
   describeGroupChanges,
   describeUnenforcedLimits,
   planConfig,
+  rememberFlags,
   type UpFlags,
   type UpHost,
 } from "./up-options.js";
@@ -188,4 +189,15 @@ it("says that a new --eviction-after does not reach existing pods", () => {
   const [before, after] = [labOf({}), labOf({ evictionAfter: 10 })];
   expect(describeEvictionChange(after, before)).toEqual([expect.stringContaining("only to new pods")]);
   expect([describeEvictionChange(after, after), describeEvictionChange(after, undefined)]).toEqual([[], []]);
+});
+
+describe("flags that match a running lab", () => {
+  it.each([{}, { containers: true }] as const)("turn egress off for later starts too, with %j", (backend) => {
+    const running: LabConfig = { ...labOf({ egress: false }), ...backend, egress: "default" };
+    expect(rememberFlags({}, running)).toEqual(running);
+    expect(planConfig({}, running, host).hasOutside).toBe(true);
+    expect(planConfig({}, rememberFlags({ egress: false }, running), host).hasOutside).toBeUndefined();
+  });
+
+  it("pin a port", () => expect(rememberFlags({ port: 6443 }, labOf({})).ports.chosen).toEqual(["--port"]));
 });

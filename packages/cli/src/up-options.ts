@@ -138,6 +138,18 @@ export function checkUnchanged(flags: UpFlags, running: LabConfig): void {
   );
 }
 
+const portFlags = { port: "--port", registryPort: "--registry-port", ingressPort: "--ingress-port", ingressTlsPort: "--ingress-tls-port" };
+
+/** Flags that match what a running lab does can still change what it remembers. Call it after {@link checkUnchanged}. */
+export function rememberFlags(flags: UpFlags, running: LabConfig): LabConfig {
+  const given = Object.entries(portFlags).flatMap(([key, flag]) => (flags[key as keyof typeof portFlags] === undefined ? [] : flag));
+  const chosen = [...new Set([...(running.ports.chosen ?? []), ...given])];
+  const { egress: _, ...withoutEgress } = running;
+  // Without `egress`, the setting is what this start has, except in a Compose lab.
+  const settled = flags.egress === false && running.containers === true ? { ...running, egress: "off" as const } : withoutEgress;
+  return { ...(flags.egress === undefined ? running : settled), ports: { ...running.ports, ...(chosen.length > 0 && { chosen }) } };
+}
+
 /** Throws Error if the flags change something that is fixed at creation, or ask for what this host cannot provide. */
 export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: UpHost): PlannedConfig {
   if (flags.nodeDisk !== undefined && flags.nodeDisk < nodeDiskBytesMin)
