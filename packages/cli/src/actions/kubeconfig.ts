@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync, openSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
-import { dirname, resolve } from "node:path";
+import { delimiter, dirname, resolve } from "node:path";
 import { followLinks, isDamaged, makeDirectory, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import { readUserText } from "@lenj/lab/host/drivers/user-file";
 import { contextNameOf } from "@lenj/lab/state/drivers/known-labs";
@@ -37,6 +37,9 @@ export function mergeIntoKubeconfig(options: { readonly state: string; readonly 
   });
   writeDurably(recordOf(lab), JSON.stringify({ file, context, before, state: lab.paths.state } satisfies Merged));
   process.stdout.write(`Added context ${context} to ${file}${options.switch ? " and switched to it" : ""}\n`);
+  const listed = process.env["KUBECONFIG"];
+  if (listed && !listed.split(delimiter).some((path) => resolve(path) === file))
+    process.stderr.write("Warning: kubectl does not read that file while KUBECONFIG names others.\n");
 }
 
 /** Does nothing if the lab was not merged. */
