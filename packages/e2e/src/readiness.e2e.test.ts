@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { createServer } from "node:net";
 import { findProgram } from "@lenj/base/programs";
 import { freePort } from "@lenj/base/testing";
+import { labPaths } from "@lenj/lab/state/drivers/lab-state";
 import { errorsIn } from "@lenj/lab/status/log-errors";
 import { runFirstPod } from "./first-pod.js";
 import { describeLab, directoryForLab, eventually, Lab } from "./lab.js";
@@ -175,8 +176,34 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     const { stdout, stderr } = await lab.lenj("up", `--component-arg=kubelet:--config=${file}`, "--timeout=60s");
     expect(stderr).toContain(`Warning: the kubelet ignores these settings in ${file}:\n  unknown field "maxpods"\n  registryBurst`);
     expect(stdout).toContain("node-1/kubelet has clusterDNS: 192.0.2.1");
-    expect(await lab.mustLenj("rewind", "plain")).toContain("These settings are the snapshot's again: components, pull through\n");
+    await lab.mustLenj("snapshot", "save", "configured");
+    rmSync(file);
+    expect((await lab.lenj("rewind", "configured")).stderr).toContain(`the file of --config does not exist: ${file}`);
+    await lab.mustLenj("status");
+    expect(await lab.mustLenj("rewind", "plain")).toContain("These settings are the snapshot's again: components\n");
     expect(JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).pullThrough).toBe(false);
+  });
+
+  it("is not ready without the key of a Secret, and keeps that Secret's dependents", async () => {
+    const providers = [{ aescbc: { keys: [{ name: "first", secret: Buffer.alloc(32, 1).toString("base64") }] } }, { identity: {} }];
+    const [file, apiVersion] = [`${directory}/encryption.yaml`, "apiserver.config.k8s.io/v1"];
+    writeFileSync(
+      file,
+      JSON.stringify({ apiVersion, kind: "EncryptionConfiguration", resources: [{ resources: ["secrets"], providers }] }),
+    );
+    const restart = (value: string) =>
+      lab.mustLenj("down").then(() => lab.lenj("up", `--component-arg=apiserver:--encryption-provider-config=${value}`));
+    expect((await restart(file)).code).toBe(0);
+    const uid = await lab.must(["create", "secret", "generic", "owner", "-o", "jsonpath={.metadata.uid}"]);
+    const ownerReferences = [{ apiVersion: "v1", kind: "Secret", name: "owner", uid }];
+    await lab.apply(JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "child", ownerReferences } }));
+    expect(await restart("")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("/registry/secrets/default/owner: it is encrypted"),
+    });
+    await eventually("the garbage collector to fail", async () => /garbage.collector.*default\/child/.test(await lab.status()));
+    expect((await restart(file)).code).toBe(0);
+    await lab.must(["get", "secret/owner", "configmap/child"]);
   });
 
   it("removes the nodes that it no longer has", async () => {
@@ -233,6 +260,14 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     } finally {
       for (const server of servers) server.close();
     }
+  });
+
+  it("restarts on its ports when its socket is gone, as after a move of its directory", async () => {
+    const readPorts = () => JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports;
+    const ports = readPorts();
+    rmSync(labPaths(lab.state).sockets, { recursive: true });
+    expect(await lab.mustLenj("up")).toContain("found the state of an earlier start");
+    expect(readPorts()).toEqual(ports);
   });
 
   it("is not ready while a CNI plugin is missing", async () => {

@@ -29,7 +29,7 @@ import { launcherOf } from "../launchers/choose.js";
 import { backendOf, checkUnchanged } from "../up-options.js";
 import { down } from "./down.js";
 import { storeCommand } from "./store.js";
-import { readSwitches, up } from "./up.js";
+import { checkSettingFiles, readSwitches, up } from "./up.js";
 
 interface StateOption {
   readonly state: string;
@@ -91,8 +91,8 @@ export function remove(name: string, { state }: StateOption): void {
 /** The lab is down in between: what ran in its pods starts anew. */
 export async function rewind(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
-  readFacts(lab.paths, name); // An unknown name leaves the lab running.
-  const { isEgressOff } = readSwitches();
+  await checkSettings(lab, name); // A failure leaves the lab running.
+  const { isEgressOff, isPullThroughOff } = readSwitches();
   if (backendOf(lab.config) === "compose") {
     // Its containers are kept, with their environment.
     if (isEgressOff) checkUnchanged({ egress: false }, lab.config);
@@ -104,9 +104,17 @@ export async function rewind(name: string, { state }: StateOption): Promise<void
   say(`Going back to ${name}`);
   await rewindState(lab, name, () => down({ state, purge: false }));
   noteMissingImages(lab, name);
-  const restored = changedSettings(lab.config, readOwnLab(state).config);
+  const restored = changedSettings(lab.config, readOwnLab(state).config).filter((key) => !isPullThroughOff || key !== "pull through");
   if (restored.length > 0) say(`These settings are the snapshot's again: ${restored.join(", ")}`);
   await up({ state, isEgressSuspended: !hasEgress(lab.config) });
+}
+
+async function checkSettings({ paths }: Lab, name: string): Promise<void> {
+  await checkSettingFiles(readFacts(paths, name).config, paths.state).catch((cause: Error) => {
+    // The advice at the end is about the current settings.
+    const problem = cause.message.replace(/\. (Settings are remembered|Change it in --mount).*/s, "");
+    throw new Error(`Cannot use snapshot ${name}, whose settings name files outside it. Restore them first. ${problem}`, { cause });
+  });
 }
 
 /** Earlier releases saved none, and the user may have deleted damaged ones. */
@@ -128,13 +136,19 @@ export async function fork(name: string, { state, target }: StateOption & { read
   const origin = readOwnLab(state);
   if (backendOf(origin.config) === "compose")
     throw new Error("Cannot fork a Compose lab: Docker can run only one at a time. Use `lenj rewind`.");
-  readSwitches(); // An unknown value leaves no half-made lab.
+  // A failure leaves no half-made lab.
+  const { isPullThroughOff } = readSwitches();
+  await checkSettings(origin, name);
   say(`Making a lab of ${name} in ${target}`);
   for (const flag of await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) }))
     say(`The fork writes its own file: ${flag}`);
   noteMissingImages(origin, name);
   const { id, ports } = origin.config;
-  const differing = changedSettings(origin.config, { ...withAccessOf(origin.config, readFacts(origin.paths, name).config), id, ports });
+  const differing = changedSettings(origin.config, {
+    ...withAccessOf(origin.config, readFacts(origin.paths, name).config),
+    id,
+    ports,
+  }).filter((key) => !isPullThroughOff || key !== "pull through");
   if (differing.length > 0) say(`These settings are the snapshot's, not the lab's: ${differing.join(", ")}`);
   await up({ state: target, isEgressSuspended: !hasEgress(origin.config) });
 }

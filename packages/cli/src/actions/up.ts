@@ -6,7 +6,7 @@ import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import { isRoot } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { probeControllers } from "@lenj/lab/backends/namespaces/nodes/drivers/cgroups";
-import { findLab, kubeconfigVariableOf, type Lab, labPaths } from "@lenj/lab/state/drivers/lab-state";
+import { findLab, kubeconfigVariableOf, type Lab, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
 import { findRepairedLab } from "@lenj/lab/state/drivers/repair-state";
 import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { quoteForShell } from "@lenj/lab/text/shell";
@@ -24,6 +24,7 @@ import {
   describeUnenforcedLimits,
   type PlannedConfig,
   planConfig,
+  rememberFlags,
   type UpFlags,
 } from "../up-options.js";
 import { down } from "./down.js";
@@ -54,6 +55,8 @@ export async function up({ timeout, ...given }: UpOptions & { readonly timeout?:
   const wasUp = existing !== undefined && (await (await launcherOf(backendOf(existing.config))).isUp(existing));
   if (wasUp) {
     checkUnchanged(isEgressOff ? { ...options, egress: false } : options, existing.config);
+    const config = rememberFlags(options, existing.config);
+    if (!isDeepStrictEqual(config, existing.config)) writeLab({ ...existing, config });
     say("lab is already up");
   }
   const lab = wasUp ? existing : await start(options, existing, say);
@@ -108,6 +111,12 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
     for (const line of describeKubeletLimits(checked.components, lab)) say(line);
   }
   return (await launcherOf(backend)).start({ state, flags, config: checked, existing, say });
+}
+
+/** Throws Error if a lab with these settings could not start, because files that they name are gone or wrong. */
+export async function checkSettingFiles(config: PlannedConfig, state: string): Promise<void> {
+  await withCheckedComponents(config, state);
+  if (config.mounts !== undefined) (await import("@lenj/lab/backends/namespaces/nodes/drivers/node-mounts")).checkMounts(config);
 }
 
 async function withCheckedComponents(config: PlannedConfig, state: string): Promise<PlannedConfig> {
