@@ -27,6 +27,10 @@ export function withFailingReconciles(root: Cause, kind: string, object: KubeObj
   const cause = visit(root, [
     [kind, objectName(object)],
     ...(namespace === undefined ? [] : [["Namespace", namespace] as const]),
+    // The failures of kinds that cannot be asked about show here.
+    ...(kind === "namespace" ? [...remaining].filter((one) => one.object.startsWith(`${objectName(object)}/`)) : []).map(
+      (one): Subject => [one.kind, one.object],
+    ),
     ...view.ownedBy(resources.replicaSets, object).map((set): Subject => ["ReplicaSet", objectName(set)]),
   ]);
   const error = view.lab?.failingReconcilesError;

@@ -1,5 +1,5 @@
 // `lenj why`: from an object that is not as it should be to what holds it up, link by link. Pure.
-import { type GroupVersionResource, resources } from "@lenj/client";
+import { type GroupVersionResource, type KubeObject, objectName, resources } from "@lenj/client";
 import type { appsv1, autoscalingv2, batchv1, corev1 } from "@lenj/proto/k8s";
 import { byController, type Cause, conditionCause, conditionCauses, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
@@ -17,7 +17,8 @@ interface Kind {
   readonly resource: GroupVersionResource;
   readonly names: readonly string[];
   readonly isClusterScoped?: true;
-  /** The custom resources that the view must have, if they are installed. */
+  readonly hasNoRules?: true;
+  /** Further resources that the view must have, if they are installed. */
   readonly custom?: readonly GroupVersionResource[];
   readonly why: (object: never, view: ClusterView) => Cause;
 }
@@ -43,7 +44,24 @@ const kinds: readonly Kind[] = [
   { resource: gatewayResources.gateways, names: ["gateway", "gateways", "gtw"], custom, why: whyGateway },
   { resource: resources.nodes, names: ["node", "nodes", "no"], isClusterScoped: true, why: whyNode },
   { resource: resources.namespaces, names: ["namespace", "namespaces", "ns"], isClusterScoped: true, why: whyNamespace },
+  otherKind(resources.cronJobs, "cronjob", "cj"),
+  otherKind(resources.replicationControllers, "replicationcontroller", "rc"),
+  otherKind(resources.podDisruptionBudgets, "poddisruptionbudget", "pdb"),
+  otherKind(resources.resourceQuotas, "resourcequota", "quota"),
+  otherKind(resources.serviceAccounts, "serviceaccount", "sa"),
+  otherKind(resources.configMaps, "configmap", "cm"),
+  { ...otherKind(resources.persistentVolumes, "persistentvolume", "pv"), isClusterScoped: true },
 ];
+
+/** For a kind that has no rules here: its warnings, to which `explain` adds its failing reconciles. */
+function otherKind(resource: GroupVersionResource, name: string, shortName: string): Kind {
+  const why = (object: KubeObject, view: ClusterView): Cause => ({
+    text: `${name} ${objectName(object)} exists`,
+    causes: warningCauses(object, view),
+    notChecked: "anything but its warning events and failing reconciles",
+  });
+  return { resource, names: [name, resource.resource, shortName], custom: [resource], hasNoRules: true, why };
+}
 
 /** `about`: "pod/web-0", or "deployment.apps/web" as kubectl prints it. Throws an Error that says what is wrong with it. */
 export function parseAbout(about: string): { readonly kind: Kind; readonly name: string } {

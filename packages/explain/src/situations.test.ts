@@ -70,6 +70,13 @@ describe("lenj why", () => {
     expect(text.match(/NetworkNotReady|Unhealthy/g)).toEqual(["Unhealthy"]);
   });
 
+  it.each(["pdb/web", "ns/default"])("names a failing reconcile of a kind without rules for %s", (about) => {
+    const failure = { controller: "disruption", kind: "PodDisruptionBudget", object: "default/web", error: "refused" };
+    const lab = { ...poweredOff, failingReconciles: [{ ...failure, failingForMs: 1, retryInMs: 0, isClusterFault: true }] } as never;
+    const objects = object("policy/v1", "PodDisruptionBudget", "name: web") + object("v1", "Namespace", "name: default");
+    expect(why(about, objects, lab)).toContain("the disruption controller has failed");
+  });
+
   it("names a pull that has not finished", () => {
     const event = (reason: string): string =>
       object(

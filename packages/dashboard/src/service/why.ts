@@ -27,14 +27,13 @@ export async function explainObject(access: ReadAccess, kinds: Kinds, ref: Objec
 
 function canExplain(about: string): boolean {
   try {
-    parseAbout(about);
-    return true;
+    return parseAbout(about).kind.hasNoRules !== true;
   } catch {
     return false;
   }
 }
 
-/** For a kind that `lenj why` does not know. */
+/** For a kind that `lenj why` has no rules for. */
 async function reportedCauses({ client }: ReadAccess, kinds: Kinds, ref: ObjectRef, signal: AbortSignal): Promise<Cause> {
   const object = await client.get(...(await kinds.locate(ref, signal)), { signal });
   const { uid, deletionTimestamp, finalizers = [] } = object.metadata ?? {};
