@@ -44,8 +44,12 @@ const reported = new Set<string>();
 function readDaemonLists(key: string, environment: NodeJS.ProcessEnv): string[] {
   return daemonDirectories(environment).flatMap((directory) => {
     try {
-      const { [key]: list = [] } = JSON.parse(readFileSync(`${directory}/daemon.json`, "utf8").trim() || "{}") as Record<string, unknown[]>;
-      return list.filter((entry) => typeof entry === "string");
+      const { [key]: list = [] } = JSON.parse(readFileSync(`${directory}/daemon.json`, "utf8").trim() || "{}") as Record<
+        string,
+        unknown[] | null
+      >;
+      if (!Array.isArray(list) && list !== null) throw new SyntaxError(`${key} must be a list`);
+      return (list ?? []).filter((entry) => typeof entry === "string");
     } catch (error) {
       // A file that is missing, or readable only by root, needs no mention.
       if (error instanceof SyntaxError && !reported.has(directory))
