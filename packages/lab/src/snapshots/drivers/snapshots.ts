@@ -97,6 +97,8 @@ async function writeSnapshot(folder: string, { lab: { config, paths }, client, s
   if (config.nodeDiskBytes !== undefined || namesIn(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk"))) await run("sync", []);
   for (const part of ["volumes", ...nodesOf(config).flatMap((node) => [`${node.name}/kubelet`, `${node.name}/lib`, `${node.name}/system`])])
     await copyFolder(`${paths.hosts}/${part}`, `${folder}/hosts/${part}`);
+  // Scratch space of overlay mounts, which a node clears at its start, and which the user cannot read.
+  for (const { name } of nodesOf(config)) removeOwnTree(`${folder}/hosts/${name}/system/work`);
   if (config.backend !== "process") saveRunningImages((await client.list<corev1.Pod>(resources.pods)).items, `${folder}/hosts`);
   const { items } = await client.list<corev1.PersistentVolume>(resources.persistentVolumes);
   const boundVolumes = items.filter((volume) => JSON.stringify(volume.spec).includes(`"${paths.hosts}/`));
@@ -157,7 +159,7 @@ export function readFacts(paths: LabPaths, name: string): SnapshotFacts {
   return { boundVolumes: [], ...facts } as SnapshotFacts;
 }
 
-/** Like {@link readFacts}, but also checks the names and sizes of all files, and the images. */
+/** Like {@link readFacts}, but also checks the names and sizes of all files, and the images. A damaged blob is replaced if the lab has it intact. */
 export async function checkSnapshotFiles(paths: LabPaths, name: string): Promise<SnapshotFacts> {
   const facts = readFacts(paths, name);
   const directory = snapshotDirectory(paths, name);
@@ -168,6 +170,7 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string): Promise
     throw new Error(
       `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, write [] to ${inventoryOf(directory)}.`,
     );
+  mendImages(`${directory}/registry`, `${paths.state}/registry`);
   const image = existsSync(`${directory}/registry`) ? findDamagedImageFile(`${directory}/registry`) : undefined;
   if (image !== undefined)
     throw new Error(
@@ -178,11 +181,9 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string): Promise
   return facts;
 }
 
-/** N3. Like {@link checkSnapshotFiles}, but also reads the store's data. A damaged blob is replaced if the lab has it intact. */
+/** N3. Like {@link checkSnapshotFiles}, but also reads the store's data. */
 export async function checkSnapshot(paths: LabPaths, name: string): Promise<SnapshotFacts> {
-  checkExists(paths, name);
   const directory = snapshotDirectory(paths, name);
-  mendImages(`${directory}/registry`, `${paths.state}/registry`);
   const facts = await checkSnapshotFiles(paths, name);
   await readRevisionOf(`${directory}/store.db`).catch((error: Error) => {
     throw damaged(name, `${directory}/store.db`, `damaged (${error.message.split("Error: ").at(-1)?.trim()})`);
