@@ -1,4 +1,5 @@
 // `lenj kubectl`: runs kubectl with the lab's kubeconfig, or with the user's if its current context selects a namespace of this lab.
+import { checkOwnPort } from "@lenj/lab/api/drivers/connect";
 import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
 import { kubeconfigVariableOf, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { hasUsersNamespace } from "../drivers/current-namespace.js";
@@ -6,7 +7,10 @@ import { runInForeground } from "../drivers/foreground.js";
 
 /** Resolves with kubectl's exit code. */
 export async function kubectl(args: readonly string[], options: { state: string }): Promise<number> {
-  const { paths } = readOwnLab(options.state);
+  const lab = readOwnLab(options.state);
+  const { paths } = lab;
+  const isOffline = ["config", "completion", "kustomize"].includes(args[0] ?? "") || args.some((arg) => /^--(client|help)$/.test(arg));
+  if (!isOffline) await checkOwnPort(lab, lab.config.ports.apiserver);
   const env = hasUsersNamespace(paths.state) ? process.env : { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) };
   return runInForeground([await resolveKubectl(paths.state), ...args], env);
 }

@@ -125,11 +125,14 @@ function noteMissingImages({ paths }: Lab, name: string): void {
     say(`Layers of the snapshot's images are missing in ${paths.hosts}/images, so some pods get what their tags name in the registry`);
 }
 
+/** Where the key of lab.json does not resemble the flag. */
+const settingNames: Readonly<Record<string, string>> = { published: "publish", pretendNodes: "fake nodes", isCompact: "compact" };
+
 function changedSettings(before: object, after: object): string[] {
   const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
   return [...new Set([...old.keys(), ...now.keys()])]
     .filter((key) => !isDeepStrictEqual(old.get(key), now.get(key)))
-    .map((key) => key.replace(/[A-Z]+/g, (capitals) => ` ${capitals.toLowerCase()}`));
+    .map((key) => settingNames[key] ?? key.replace(/(Seconds|Bytes)$/, "").replace(/[A-Z]+/g, (capitals) => ` ${capitals.toLowerCase()}`));
 }
 
 export async function fork(name: string, { state, target }: StateOption & { readonly target: string }): Promise<void> {

@@ -1,6 +1,8 @@
 // Which lab and which namespace a command means.
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { chownSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { describeNeeding } from "@lenj/base/testing";
@@ -43,6 +45,19 @@ it.each(["LENJ_EGRESS", "LENJ_PULL_THROUGH"])("refuses %s=false, which would lea
   );
 });
 
+it("names the parent's lab in the command that starts it", () =>
+  expect(lenj("status")).toMatchObject({ status: 1, stderr: expect.stringContaining(`start it with \`lenj --state ${top}/.lenj up\``) }));
+
+it("does not run kubectl against whatever has a stopped lab's port", async () => {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  writeFileSync(`${top}/.lenj/lab.json`, JSON.stringify({ id: "a", nodes: 1, storeReplicas: 1, ports: { apiserver: port, stores: [] } }));
+  const result = lenj("kubectl", "get", "pods");
+  server.close();
+  expect(result).toMatchObject({ status: 1, stderr: expect.stringContaining(`Another process has its port ${port}`) });
+});
+
 it("does not delete the lab of a parent directory", () => {
   expect(lenj("down", "--purge")).toMatchObject({ status: 1, stderr: expect.stringContaining(`--state ${top}/.lenj down --purge`) });
   expect(findParentState(`${top}/a`)).toBe(`${top}/.lenj`);
@@ -67,10 +82,26 @@ it.each([
   ["is the lab's", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab, namespace: chosen } }]", "chosen", true],
   ["has no namespace", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab } }]", "default", false],
   ["is another cluster's", "current-context: c\ncontexts: [{ name: c, context: { cluster: work, namespace: chosen } }]", "lesson", false],
+  [
+    "is of another lab at the same address",
+    "current-context: c\ncontexts: [{ name: c, context: { cluster: other, namespace: chosen } }]",
+    "lesson",
+    false,
+  ],
+  [
+    "names the lab's CA as a file",
+    "current-context: c\ncontexts: [{ name: c, context: { cluster: filed, namespace: chosen } }]",
+    "chosen",
+    true,
+  ],
   ["is in a damaged file", "[", "lesson", true],
 ])("has a namespace if the current context %s", (_case, text, namespace, isUsers) => {
-  const clusters =
-    "clusters: [{ name: lab, cluster: { server: 'https://127.0.0.1:1' } }, { name: work, cluster: { server: 'https://work' } }]";
+  const clusters = `clusters:
+- { name: lab, cluster: { server: "https://127.0.0.1:1", certificate-authority-data: b3du } }
+- { name: other, cluster: { server: "https://127.0.0.1:1", certificate-authority-data: b3RoZXI= } }
+- { name: filed, cluster: { server: "https://127.0.0.1:1", certificate-authority: ca.crt } }
+- { name: work, cluster: { server: "https://work" } }`;
+  writeFileSync(`${top}/.lenj/ca.crt`, "own");
   writeFileSync(
     `${top}/.lenj/kubeconfig`,
     `${clusters}\ncurrent-context: l\ncontexts: [{ name: l, context: { cluster: lab, namespace: lesson } }]`,

@@ -1,9 +1,9 @@
 // Connects to a running lab. grpc-js is loaded only when a connection is made.
 
 import { once } from "node:events";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { descendantsOf } from "../../host/drivers/process-tree.js";
-import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
+import { describeStopped, type Lab, readLabPid } from "../../state/drivers/lab-state.js";
 import { apiSocketOf, formerSocketOf } from "../../topology/config.js";
 import type { LabStatus } from "../control.js";
 import type { LabClient } from "../lab-client.js";
@@ -41,8 +41,16 @@ export async function isUp(lab: Lab): Promise<boolean> {
   return readLabPid(lab) !== undefined && ((await isListening(apiSocketOf(lab.paths))) || (await isListening(formerSocketOf(lab.paths))));
 }
 
-export async function isListening(path: string): Promise<boolean> {
-  const socket = connect(socketAddress(path));
+/** Throws Error if a stopped lab's port leads elsewhere. A fork or a copy of the lab would accept its credentials. */
+export async function checkOwnPort(lab: Lab, port: number | undefined): Promise<void> {
+  if (port === undefined || lab.config.containers !== undefined || readLabPid(lab) !== undefined) return;
+  if (await isConnecting(connect(port, "127.0.0.1")))
+    throw new Error(`${describeStopped(lab.paths.state)}. Another process has its port ${port}.`);
+}
+
+export const isListening = (path: string): Promise<boolean> => isConnecting(connect(socketAddress(path)));
+
+async function isConnecting(socket: Socket): Promise<boolean> {
   try {
     await once(socket, "connect");
     return true;

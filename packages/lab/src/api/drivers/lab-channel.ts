@@ -2,6 +2,7 @@
 
 import { on } from "node:events";
 import { Client, credentials, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
+import { describeStopped } from "../../state/drivers/lab-state.js";
 import { apiSocketOf, type LabPaths } from "../../topology/config.js";
 import { LabDownError, LabError, type LabErrorCode } from "../errors.js";
 import { socketAddress } from "./socket-address.js";
@@ -66,6 +67,6 @@ export class LabChannel {
 
   #errorOf(error: ServiceError): Error {
     if (!lostCodes.includes(error.code)) return new LabError(status[error.code] as LabErrorCode, error.details);
-    return new LabDownError(`The lab in ${this.paths.state} is not running: start it with \`lenj up\``, { cause: error });
+    return new LabDownError(describeStopped(this.paths.state), { cause: error });
   }
 }

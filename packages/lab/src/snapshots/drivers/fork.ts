@@ -36,7 +36,9 @@ export async function forkState(
   const { joinAddress: _, ...own } = withAccessOf(current, config);
   const published = config.published && { published: await atFreePorts(config.published) };
   const { components, changed } = redirectOutputs(config.components ?? {}, `${state}/component-output`);
-  const { chosen: __, ...ports } = own.ports;
+  // The original's kubeconfig would be accepted by a fork that took its ports while it was stopped.
+  const [apiserver = 0, grpc = 0, labApi = 0, ...stores] = await findFreePorts(3 + config.storeReplicas);
+  const { chosen: __, ...ports } = { ...own.ports, apiserver, grpc, labApi, stores };
   const forked = { ...own, ports, ...published, ...(changed.length > 0 && { components }), id: fork.id };
   // A fork that was killed leaves this one directory and no lab.
   const draft = `${state}/${unfinishedFork}`;
@@ -64,8 +66,13 @@ export async function forkState(
 
 /** The ports themselves are the first lab's, which may be up. */
 async function atFreePorts(published: readonly PublishedPort[]): Promise<PublishedPort[]> {
-  const servers = await Promise.all(published.map(() => listenLocally(0)));
+  const ports = await findFreePorts(published.length);
+  return published.map((one, position) => ({ ...one, port: ports[position] ?? one.port }));
+}
+
+async function findFreePorts(count: number): Promise<number[]> {
+  const servers = await Promise.all(Array.from({ length: count }, () => listenLocally(0)));
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
   for (const server of servers) server.close();
-  return published.map((one, position) => ({ ...one, port: ports[position] ?? one.port }));
+  return ports;
 }

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from "
 import { tmpdir } from "node:os";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { makeDirectory, writeDurably } from "@lenj/base/durable";
+import { quoteForShell } from "../../text/shell.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { DamagedLabError, guessConfig, hasLabFiles } from "./damaged-lab.js";
 import { findOriginal } from "./known-labs.js";
@@ -91,6 +92,12 @@ export function readLab(state: string): Lab {
   const lab = findLab(state);
   if (lab === undefined) throw new Error(`No lab in ${labPaths(state).state}: start one with \`lenj up\``);
   return lab;
+}
+
+/** `lenj up` alone would create another lab, unless the state is in the working directory. */
+export function describeStopped(state: string): string {
+  const path = /^[\w./-]+$/.test(state) ? state : quoteForShell(state);
+  return `The lab in ${state} is not running: start it with \`lenj ${realPathOf(".lenj") === state ? "" : `--state ${path} `}up\``;
 }
 
 /** The value for $KUBECONFIG. That is a list separated by colons, so a path with a colon gets a link, which lasts until `lenj down`. */

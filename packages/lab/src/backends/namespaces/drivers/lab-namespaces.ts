@@ -13,7 +13,7 @@ import { descendantsOf, threadStatesOf } from "../../../host/drivers/process-tre
 import { systemPath } from "../../../host/drivers/run.js";
 import { inDelegatedScope } from "../../../host/drivers/systemd-scope.js";
 import { asLabRoot, isRoot, readSystemFile } from "../../../host/drivers/user-namespace.js";
-import { type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
+import { describeStopped, type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
 import { podRangesOf } from "../../../topology/addresses.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
 import { handOver } from "../../supervision/drivers/hand-over.js";
@@ -104,7 +104,7 @@ export async function removeNamespaces(lab: Lab): Promise<void> {
 /** A command line that runs another on the lab's network, with the host's files. Throws Error when the lab is down. */
 export function insideNetwork(lab: Lab, command: readonly string[]): string[] {
   const pid = readLabPid(lab);
-  if (pid === undefined) throw new Error(`The lab in ${lab.paths.state} is not running: start it with \`lenj up\``);
+  if (pid === undefined) throw new Error(describeStopped(lab.paths.state));
   return ["nsenter", `--target=${pid}`, ...userOptions(), "--net", "--", ...command];
 }
 
