@@ -190,6 +190,7 @@ describeLab("egress", () => {
       expect(JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8"))).toMatchObject({ egress: "default" });
       await lab.mustLenj("snapshot", "save", "closed");
       expect(await lab.mustLenj("rewind", "closed")).toContain("egress is off in this start: it was off before");
+      await lab.mustLenj("restore", `${lab.state}/snapshots/closed/store.db`);
       expect(await responses(onNode, named, server)).toEqual(["host", ""]);
     }, 240_000);
   });

@@ -2,15 +2,17 @@
 import { resolve } from "node:path";
 import { restoreBackup } from "@lenj/lab/snapshots/drivers/restore-backup";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { hasEgress } from "../egress-options.js";
 import { down } from "./down.js";
-import { up } from "./up.js";
+import { readSwitches, up } from "./up.js";
 
 export async function restore(file: string, state: string): Promise<void> {
   const lab = readOwnLab(state);
   if (lab.config.containers === true) throw new Error("The compose backend does not support `lenj restore`. Use `lenj snapshot save`.");
+  readSwitches(); // An unknown value leaves the lab running.
   await restoreBackup(lab, resolve(file), () => down({ state, purge: false })).catch((error: Error) => {
     throw new Error(`Cannot restore ${file}: ${error.message.split("Error: ").at(-1)}`, { cause: error });
   });
   process.stdout.write(`Restored ${file}\n`);
-  await up({ state });
+  await up({ state, isEgressSuspended: !hasEgress(lab.config) });
 }
