@@ -26,10 +26,12 @@ export function mergeIntoKubeconfig(options: { readonly state: string; readonly 
   const file = resolve(options.file ?? `${homedir()}/.kube/config`);
   const context = contextNameOf(lab.config.id, lab.paths.state);
   const earlier = readRecord(lab);
-  if (earlier !== undefined && earlier.file !== file) removeFromKubeconfig({ state: options.state });
-  let before = earlier?.file === file ? earlier.before : "";
+  // A lab that was moved has another context name.
+  const isRepeated = earlier?.file === file && earlier.context === context;
+  if (earlier !== undefined && !isRepeated) removeFromKubeconfig({ state: options.state });
+  let before = isRepeated ? earlier.before : "";
   change(file, (text) => {
-    if (earlier?.file !== file) {
+    if (!isRepeated) {
       if (hasForeignEntry(text, context)) throw new Error(`it has a cluster, user or context named ${context} that Lenj did not add`);
       before = currentContext(text);
     }
