@@ -263,7 +263,9 @@ export class ConditionObserver {
       apiNameOf(components.find(({ kind }) => kind === "dns")),
     ];
     const isForwarded = this.#hasSeen(proxy, fact, false) || this.#hasSeen(proxy, fact, await resolvesOn(nodeOf(proxy), name));
-    return finding(isForwarded ? undefined : "does not forward to the DNS Service, or its node cannot reach the DNS servers");
+    return finding(
+      isForwarded ? undefined : "does not forward to the DNS Service, or its node cannot reach the DNS servers, or kube-dns was edited",
+    );
   }
 
   #hasSeen({ name, startedAtMs }: Component, fact: string, isSeenNow: boolean): boolean {
