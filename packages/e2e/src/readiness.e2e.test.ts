@@ -1,9 +1,9 @@
 // What "lab is ready" means, what `lenj up` and `lenj status` say when it is not, and the logs of a healthy lab.
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { findProgram } from "@lenj/base/programs";
 import { freePort } from "@lenj/base/testing";
-import { labPaths } from "@lenj/lab/state/drivers/lab-state";
+import { labPaths, readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
 import { errorsIn } from "@lenj/lab/status/log-errors";
 import { runFirstPod } from "./first-pod.js";
 import { describeLab, directoryForLab, eventually, Lab } from "./lab.js";
@@ -54,6 +54,21 @@ describeLab("a new default lab", () => {
       expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("The lab is not ready.") });
       expect(await lab.lenj("up")).toMatchObject({ code: 1, stderr: expect.stringContaining("`lenj resume node-2/proxy`") });
     } finally {
+      await lab.down();
+    }
+  });
+});
+
+describeLab("a lab whose directory is moved", () => {
+  it("stops, and starts at the new place", async () => {
+    const lab = await Lab.own("--compact", "--nodes=1");
+    const moved = new Lab(`${lab.state}-moved`);
+    renameSync(lab.state, moved.state);
+    try {
+      await eventually("the lab to stop", () => readLabPid(readLab(moved.state)) === undefined);
+      await moved.up();
+    } finally {
+      await moved.mustLenj("down", "--purge");
       await lab.down();
     }
   });
@@ -262,7 +277,7 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     }
   });
 
-  it("restarts on its ports when its socket is gone, as after a move of its directory", async () => {
+  it("restarts on its ports when its socket is gone", async () => {
     const readPorts = () => JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports;
     const ports = readPorts();
     rmSync(labPaths(lab.state).sockets, { recursive: true });

@@ -1,8 +1,9 @@
 // `lenj down`: stops the lab and leaves only its state directory, which --purge deletes too.
+import { existsSync } from "node:fs";
 import { discardUnsyncedLayers } from "@lenj/lab/snapshots/drivers/node-images";
 import { forgetLab } from "@lenj/lab/state/drivers/known-labs";
 import { findLabToStop, labPaths, readLabPid } from "@lenj/lab/state/drivers/lab-state";
-import { namesIn, purgeStateDirectory, removeOwnTree, unfinishedFork } from "@lenj/lab/state/drivers/state-directory";
+import { describeRemains, namesIn, purgeStateDirectory, removeOwnTree, unfinishedFork } from "@lenj/lab/state/drivers/state-directory";
 import { recordStoreFiles } from "@lenj/lab/state/drivers/store-files";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf } from "../up-options.js";
@@ -18,7 +19,9 @@ export async function down(options: { state: string; purge: boolean }): Promise<
       removeOwnTree(`${state}/${unfinishedFork}`);
       return void process.stdout.write("Removed an interrupted fork\n");
     }
-    process.stdout.write(`No lab here${options.purge && namesIn(state).length > 0 ? `: nothing in ${state} was removed` : ""}\n`);
+    process.stdout.write(
+      `No lab here${options.purge && namesIn(state).length > 0 ? `: nothing in ${state} was removed${describeRemains(state)}` : ""}\n`,
+    );
     return;
   }
   discardUnsyncedLayers(lab);
@@ -29,6 +32,10 @@ export async function down(options: { state: string; purge: boolean }): Promise<
     await recordStoreFiles(lab).catch((error: Error) =>
       process.stderr.write(`Warning: cannot record the store's files, so \`lenj up\` cannot check them: ${error.message}\n`),
     );
+  // Overlay mounts leave scratch directories that the user could neither copy nor delete.
+  if (backendOf(lab.config) === "namespaces")
+    for (const host of namesIn(lab.paths.hosts))
+      if (existsSync(`${lab.paths.hosts}/${host}/system/work`)) removeOwnTree(`${lab.paths.hosts}/${host}/system/work`);
   if (!options.purge) return void process.stdout.write("Lab is down\n");
   unmergeLab(lab);
   const kept = purgeStateDirectory(lab.paths.state);

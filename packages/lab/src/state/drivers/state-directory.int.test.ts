@@ -39,6 +39,13 @@ it("purges nothing in a directory without a lab", () => {
   expect(read()).toEqual(files);
 });
 
+it("names what is left of a deleted lab in a command that removes it", () => {
+  write({ ...project, "hosts/volumes/pvc-1/data": "1", "snapshots/s/hosts/node-1/lib/data": "2" });
+  const commandIn = (text: string) => /or with: (.*)/s.exec(text)?.[1] ?? "false";
+  expect(commandIn(lenj(directory, "up").stderr)).toContain(`rm -rf ${directory}/hosts ${directory}/snapshots/s/hosts`);
+  expect(commandIn(lenj(directory, "down", "--purge").stdout)).toMatch(/rm -rf \S+\/hosts \S+\/s\/hosts\n$/);
+});
+
 it("does not take the user's lab.json for a lab", () => {
   const files = { "lab.json": '{"nodes": 2}', kubeconfig: "mine" };
   write(files);

@@ -7,6 +7,7 @@ import { chmodSync, existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from
 import { dirname, resolve } from "node:path";
 import { makeDirectory, removeDurably } from "@lenj/base/durable";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";
+import { quoteForShell } from "../../text/shell.js";
 
 const ownEntry =
   /^(pki|kubeconfigs|registry|component-output|hosts(\.rewound|\.before)?|forwarding-was-off|world\.pid(\.tmp)?|resolv\.conf|(kubeconfig|store-founded|store-revision|(lab|faults|machines|merged-kubeconfig|lenj-learn)\.json)(\.tmp)?)$/;
@@ -61,7 +62,7 @@ function ownPaths(state: string): string[] {
 /** Throws Error unless a new lab can be kept in `state`, an absolute path without symbolic links. Writes nothing. */
 export function checkNewStateDirectory(state: string): void {
   const refuse = (reason: string): never => {
-    throw new Error(`Cannot create a lab in ${state}: ${reason}. Choose another directory with --state.`);
+    throw new Error(`Cannot create a lab in ${state}: ${reason}. Choose another directory with --state.${describeRemains(state)}`);
   };
   // Nodes mount their own directories over these, and their processes would not find the lab's files.
   const hidden = /^\/(run|var\/log|sys|proc)(\/|$)/.exec(state)?.[1];
@@ -73,6 +74,17 @@ export function checkNewStateDirectory(state: string): void {
   const taken = ownPaths(state);
   if (taken.length > 0) refuse(`the lab would overwrite ${taken.join(", ")}`);
 }
+
+/** What `rm -rf` leaves of a rootless lab: files of subordinate IDs, without the lab.json that proves them Lenj's. Empty if there are none. */
+export function describeRemains(state: string): string {
+  const hosts = [`${state}/hosts`, ...namesIn(`${state}/snapshots`).map((name) => `${state}/snapshots/${name}/hosts`)];
+  const remains = hosts.filter((path) => namesIn(path).some((name) => /^(node-\d+|volumes|images)$/.test(name)));
+  if (remains.length === 0) return "";
+  const command = `unshare --map-auto --map-root-user rm -rf ${remains.map(quote).join(" ")}`;
+  return `\nIf these are the remains of a deleted lab, remove them as root, or with: ${command}`;
+}
+
+const quote = (word: string): string => (/^[\w./=:,-]+$/.test(word) ? word : quoteForShell(word));
 
 /** Creates the directory of a new lab. Returns a function that removes whatever this call and the lab have created. */
 export function createStateDirectory(state: string): () => void {
