@@ -40,10 +40,12 @@ it("purges nothing in a directory without a lab", () => {
 });
 
 it("names what is left of a deleted lab in a command that removes it", () => {
-  write({ ...project, "hosts/volumes/pvc-1/data": "1", "snapshots/s/hosts/node-1/lib/data": "2" });
+  write({ ...project, "logs/events.log": "", "hosts/volumes/pvc-1/data": "1", "snapshots/s/hosts/node-1/lib/data": "2" });
   const commandIn = (text: string) => /or with: (.*)/s.exec(text)?.[1] ?? "false";
-  expect(commandIn(lenj(directory, "up").stderr)).toContain(`rm -rf ${directory}/hosts ${directory}/snapshots/s/hosts`);
-  expect(commandIn(lenj(directory, "down", "--purge").stdout)).toMatch(/rm -rf \S+\/hosts \S+\/s\/hosts\n$/);
+  expect(commandIn(lenj(directory, "up").stderr)).toContain(
+    `rm -rf ${directory}/logs/events.log ${directory}/hosts ${directory}/snapshots/s/hosts`,
+  );
+  expect(commandIn(lenj(directory, "down", "--purge").stdout)).toMatch(/rm -rf \S+ \S+\/hosts \S+\/s\/hosts\n$/);
 });
 
 it("does not take the user's lab.json for a lab", () => {

@@ -80,7 +80,9 @@ export function describeRemains(state: string): string {
   const hosts = [`${state}/hosts`, ...namesIn(`${state}/snapshots`).map((name) => `${state}/snapshots/${name}/hosts`)];
   const remains = hosts.filter((path) => namesIn(path).some((name) => /^(node-\d+|volumes|images)$/.test(name)));
   if (remains.length === 0) return "";
-  const command = `unshare --map-auto --map-root-user rm -rf ${remains.map(quote).join(" ")}`;
+  // A lab that was running writes some logs again.
+  const logs = ownPaths(state).flatMap((path) => (path.startsWith("logs/") ? `${state}/${path}` : []));
+  const command = `unshare --map-auto --map-root-user rm -rf ${[...logs, ...remains].map(quote).join(" ")}`;
   return `\nIf these are the remains of a deleted lab, remove them as root, or with: ${command}`;
 }
 
