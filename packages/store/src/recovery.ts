@@ -77,12 +77,15 @@ export class Recovery<Opened> {
 
   /** The same, with what its operator has to do. */
   refuseLog(error: DataDamaged): DataDamaged {
-    const { name, dataDir, memberID } = this.parts;
+    const { name, dataDir, memberID, initialMembers } = this.parts;
     const id = memberID.toString(16);
-    const peerURLs = this.parts.initialMembers.find((member) => member.id === memberID)?.peerURLs.join(",") ?? "<its peer URL>";
+    const peerURLs = initialMembers.find((member) => member.id === memberID)?.peerURLs.join(",") ?? "<its peer URL>";
+    const problem = `Cannot start ${name}: its raft log is damaged (${error.message}).`;
+    // It may have got peers since.
+    const alone = initialMembers.length === 1 ? " If it is the only member, restore a snapshot: lenj-store restore. Otherwise:" : "";
     return new DataDamaged(
       "log",
-      `Cannot start ${name}: its raft log is damaged (${error.message}). The log holds this member's votes and acknowledged entries, so it ` +
+      `${problem}${alone} The log holds this member's votes and acknowledged entries, so it ` +
         `cannot rejoin as ${id}. Remove it and add it again through a healthy member: lenj-store member remove ${id}, then lenj-store member add ` +
         `${name} --peer-urls ${peerURLs} --auto-promote; start it with the printed flags and an empty ${dataDir}`,
       { cause: error },

@@ -1,6 +1,9 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { StoreError } from "../../core/errors.js";
 import { completeFolder, dropIncoming, hasIncoming, installIncoming } from "../peer/snapshot-files.js";
 import { isStateUnusable, noteRefilled } from "../quarantine.js";
 import { quarantineFile } from "../quarantine-file.js";
+import { findJournalDamage } from "./journal-damage.js";
 import { LevelDatabase } from "./level-database.js";
 import type { DataFolder } from "./open-data.js";
 
@@ -17,6 +20,17 @@ export function levelFolder(folder: string): DataFolder {
       noteRefilled(mark);
     },
     dropIncoming: () => dropIncoming(folder),
-    open: (name) => LevelDatabase.open(places[name], { writeBufferBytes: 4 * 1024 * 1024, cacheBytes: cacheBytes[name] }),
+    open: async (name) => {
+      // The raft log replays what the state has lost at its end, and a gap in the state shows when it is loaded.
+      if (name === "log") checkJournals(places.log);
+      return await LevelDatabase.open(places[name], { writeBufferBytes: 4 * 1024 * 1024, cacheBytes: cacheBytes[name] });
+    },
   };
+}
+
+function checkJournals(database: string): void {
+  for (const name of existsSync(database) ? readdirSync(database) : []) {
+    const offset = /^\d+\.log$/.test(name) ? findJournalDamage(readFileSync(`${database}/${name}`)) : undefined;
+    if (offset !== undefined) throw new StoreError("DATA_DAMAGED", `Cannot read ${database}/${name}: checksum mismatch at byte ${offset}`);
+  }
 }
