@@ -73,7 +73,7 @@ function labCauses(name: string, { lab }: ClusterView): Cause[] {
       (problem) =>
         isOwn(problem.split(" ")[0] ?? "") && !["is not Ready", "is partitioned"].some((text) => problem.startsWith(`${name} ${text}`)),
     ),
-    ...(peers.length > 0 ? [`${name} is partitioned from ${peers.join(", ")}: \`lenj heal ${name}\``] : []),
+    ...(peers.length > 0 ? [`${name} is partitioned from ${peers.join(", ")} (an injected fault)`] : []),
     ...(lab.hardships ?? []).flatMap(([subject, text]) => (isOwn(subject) ? [`${subject} ${text} (an injected fault)`] : [])),
   ].map((text) => ({ text }));
 }
