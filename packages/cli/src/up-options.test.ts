@@ -130,6 +130,11 @@ describe("the configuration of a lab", () => {
   );
 });
 
+it("the first start after a lab.json was guessed may name the settings that are otherwise fixed", () => {
+  const config = planConfig({ ipFamilies: ["ipv4", "ipv6"] }, { ...labOf({}), isGuessed: true }, host);
+  expect([config.hasIPv6, "isGuessed" in config]).toEqual([true, false]);
+});
+
 describe("node limits without cgroups", () => {
   const lacking = { ...host, controllers: [] };
   const flags = { nodeMemory: 2 ** 30 };

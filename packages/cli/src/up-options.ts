@@ -62,7 +62,7 @@ export interface UpHost extends HostCapacity, EgressHost {
   readonly nowMs: number;
 }
 
-export type PlannedConfig = Omit<LabConfig, "id" | "ports" | "member">;
+export type PlannedConfig = Omit<LabConfig, "id" | "ports" | "member" | "isGuessed">;
 
 const nodeDiskBytesMin = 16 * 2 ** 20;
 
@@ -117,8 +117,8 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
   return Object.fromEntries(different.map(([flag, , , description]) => [flag, description ?? `a different --${flag}`]));
 }
 
-function checkFixed(different: Record<string, string>): void {
-  for (const flag of ["backend", "store-replicas", "ip-families", "clock", "node-disk"])
+function checkFixed(different: Record<string, string>, { isGuessed }: LabConfig): void {
+  for (const flag of ["backend", "store-replicas", ...(isGuessed ? [] : ["ip-families", "clock", "node-disk"])])
     if (flag in different)
       throw new Error(
         `Cannot change --${flag}: this lab was created with ${different[flag]}. To start over, delete it with \`lenj down --purge\`.`,
@@ -130,7 +130,7 @@ export function checkUnchanged(flags: UpFlags, running: LabConfig): void {
   const different = differencesOf(flags, running);
   const names = Object.keys(different).join();
   if (names === "") return;
-  checkFixed(different);
+  checkFixed(different, running);
   const scale = names === "nodes" ? `\`lenj scale nodes ${flags.nodes}\`, or ` : "";
   throw new Error(
     `The lab is up with ${Object.values(different).join(" and ")}, which \`lenj up\` cannot change while it runs. ` +
@@ -154,7 +154,7 @@ export function rememberFlags(flags: UpFlags, running: LabConfig): LabConfig {
 export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: UpHost): PlannedConfig {
   if (flags.nodeDisk !== undefined && flags.nodeDisk < nodeDiskBytesMin)
     throw new Error(`--node-disk is ${flags.nodeDisk} bytes, must be at least ${nodeDiskBytesMin / 2 ** 20}Mi`);
-  if (last !== undefined) checkFixed(differencesOf(flags, last));
+  if (last !== undefined) checkFixed(differencesOf(flags, last), last);
   const isCompact = flags.compact ?? last?.isCompact;
   const nodeGroups = flags.nodeGroup ?? last?.nodeGroups ?? [];
   const realGroups = realGroupsOf(nodeGroups);
@@ -194,7 +194,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   });
   if (last?.hasChaosMesh && !config.hasChaosMesh)
     throw new Error("Cannot turn --chaos-mesh off: its resources need their controller. To start over, run `lenj down --purge`.");
-  if (last !== undefined && runsEtcd(config) !== runsEtcd(last))
+  if (last !== undefined && !last.isGuessed && runsEtcd(config) !== runsEtcd(last))
     throw new Error("Cannot switch between Lenj's store and etcd: their data formats differ. To start over, run `lenj down --purge`.");
   if (config.clock !== undefined && Object.values(config.components ?? {}).some(({ binary }) => binary !== undefined))
     throw new Error("--clock needs Lenj's own components: upstream binaries always use the host's time.");

@@ -9,7 +9,7 @@ import { probeControllers } from "@lenj/lab/backends/namespaces/nodes/drivers/cg
 import { findLab, kubeconfigVariableOf, type Lab, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
 import { findRepairedLab } from "@lenj/lab/state/drivers/repair-state";
 import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory";
-import { quoteForShell } from "@lenj/lab/text/shell";
+import { quoteIfNeeded } from "@lenj/lab/text/shell";
 import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
@@ -133,7 +133,7 @@ function printNextSteps(lab: Lab): void {
   const steps = [
     process.platform === "win32"
       ? `$env:KUBECONFIG = '${kubeconfig.replaceAll("'", "''")}'`
-      : `export KUBECONFIG=${/^[\w./-]+$/.test(kubeconfig) ? kubeconfig : quoteForShell(kubeconfig)}`,
+      : `export KUBECONFIG=${quoteIfNeeded(kubeconfig)}`,
     "kubectl get nodes",
     ...(hasExamples(directory) ? [] : ["npx lenj examples      copy example manifests to this directory"]),
     "kubectl apply -f examples/deployment.yaml",

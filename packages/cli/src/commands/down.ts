@@ -1,4 +1,4 @@
-import { quoteForShell } from "@lenj/lab/text/shell";
+import { quoteIfNeeded } from "@lenj/lab/text/shell";
 import type { Command } from "commander";
 import type { ProgramContext } from "./context.js";
 
@@ -11,7 +11,7 @@ export function addDown(program: Command, context: ProgramContext): void {
     .action(async (options: { purge: boolean }) => {
       const parent = context.parentState();
       if (options.purge && parent !== undefined) {
-        const path = /^[\w./-]+$/.test(parent) ? parent : quoteForShell(parent);
+        const path = quoteIfNeeded(parent);
         throw new Error(`This directory has no lab. To delete the lab of a parent directory, run \`lenj --state ${path} down --purge\`.`);
       }
       const { down } = await import("../actions/down.js");

@@ -7,6 +7,8 @@ import type { PublishedPort } from "./published-port.js";
 export interface LabConfig {
   /** Short and unique on the host: names cgroups and the socket directory. */
   readonly id: string;
+  /** The settings were inferred from the lab's other files, so the next start may correct those that are otherwise fixed. */
+  readonly isGuessed?: true;
   /** Absent: the namespaces backend, or Compose if `containers` is set. */
   readonly backend?: "process";
   readonly nodes: number;

@@ -1,5 +1,5 @@
 // What every form of report says: a campaign's result with remedies, replay commands and the verdict. Pure.
-import { quoteForShell } from "@lenj/lab/text/shell";
+import { quoteIfNeeded } from "@lenj/lab/text/shell";
 import type { CampaignResult, Finding, PlanResult } from "../result.js";
 import { type BaselineEntry, isFixed } from "./baseline.js";
 import { remedyOf } from "./remedies.js";
@@ -28,9 +28,7 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
       title: finding.symptoms[0]?.message ?? "",
       ...finding,
       remedy: remedyOf(finding),
-      replay: [...result.replayCommand, finding.plan.id]
-        .map((word) => (/^[\w./:=@,+-]+$/.test(word) ? word : quoteForShell(word)))
-        .join(" "),
+      replay: [...result.replayCommand, finding.plan.id].map(quoteIfNeeded).join(" "),
       known: baseline.some(({ fingerprint }) => fingerprint === finding.fingerprint),
     }))
     .sort((one, other) => Number(one.known) - Number(other.known));

@@ -1,8 +1,9 @@
-// A lab whose lab.json is damaged or missing. Its other files show the settings that its data depends on.
+// A lab whose lab.json is damaged or missing. Without a copy, its other files show the settings that its data depends on.
 import { existsSync } from "node:fs";
+import { quoteIfNeeded } from "../../text/shell.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { knownIdOf } from "./known-labs.js";
-import { hasStoreData, namesIn } from "./state-directory.js";
+import { hasStoreData, labFileCopy, namesIn } from "./state-directory.js";
 
 export class DamagedLabError extends Error {
   override readonly name = "DamagedLabError";
@@ -12,10 +13,13 @@ export class DamagedLabError extends Error {
     readonly lab: { readonly config: LabConfig; readonly paths: LabPaths },
     problem: string,
   ) {
-    super(
-      `${lab.paths.state}/lab.json ${problem}. To keep the lab's data, restore the file from a backup, or write this line to it and run ` +
-        `\`lenj up\` with the lab's options again, including --egress if it had egress:\n${JSON.stringify(lab.config)}\nTo delete the lab, run \`lenj down --purge\`.`,
-    );
+    const { state } = lab.paths;
+    const repair = lab.config.isGuessed
+      ? "restore the file from a backup, or write this line to it and run `lenj up` with the lab's options again, including --egress if it " +
+        `had egress:\n${JSON.stringify(lab.config)}`
+      : "restore Lenj's copy of the file, and change settings only with the options of `lenj up`:\n" +
+        `cp ${quoteIfNeeded(`${state}/${labFileCopy}`)} ${quoteIfNeeded(`${state}/lab.json`)}`;
+    super(`${state}/lab.json ${problem}. To keep the lab's data, ${repair}\nTo delete the lab, run \`lenj down --purge\`.`);
   }
 }
 
@@ -31,6 +35,7 @@ export function guessConfig(pathID: string, { state, hosts, pki, kubeconfigs }: 
   const count = (pattern: RegExp, directory: string): number => namesIn(directory).filter((name) => pattern.test(name)).length;
   return {
     id,
+    isGuessed: true,
     ...(existsSync(`${kubeconfigs}/admin`) && { backend: "process" }),
     ...(isCompose && { containers: true }),
     nodes: count(/^node-\d+$/, kubeconfigs) || 1,

@@ -151,6 +151,37 @@ it.each(kinds)("a store whose log is %s after a stop is not started without the 
   expect(repair()).toBe("");
 });
 
+it("a store whose log has a changed byte after a stop is not started", async () => {
+  await recordStoreFiles(readLab(state));
+  const log = `${state}/hosts/store-1/member/log/000003.log`;
+  writeFileSync(
+    log,
+    readFileSync(log).map((byte, at, all) => (at === all.length - 1 ? ~byte : byte)),
+  );
+  expect(repair).toThrow(`The lab's store has lost data: ${log} is not as it was`);
+});
+
+it.each(kinds)("the command in the message restores all settings of a lab.json that is %s", (kind) => {
+  const { config, paths } = readLab(state);
+  const settings = { ...config, hasIPv6: true as const, clock: { rate: 2, sinceMs: 1 } };
+  writeLab({ config: settings, paths });
+  damages[kind](`${state}/lab.json`);
+  execFileSync("sh", ["-c", /^cp .*$/m.exec(lenj("up").stderr)?.[0] ?? "false"]);
+  expect(readLab(state).config).toEqual(settings);
+});
+
+it.each([
+  [{ nodes: 0 }, '"nodes" is 0, must be an integer from 1 to 250'],
+  [{ nodes: "one" }, '"nodes" is "one", must be'],
+  [{ storeReplicas: undefined }, '"storeReplicas" is missing'],
+  [{ hasIPv6: false }, '"hasIPv6" is false, must be true or absent'],
+  [{ fakeNodes: 3 }, '"fakeNodes" is not a known key'],
+])("a lab.json that was edited to have %j is refused, and can be purged", (change, problem) => {
+  writeFileSync(`${state}/lab.json`, JSON.stringify({ ...readLab(state).config, ...change }));
+  expect(lenj("up")).toMatchObject({ status: 1, stderr: expect.stringContaining(`${state}/lab.json is invalid: ${problem}`) });
+  expect([lenj("down", "--purge").status, existsSync(state)]).toEqual([0, false]);
+});
+
 it("a store whose directory is missing is not started empty", () => {
   rmSync(`${state}/hosts/store-1`, { recursive: true });
   expect(lenj("up")).toMatchObject({ status: 1, stderr: expect.stringContaining(`${state}/hosts/store-1/member is missing`) });

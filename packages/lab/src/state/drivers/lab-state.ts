@@ -5,11 +5,12 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from "
 import { tmpdir } from "node:os";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { makeDirectory, writeDurably } from "@lenj/base/durable";
-import { quoteForShell } from "../../text/shell.js";
+import { quoteIfNeeded } from "../../text/shell.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
+import { findConfigProblem } from "../../topology/config-problem.js";
 import { DamagedLabError, guessConfig, hasLabFiles } from "./damaged-lab.js";
 import { findOriginal } from "./known-labs.js";
-import { hasStoreData } from "./state-directory.js";
+import { hasStoreData, labFileCopy } from "./state-directory.js";
 
 export interface Lab {
   readonly config: LabConfig;
@@ -46,16 +47,25 @@ export function labPaths(state: string): LabPaths {
 export function findLab(state: string): Lab | undefined {
   const paths = labPaths(state);
   const file = `${paths.state}/lab.json`;
-  const damaged = (problem: string): Error => new DamagedLabError({ config: guessConfig(labIdentity(state), paths), paths }, problem);
+  const damaged = (problem: string): Error =>
+    new DamagedLabError({ config: readCopy(paths) ?? guessConfig(labIdentity(state), paths), paths }, problem);
   if (!existsSync(file)) {
     if (hasStoreData(paths.state)) throw damaged("is missing");
     return undefined;
   }
   const text = readFileSync(file, "utf8");
   const config = parseLabConfig(text);
+  const problem = config && findConfigProblem({ ...config });
+  if (problem !== undefined) throw damaged(`is invalid: ${problem}`);
   if (config !== undefined) return { config: withOwnIdentity(config, paths), paths };
   if (hasLabFiles(paths.state)) throw damaged(text === "" ? "is empty" : "is damaged");
   throw new Error(`${file} is damaged or was not written by Lenj. Remove it, or choose another directory with --state.`);
+}
+
+function readCopy(paths: LabPaths): LabConfig | undefined {
+  const file = `${paths.state}/${labFileCopy}`;
+  const config = existsSync(file) ? parseLabConfig(readFileSync(file, "utf8")) : undefined;
+  return config === undefined || findConfigProblem({ ...config }) !== undefined ? undefined : withOwnIdentity(config, paths);
 }
 
 /** A copy of a state directory has the ID and the process of the original, which it must not stop or delete. */
@@ -67,7 +77,7 @@ function withOwnIdentity(config: LabConfig, { state }: LabPaths): LabConfig {
   throw new Error(`${state} is a copy of the Compose lab in ${original}, and names its volumes. Use that lab, or delete the copy by hand.`);
 }
 
-/** For stopping and purging: the same, but with guessed settings if lab.json is damaged. */
+/** For stopping and purging: the same, but with saved or guessed settings if lab.json is damaged. */
 export function findLabToStop(state: string): Lab | undefined {
   try {
     return findLab(state);
@@ -79,7 +89,7 @@ export function findLabToStop(state: string): Lab | undefined {
 
 function parseLabConfig(text: string): LabConfig | undefined {
   try {
-    const config = JSON.parse(text) as LabConfig;
+    const config = JSON.parse(text.replace(/^\uFEFF/, "")) as LabConfig;
     const isOwn = /^[0-9a-f]{10}$/.test(config.id) || (typeof config.id === "string" && Array.isArray(config.ports.stores));
     return isOwn ? config : undefined;
   } catch {
@@ -96,7 +106,7 @@ export function readLab(state: string): Lab {
 
 /** `lenj up` alone would create another lab, unless the state is in the working directory. */
 export function describeStopped(state: string): string {
-  const path = /^[\w./-]+$/.test(state) ? state : quoteForShell(state);
+  const path = quoteIfNeeded(state);
   return `The lab in ${state} is not running: start it with \`lenj ${realPathOf(".lenj") === state ? "" : `--state ${path} `}up\``;
 }
 
@@ -118,7 +128,9 @@ export function readOwnLab(state: string): Lab {
 
 export function writeLab(lab: Lab): void {
   makeDirectory(lab.paths.state);
-  writeDurably(`${lab.paths.state}/lab.json`, `${JSON.stringify(lab.config, null, 2)}\n`, { mode: 0o644 });
+  // `docker compose up` writes its lab's file again at each start.
+  for (const name of lab.config.id === "deploy" ? ["lab.json"] : ["lab.json", labFileCopy])
+    writeDurably(`${lab.paths.state}/${name}`, `${JSON.stringify(lab.config, null, 2)}\n`, { mode: 0o644 });
 }
 
 /** Changes a part of what is kept, whatever others have written of the rest meanwhile. */

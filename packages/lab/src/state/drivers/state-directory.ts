@@ -7,12 +7,15 @@ import { chmodSync, existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from
 import { dirname, resolve } from "node:path";
 import { makeDirectory, removeDurably } from "@lenj/base/durable";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";
-import { quoteForShell } from "../../text/shell.js";
+import { quoteIfNeeded } from "../../text/shell.js";
 
 const ownEntry =
-  /^(pki|kubeconfigs|registry|component-output|hosts(\.rewound|\.before)?|forwarding-was-off|world\.pid(\.tmp)?|resolv\.conf|(kubeconfig|store-founded|store-revision|(lab|faults|machines|merged-kubeconfig|lenj-learn)\.json)(\.tmp)?)$/;
+  /^(pki|kubeconfigs|registry|component-output|hosts(\.rewound|\.before)?|forwarding-was-off|world\.pid(\.tmp)?|resolv\.conf|(kubeconfig|store-founded|store-revision|(lab|\.lenj-lab|faults|machines|merged-kubeconfig|lenj-learn)\.json)(\.tmp)?)$/;
 const ownLog =
   /^(supervisor|events|images|egress|machines|ingress|pretend-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
+
+/** The settings that Lenj last wrote to lab.json. */
+export const labFileCopy = ".lenj-lab.json";
 
 export const isOwnLog = (name: string): boolean => ownLog.test(name);
 
@@ -82,11 +85,9 @@ export function describeRemains(state: string): string {
   if (remains.length === 0) return "";
   // A lab that was running writes some logs again.
   const logs = ownPaths(state).flatMap((path) => (path.startsWith("logs/") ? `${state}/${path}` : []));
-  const command = `unshare --map-auto --map-root-user rm -rf ${[...logs, ...remains].map(quote).join(" ")}`;
+  const command = `unshare --map-auto --map-root-user rm -rf ${[...logs, ...remains].map(quoteIfNeeded).join(" ")}`;
   return `\nIf these are the remains of a deleted lab, remove them as root, or with: ${command}`;
 }
-
-const quote = (word: string): string => (/^[\w./=:,-]+$/.test(word) ? word : quoteForShell(word));
 
 /** Creates the directory of a new lab. Returns a function that removes whatever this call and the lab have created. */
 export function createStateDirectory(state: string): () => void {
