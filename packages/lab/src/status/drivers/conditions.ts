@@ -177,14 +177,16 @@ export class ConditionObserver {
   }
 
   /** These are the resources that users encrypt. */
-  async #observeStoredObjects(): Promise<Finding> {
+  async #observeStoredObjects(): Promise<Finding[]> {
     const options = { limit: 1, signal: AbortSignal.timeout(probeMsMax) };
     const lists = await Promise.allSettled([resources.secrets, resources.configMaps].map((one) => this.client.list<object>(one, options)));
     const [found] = lists.flatMap(
       (list) => (list.status === "rejected" && /cannot read the stored object.*/.exec(String(list.reason))) || [],
     );
+    // Other conditions report an api-server that does not respond.
+    if (found === undefined && lists.some(({ status }) => status === "rejected")) return [];
     const advice = "Restart with the --encryption-provider-config that wrote it, or delete it with `etcdctl del` (see `lenj env`)";
-    return { type: "Storage", subject: "lab", problem: found && `the api-server ${found}. ${advice}` };
+    return [{ type: "Storage", subject: "lab", problem: found && `the api-server ${found}. ${advice}` }];
   }
 
   #observePrerequisites(manager: Component): Promise<Finding[]> {
