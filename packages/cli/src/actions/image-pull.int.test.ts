@@ -16,6 +16,14 @@ import { labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-sta
 import type { LabConfig } from "@lenj/lab/topology/config";
 import { makeCertificates, TestRegistry } from "@lenj/runtime/testing";
 
+const configOf = (state: string): LabConfig => ({
+  id: labIdentity(state),
+  nodes: 1,
+  storeReplicas: 1,
+  containerRuntime: "embedded",
+  ports: { apiserver: 6443, grpc: 0, stores: [], registry: 9500 },
+});
+
 const program = fileURLToPath(new URL("../../dist/main.js", import.meta.url));
 
 describe("an image in a registry", () => {
@@ -56,7 +64,7 @@ describe("an image in a registry", () => {
 
   it("comes when a node asks for it, and the node hears why when it does not", async () => {
     const wishes = new PullRequestQueue();
-    const lab = { config: { id: labIdentity(folder), ports: { registry: 9500 } } as LabConfig, paths: labPaths(folder) };
+    const lab = { config: configOf(folder), paths: labPaths(folder) };
     writeLab(lab);
     mkdirSync(lab.paths.logs);
     const server = await serveLab(lab.paths, {} as LabService, { ...pullHandlers(wishes), watchPorts: () => new Promise(() => {}) });
@@ -101,7 +109,7 @@ describe("the command", () => {
     });
     await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
     const paths = labPaths(folder);
-    writeLab({ config: { id: labIdentity(folder), ports: { registry: 9500 } } as LabConfig, paths });
+    writeLab({ config: configOf(folder), paths });
     const env = {
       ...process.env,
       HTTPS_PROXY: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
@@ -117,7 +125,7 @@ describe("the command", () => {
       expect(await reader.type("lenj image remove nginx:1.27")).toBe("docker.io/library/nginx:1.27\n");
       expect([await reader.type("lenj image list"), readdirSync(`${folder}/registry/blobs`)]).toEqual(["", []]);
       await expect(reader.type("lenj image remove nginx:1.27")).rejects.toThrow("the lab has no such image");
-      writeLab({ config: { id: labIdentity(folder), backend: "process" } as LabConfig, paths });
+      writeLab({ config: { ...configOf(folder), backend: "process" }, paths });
       await expect(reader.type("lenj image load web.tar")).rejects.toThrow("The process backend does not support images");
     } finally {
       proxy.closeAllConnections();

@@ -1,6 +1,7 @@
 // Checks the content of a lab.json, which a user may have edited. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
 import type { LabConfig } from "./config.js";
+import { nodesMax } from "./nodes.js";
 
 type Rule = readonly [expected: string, isValid: (value: unknown) => boolean];
 
@@ -24,7 +25,7 @@ const rules: Readonly<Record<keyof LabConfig | "writtenBy", Rule>> = {
   writtenBy: text,
   isGuessed: present,
   backend: oneOf("process"),
-  nodes: integer(1, 250),
+  nodes: integer(1, nodesMax),
   storeReplicas: integer(1),
   ports: [
     "an object with the ports apiserver and stores",

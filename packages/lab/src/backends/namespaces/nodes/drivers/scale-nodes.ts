@@ -10,14 +10,13 @@ import { isReady } from "../../../../status/problems.js";
 import { StartWatch } from "../../../../status/start-problems.js";
 import { plural } from "../../../../text/plural.js";
 import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
-import { nodeName } from "../../../../topology/nodes.js";
+import { nodeName, nodesMax } from "../../../../topology/nodes.js";
 import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
 
 const pollMs = 250;
 /** A node that is not empty after so long stays. */
 const drainMsMax = 5 * 60_000;
 const readyPollMs = 500;
-export const nodesMax = 250;
 
 export interface ScaleOptions {
   readonly supervisor: LabSupervisor;
