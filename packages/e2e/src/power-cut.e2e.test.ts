@@ -100,9 +100,10 @@ describeLab("a power cut of the host", () => {
       rows: await sql("select string_agg(word, ',') from words", target),
       nginx: await eventually("nginx to respond", page, 120_000),
       versions: await Promise.all(["pushed", "digest", "loaded"].map((pod) => versionOf(pod, target))),
+      mounted: await exec(target, "loaded", "/busybox", "cat", "/mounted/version"),
     };
   }
-  const saved = { rows: "saved\n", nginx: "served", versions: ["push-1", "push-2", "load-1"] };
+  const saved = { rows: "saved\n", nginx: "served", versions: ["push-1", "push-2", "load-1"], mounted: "load-1" };
 
   beforeAll(async () => {
     disk = await PowerCutDisk.create(4 * 2 ** 30);
@@ -172,7 +173,10 @@ describeLab("a power cut of the host", () => {
     await sql("create table if not exists words as select 'saved' as word");
     await push("push-1");
     await start("pushed", `${registry}/app:dev`);
-    await start("loaded", "example.com/tool:1");
+    const tool = "example.com/tool:1";
+    const containers = [{ name: "tool", image: tool, volumeMounts: [{ name: "image", mountPath: "/mounted" }] }];
+    const spec = { terminationGracePeriodSeconds: 0, containers, volumes: [{ name: "image", image: { reference: tool } }] };
+    await lab.apply(JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "loaded" }, spec }));
     expect([await versionOf("pushed"), await versionOf("loaded")]).toEqual(["push-1", "load-1"]);
     await start("digest", `${registry}/app@${await push("push-2")}`);
     expect(await observe(lab)).toEqual(saved);

@@ -13,7 +13,8 @@ export async function ensureImageVolumes(images: PodImages, input: EnsureInput):
     if (volume.image === undefined || !mounted.has(volume.name)) continue;
     const { reference, pullPolicy } = volume.image;
     const wanted: corev1.Container = {
-      name: container.name,
+      // The key of a restored snapshot: see restored-images.ts.
+      name: `${container.name}:${volume.name}`,
       image: reference ?? "",
       ...(pullPolicy === undefined ? {} : { imagePullPolicy: pullPolicy }),
     };

@@ -38,6 +38,7 @@ export async function readContainerRecord(item: wire.Container, status: wire.Con
   const state = containerStateOf(status.state);
   const own = status.annotations;
   const user = status.user?.linux;
+  const images = status.mounts.flatMap(({ containerPath, image }) => (image?.image ? [[containerPath, image.image] as const] : []));
   return {
     id: status.id,
     sandboxID: item.podSandboxId,
@@ -51,6 +52,7 @@ export async function readContainerRecord(item: wire.Container, status: wire.Con
     message: state === "exited" ? await terminationMessage(status) : status.message,
     image: status.image?.userSpecifiedImage || status.image?.image || "",
     imageID: status.imageRef,
+    ...(images.length > 0 && { mountedImages: Object.fromEntries(images) }),
     restartCount: Number(own[annotations.restartCount] ?? status.metadata?.attempt ?? 0),
     hash: own[annotations.containerHash] ?? "",
     logPath: status.logPath,

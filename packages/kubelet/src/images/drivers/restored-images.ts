@@ -1,6 +1,7 @@
 // The images that containers ran when their node was saved in a snapshot.
 //
-// Owns:  <root>/restored-images.json, which the snapshot provides: image IDs by "POD-UID/CONTAINER/IMAGE".
+// Owns:  <root>/restored-images.json, which the snapshot provides: image IDs by "POD-UID/CONTAINER/IMAGE", and for image volumes by
+//        "POD-UID/CONTAINER:VOLUME/IMAGE".
 import { isDamaged, readStateFile, writeDurably } from "@lenj/base/durable";
 import type { TakeRestored } from "../image-puller.js";
 

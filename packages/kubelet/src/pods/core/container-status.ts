@@ -45,7 +45,8 @@ export function containerStatus(role: ContainerRole, container: corev1.Container
   if (role === "init") status.started = latest?.state === "running";
   else if (role !== "ephemeral") status.started = hasStarted(container, latest, input);
   status.ready = isReady(role, container, latest, status, input);
-  if ((container.volumeMounts ?? []).length > 0) status.volumeMounts = mountStatuses(container, input.hasRecursiveReadOnly);
+  if ((container.volumeMounts ?? []).length > 0)
+    status.volumeMounts = mountStatuses(container, input.hasRecursiveReadOnly, latest?.mountedImages);
   const resources = input.applied.get(container.name) ?? container.resources;
   // An empty one, too, once it has run: by that upstream's api-server knows a node that can resize.
   if (resources !== undefined && (latest !== undefined || Object.keys(resources).length > 0) && role !== "ephemeral") {

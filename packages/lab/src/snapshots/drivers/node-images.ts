@@ -31,16 +31,24 @@ export async function saveNodeImages(hosts: string, target: string, snapshot: st
 /** A tag may have been replaced since a container started. The kubelet reads this file: see its restored-images.ts. */
 export function saveRunningImages(pods: readonly corev1.Pod[], target: string): void {
   for (const node of namesIn(target).filter((node) => existsSync(`${target}/${node}/kubelet`))) {
-    const entries = pods
-      .filter(({ spec }) => spec?.nodeName === node)
-      .flatMap(({ metadata, spec, status }) =>
-        [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ name, imageID }) => {
-          const image = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].find((container) => container.name === name)?.image;
-          return imageID ? [[`${metadata?.uid}/${name}/${image}`, imageID]] : [];
-        }),
-      );
+    const entries = pods.filter(({ spec }) => spec?.nodeName === node).flatMap(imagesOf);
     writeDurably(`${target}/${node}/kubelet/restored-images.json`, JSON.stringify(Object.fromEntries(entries)));
   }
+}
+
+function imagesOf({ metadata, spec, status }: corev1.Pod): [key: string, id: string][] {
+  const entry = (name: string, image: string | undefined, id: string | undefined): [string, string][] =>
+    id ? [[`${metadata?.uid}/${name}/${image}`, id]] : [];
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
+    ({ name, imageID, volumeMounts = [] }) => [
+      ...entry(name, containers.find((container) => container.name === name)?.image, imageID),
+      ...volumeMounts.flatMap((mount) => {
+        const reference = spec?.volumes?.find((volume) => volume.name === mount.name)?.image?.reference;
+        return entry(`${name}:${mount.name}`, reference, mount.volumeStatus?.image?.imageRef);
+      }),
+    ],
+  );
 }
 
 export const releaseNodeImages = (hosts: string, snapshot: string): void => releaseTrees(`${hosts}/images`, holderOf(snapshot));
