@@ -1,12 +1,16 @@
-// The list of a snapshot's files, by which a partial copy is told from a snapshot that never had them.
+// The list of a snapshot's files, by which a partial or damaged copy is told from a snapshot that never had them.
 //
-// Owns:  <snapshot>/files.json: pairs of a path and a size, which is null for a directory or a link. Snapshots of earlier releases lack it.
+// Owns:  <snapshot>/files.json: for each entry its path, its size (null for a directory or a link) and a CRC-32.
+//        Snapshots of earlier releases lack it.
 import { isDamaged, readStateFile, writeDurably } from "@lenj/base/durable";
 import { run } from "../../host/drivers/run.js";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";
 import { canBeLabRoot } from "./copy-folder.js";
 
-type Entry = readonly [path: string, sizeBytes: number | null];
+type Entry = readonly [path: string, sizeBytes: number | null, crc?: number];
+
+/** Larger files are mostly sparse disk images, which take long to read. */
+const checksumBytesMax = 64 * 2 ** 20;
 
 export const inventoryOf = (snapshot: string): string => `${snapshot}/files.json`;
 
@@ -16,27 +20,37 @@ process.chdir(process.argv[1]);
 const visit = (path) => {
   const stat = fs.lstatSync(bytes(path));
   if (stat.isFile() || stat.isDirectory() || stat.isSymbolicLink()) entries.push([path, stat.isFile() ? stat.size : null]);
+  if (stat.isFile() && stat.size > 0 && stat.size <= Number(process.argv[2]))
+    entries.at(-1).push(require("node:zlib").crc32(fs.readFileSync(bytes(path))));
   if (stat.isDirectory()) for (const name of fs.readdirSync(bytes(path), "latin1")) visit(path + "/" + name);
 };
 for (const name of fs.readdirSync(".", "latin1")) if (!["registry", "snapshot.json", "files.json"].includes(name)) visit(name);
 process.stdout.write(JSON.stringify(entries));`;
 
-async function listFiles(snapshot: string): Promise<string> {
-  const args = ["--input-type=commonjs", "--eval", listScript, snapshot];
+async function listFiles(snapshot: string, readsContent: boolean): Promise<string> {
+  const args = ["--input-type=commonjs", "--eval", listScript, snapshot, String(readsContent ? checksumBytesMax : 0)];
   return (await canBeLabRoot()) ? run(...asLabRoot([process.execPath, ...args])) : run(process.execPath, args);
 }
 
-export const writeInventory = async (snapshot: string): Promise<void> => writeDurably(inventoryOf(snapshot), await listFiles(snapshot));
+export const writeInventory = async (snapshot: string): Promise<void> =>
+  writeDurably(inventoryOf(snapshot), await listFiles(snapshot, true));
 
 /** The first file that is not as it was saved, and how it differs. */
-export async function findChangedFile(snapshot: string, hasInventory: boolean): Promise<{ file: string; problem: string } | undefined> {
+export async function findChangedFile(
+  snapshot: string,
+  { hasInventory, readsContent }: { readonly hasInventory: boolean; readonly readsContent: boolean },
+): Promise<{ file: string; problem: string } | undefined> {
   const inventory = inventoryOf(snapshot);
   if (isDamaged(inventory)) return { file: inventory, problem: "damaged" };
   const saved = readStateFile<Entry[]>(inventory, "");
   if (saved === undefined) return hasInventory ? { file: inventory, problem: "missing" } : undefined;
-  const found = new Map(JSON.parse(await listFiles(snapshot)) as Entry[]);
-  const [path, size] = saved.find(([path, size]) => found.get(path) !== size) ?? [];
-  if (path === undefined) return undefined;
-  const problem = found.has(path) ? `damaged: it has ${found.get(path) ?? 0} bytes, not ${size ?? 0}` : "missing";
-  return { file: `${snapshot}/${Buffer.from(path, "latin1").toString()}`, problem };
+  const found = new Map((JSON.parse(await listFiles(snapshot, readsContent)) as Entry[]).map((entry) => [entry[0], entry]));
+  for (const [path, size, crc] of saved) {
+    const [, sizeNow, crcNow = crc] = found.get(path) ?? [];
+    const file = `${snapshot}/${Buffer.from(path, "latin1").toString()}`;
+    if (sizeNow === undefined) return { file, problem: "missing" };
+    if (sizeNow !== size) return { file, problem: `damaged: it has ${sizeNow ?? 0} bytes, not ${size ?? 0}` };
+    if (crc !== undefined && crcNow !== crc) return { file, problem: "damaged: its checksum does not match" };
+  }
+  return undefined;
 }

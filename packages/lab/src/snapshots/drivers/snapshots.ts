@@ -14,6 +14,7 @@ import { run } from "../../host/drivers/run.js";
 import type { Lab } from "../../state/drivers/lab-state.js";
 import { isSnapshot, isUnfinishedSnapshot, namesIn, removeOwnTree, unfinishedSnapshot } from "../../state/drivers/state-directory.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
+import { findConfigProblem } from "../../topology/config-problem.js";
 import { nodesOf } from "../../topology/nodes.js";
 import { copyFolder } from "./copy-folder.js";
 import { FreezeBusyError, whileFrozen, whileLocked } from "./freeze.js";
@@ -155,17 +156,17 @@ export function readFacts(paths: LabPaths, name: string): SnapshotFacts {
   }
   const file = `${directory}/snapshot.json`;
   const facts = isDamaged(file) ? undefined : readStateFile<Partial<SnapshotFacts>>(file, "");
-  if (typeof facts?.config?.storeReplicas !== "number" || typeof facts.savedAt !== "string") throw damaged(name, file);
+  if (typeof facts?.savedAt !== "string" || findConfigProblem({ ...facts.config }) !== undefined) throw damaged(name, file);
   return { boundVolumes: [], ...facts } as SnapshotFacts;
 }
 
 /** Like {@link readFacts}, but also checks the names and sizes of all files, and the images. A damaged blob is replaced if the lab has it intact. */
-export async function checkSnapshotFiles(paths: LabPaths, name: string): Promise<SnapshotFacts> {
+export async function checkSnapshotFiles(paths: LabPaths, name: string, readsContent = false): Promise<SnapshotFacts> {
   const facts = readFacts(paths, name);
   const directory = snapshotDirectory(paths, name);
   const hasNodeFiles = facts.config.backend !== "process" && facts.config.containers === undefined;
   if (hasNodeFiles && !existsSync(`${directory}/hosts`)) throw damaged(name, `${directory}/hosts`, "missing");
-  const changed = await findChangedFile(directory, facts.hasInventory === true);
+  const changed = await findChangedFile(directory, { hasInventory: facts.hasInventory === true, readsContent });
   if (changed !== undefined)
     throw new Error(
       `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, write [] to ${inventoryOf(directory)}.`,
@@ -181,10 +182,10 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string): Promise
   return facts;
 }
 
-/** N3. Like {@link checkSnapshotFiles}, but also reads the store's data. */
+/** N3. Like {@link checkSnapshotFiles}, but also verifies checksums and reads the store's data. */
 export async function checkSnapshot(paths: LabPaths, name: string): Promise<SnapshotFacts> {
   const directory = snapshotDirectory(paths, name);
-  const facts = await checkSnapshotFiles(paths, name);
+  const facts = await checkSnapshotFiles(paths, name, true);
   await readRevisionOf(`${directory}/store.db`).catch((error: Error) => {
     throw damaged(name, `${directory}/store.db`, `damaged (${error.message.split("Error: ").at(-1)?.trim()})`);
   });

@@ -99,6 +99,14 @@ it.each(kinds)("a snapshot in which a volume's file is %s is listed as damaged, 
     expect(lenj(...command, "earlier")).toMatchObject({ status: 1, stderr: expect.stringContaining("/volumes/pvc-1/däta is ") });
 });
 
+it("a snapshot with a file that has changed, but not in size, is refused", async () => {
+  const file = `${state}/snapshots/earlier/hosts/volumes/note`;
+  writeFileSync(file, "saved");
+  await writeInventory(`${state}/snapshots/earlier`);
+  writeFileSync(file, "sav3d");
+  expect(lenj("rewind", "earlier")).toMatchObject({ status: 1, stderr: expect.stringContaining(`${file} is damaged: its checksum`) });
+});
+
 it("a snapshot that lost its list of files does not pass as one of an earlier release", () => {
   const snapshot = `${state}/snapshots/earlier`;
   writeFileSync(
