@@ -49,11 +49,14 @@ function containerCause(kind: string, container: corev1.Container, status: corev
   const ended = state?.terminated ?? lastState?.terminated;
   const exit = ended === undefined ? "" : `; ${describeExit(ended, container)}`;
   const { namespace = "", name: podName = "" } = pod.metadata ?? {};
-  const details = ended && {
-    output: { namespace, pod: podName, container: name, previous: state?.running !== undefined },
-    remedies:
-      ended.reason === "OOMKilled" && container.resources?.limits?.["memory"] ? ["raise resources.limits.memory, or make it use less"] : [],
-  };
+  const details = ended &&
+    ended.reason !== "ContainerStatusUnknown" && {
+      output: { namespace, pod: podName, container: name, previous: state?.running !== undefined },
+      remedies:
+        ended.reason === "OOMKilled" && container.resources?.limits?.["memory"]
+          ? ["raise resources.limits.memory, or make it use less"]
+          : [],
+    };
   const { reason = "", message = "" } = state?.waiting ?? {};
   if (state?.waiting !== undefined && reason !== "PodInitializing" && reason !== "ContainerCreating")
     return {
@@ -76,13 +79,11 @@ function containerCause(kind: string, container: corev1.Container, status: corev
   return { text: `${runs} but ${probe === undefined ? "is not ready yet" : `its ${probe} probe has not succeeded`}${exit}`, ...details };
 }
 
-function describeExit(
-  { exitCode, reason, finishedAt = "?", message }: corev1.ContainerStateTerminated,
-  container: corev1.Container,
-): string {
+function describeExit({ exitCode, reason, finishedAt, message }: corev1.ContainerStateTerminated, container: corev1.Container): string {
+  if (reason === "ContainerStatusUnknown") return "its node lost the container, as after a restart or a rewind";
   const limit = container.resources?.limits?.["memory"];
   const oom =
     limit === undefined ? "OOMKilled: it has no memory limit, so its pod or node ran out" : `OOMKilled: its memory limit is ${limit}`;
   const why = reason === "OOMKilled" ? ` (${oom})` : reason === undefined || reason === "Error" ? "" : ` (${reason})`;
-  return `it exited with code ${exitCode}${why} at ${finishedAt}${message ? `: ${message.trim()}` : ""}`;
+  return `it exited with code ${exitCode}${why} at ${finishedAt ?? "?"}${message ? `: ${message.trim()}` : ""}`;
 }

@@ -147,7 +147,7 @@ export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: Nod
   const link = { ...sinceOf(pod, "PodScheduled"), decidedBy: byProcess("scheduler-1", pod) };
   if (free.length > 0)
     return {
-      text: `${about} has no node yet, though ${free.length}/${verdicts.length} nodes fit: the scheduler has not processed it`,
+      text: `${about} has no node yet, though ${free.length}/${verdicts.length} nodes fit: the scheduler has not bound it`,
       ...link,
       causes: verdictCauses(verdicts),
     };
