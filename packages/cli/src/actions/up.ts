@@ -6,13 +6,14 @@ import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import { isRoot } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
 import { probeControllers } from "@lenj/lab/backends/namespaces/nodes/drivers/cgroups";
-import { findLab, kubeconfigVariableOf, type Lab, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
+import { findLab, kubeconfigVariableOf, type Lab, labPaths, readLabPid, writeLab } from "@lenj/lab/state/drivers/lab-state";
 import { findRepairedLab } from "@lenj/lab/state/drivers/repair-state";
 import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { quoteIfNeeded } from "@lenj/lab/text/shell";
 import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
+import { findChangedPullVariables } from "../drivers/pull-variables.js";
 import { parseEgressVariable, parseOffVariable } from "../egress-options.js";
 import { launcherOf, startOnBestBackend } from "../launchers/choose.js";
 import {
@@ -54,10 +55,14 @@ export async function up({ timeout, ...given }: UpOptions & { readonly timeout?:
     throw new Error(`${options.state} holds a node that joined a lab on another host. Start it with \`lenj join\`.`);
   const wasUp = existing !== undefined && (await (await launcherOf(backendOf(existing.config))).isUp(existing));
   if (wasUp) {
+    if (isPullThroughOff && given.pullThrough === undefined && existing.config.pullThrough !== false)
+      throw new Error("LENJ_PULL_THROUGH is off, but the lab is up with pull-through. Unset the variable, or run `lenj down` first.");
     checkUnchanged(isEgressOff ? { ...options, egress: false } : options, existing.config);
     const config = rememberFlags(options, existing.config);
     if (!isDeepStrictEqual(config, existing.config)) writeLab({ ...existing, config });
     say("lab is already up");
+    const changed = backendOf(config) === "namespaces" ? findChangedPullVariables(readLabPid(existing)) : [];
+    if (changed.length > 0) say(`it was started with another ${changed.join(" and ")}: \`lenj down\` and \`lenj up\` apply the new value`);
   }
   const lab = wasUp ? existing : await start(options, existing, say);
   await (await launcherOf(backendOf(lab.config))).waitUntilReady(lab, say, { wasUp, deadlineMs });
