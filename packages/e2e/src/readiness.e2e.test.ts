@@ -6,7 +6,7 @@ import { freePort } from "@lenj/base/testing";
 import { labPaths, readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
 import { errorsIn } from "@lenj/lab/status/log-errors";
 import { runFirstPod } from "./first-pod.js";
-import { describeLab, directoryForLab, eventually, Lab } from "./lab.js";
+import { describeLab, directoryForLab, eventually, Lab, lenjProgram, run } from "./lab.js";
 
 jest.setTimeout(400_000);
 
@@ -160,12 +160,61 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await expectProblem("node-1 is cordoned", ["cordon", "node-1"], ["uncordon", "node-1"])).toBe(1);
     const taint = (suffix: string) => ["taint", "node", "node-1", `gpu:NoSchedule${suffix}`];
     expect(await expectProblem("node-1 has the taint gpu", taint(""), taint("-"))).toBe(0);
-    const rules = [{ operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] }];
-    const clientConfig = { service: { namespace: "default", name: "absent" } };
-    const webhooks = [{ name: "dead.example.test", rules, clientConfig, sideEffects: "None", admissionReviewVersions: ["v1"] }];
-    const [apiVersion, file] = ["admissionregistration.k8s.io/v1", `${directory}/webhook.json`];
-    writeFileSync(file, JSON.stringify({ apiVersion, kind: "ValidatingWebhookConfiguration", metadata: { name: "dead" }, webhooks }));
-    expect(await expectProblem('failed calling webhook "dead.example.test"', ["create", "-f", file], ["delete", "-f", file])).toBe(1);
+    const [apiVersion, file] = ["admissionregistration.k8s.io/v1", `${directory}/admission.json`];
+    const expectRefusal = (problem: string, ...items: object[]) => {
+      writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+      return expectProblem(problem, ["create", "-f", file], ["delete", "-f", file]);
+    };
+    const rulesOf = (operation: string, resource: string) => [
+      { operations: [operation], apiGroups: ["*"], apiVersions: ["v1"], resources: [resource] },
+    ];
+    const gates = JSON.stringify({ spec: { schedulingGates: [{ name: "example.test/gate" }] } });
+    await lab.must(["run", "gated", "--image=lenj.local/pause:1", `--overrides=${gates}`]);
+    for (const [operation, resource, effect] of [
+      ["CREATE", "pods", "no pod can be created in the namespace default"],
+      ["CREATE", "pods/binding", "no pod can be bound to a node"],
+      ["CREATE", "serviceaccounts/token", "no pod can get its service account token"],
+      ["UPDATE", "pods/status", "kubelets cannot update the status of pods"],
+      ["CREATE", "endpointslices", "Services cannot get endpoints"],
+      ["UPDATE", "endpointslices", "the endpoints of Services cannot change"],
+    ] as const) {
+      const [rules, clientConfig] = [rulesOf(operation, resource), { service: { namespace: "default", name: "absent" } }];
+      const webhooks = [{ name: "dead.example.test", rules, clientConfig, sideEffects: "None", admissionReviewVersions: ["v1"] }];
+      const dead = { apiVersion, kind: "ValidatingWebhookConfiguration", metadata: { name: "dead" }, webhooks };
+      expect(await expectRefusal(`${effect}: Internal error occurred: failed calling webhook "dead.example.test"`, dead)).toBe(1);
+    }
+    const metadata = { name: "no-binding" };
+    const matchConstraints = { resourceRules: rulesOf("CREATE", "pods/binding") };
+    const policy = [
+      { apiVersion, kind: "ValidatingAdmissionPolicy", metadata, spec: { matchConstraints, validations: [{ expression: "false" }] } },
+      { apiVersion, kind: "ValidatingAdmissionPolicyBinding", metadata, spec: { policyName: metadata.name, validationActions: ["Deny"] } },
+    ];
+    expect(await expectRefusal("a dry run was denied, so possibly no pod can be bound", ...policy)).toBe(0);
+    await lab.must(["create", "-f", file]);
+    await eventually("the policy", async () => (await lab.status()).includes("a dry run was denied"));
+    expect(
+      await expectProblem("the scheduler cannot bind pods", ["run", "denied", "--image=lenj.local/pause:1"], ["delete", "-f", file]),
+    ).toBe(1);
+    await lab.must(["delete", "pod", "gated", "denied", "--now"]);
+  });
+
+  it("says that a running lab does not get a changed variable about pulls", async () => {
+    const up = [
+      ...lab.prefix,
+      "env",
+      "LENJ_INSECURE_REGISTRIES=registry.example.test",
+      process.execPath,
+      lenjProgram,
+      "--state",
+      lab.state,
+      "up",
+    ];
+    expect((await run(up[0] ?? "", up.slice(1))).stdout).toContain("it was started with another LENJ_INSECURE_REGISTRIES");
+    await lab.mustLenj("down");
+    for (const said of ["lab is ready", "lab is already up"]) {
+      const { stdout } = await run(up[0] ?? "", up.slice(1));
+      expect([stdout.includes(said), stdout.includes("it was started with another")]).toEqual([true, false]);
+    }
   });
 
   it("does not wait for a node that only the user can uncordon, and stores no pod", async () => {

@@ -157,23 +157,34 @@ export class ConditionObserver {
   }
 
   /** A joined node has no control plane, and sees only itself. */
-  async #observeObstacles({ components, nodes, hasOtherNodes = false }: LabView, hasControlPlane: boolean): Promise<Finding[]> {
+  async #observeObstacles(view: LabView, hasControlPlane: boolean): Promise<Finding[]> {
+    const { components, nodes, hasOtherNodes = false } = view;
     const configured = await Promise.all(components.map(async (component) => ({ ...component, file: await this.#fileOf(component) })));
     const settings = findSettingObstacles(configured).map((problem) => ({ type: "Settings", subject: "lab", problem, isOptional: true }));
     if (!hasControlPlane) return settings;
     const manager = components.find(({ kind }) => kind === "controller-manager");
-    const [binding, creation, endpoints] = await Promise.all([
+    const [binding, admission, endpoints] = await Promise.all([
       this.#admission.observePermission(bindPods),
-      this.#admission.observeCreation(),
+      this.#observeAdmission(view),
       manager !== undefined && usesEndpointSliceAccount(manager) ? this.#admission.observePermission(createEndpointSlices) : undefined,
     ]);
     return [
       ...settings,
       { type: "Scheduler", subject: bindPods.user, problem: binding },
       { type: "Controllers", subject: createEndpointSlices.user, problem: endpoints },
-      { type: "Admission", subject: "lab", problem: creation },
+      admission,
       { type: "Schedulable", subject: "lab", problem: undefined, ...findNodeObstacle((await nodes) ?? [], hasOtherNodes) },
     ];
+  }
+
+  /** A denial of Lenj's own request is a warning, until the scheduler is denied too. */
+  async #observeAdmission(view: LabView): Promise<Finding> {
+    const { text, isDenial = false } = (await this.#admission.observeWrites()) ?? {};
+    const scheduler = isDenial ? view.components.find(({ kind }) => kind === "scheduler") : undefined;
+    const failure = scheduler && lastError(await view.readLog(scheduler.name))?.text;
+    const isConfirmed = failure !== undefined && /bind.* denied /i.test(failure) && text?.includes(" bound ") === true;
+    const problem = isConfirmed ? `the scheduler cannot bind pods: ${failure}` : text;
+    return { type: "Admission", subject: "lab", problem, ...(isDenial && !isConfirmed && { isOptional: true }) };
   }
 
   /** These are the resources that users encrypt. */
