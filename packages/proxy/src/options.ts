@@ -3,7 +3,7 @@ import { boolFlag, durationFlag, type FlagValues, stringFlag } from "@lenj/compo
 import { familyOf } from "./core/ip-family.js";
 import { isRange } from "./core/ip-ranges.js";
 
-/** Flags of the proxy; names and defaults are kube-proxy's, but for the sync period, which a lab wants short. */
+/** Flags of the proxy; names and defaults are kube-proxy's, but for the sync periods, which a lab wants short. */
 export const proxyFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig for the api-server"),
   "hostname-override": stringFlag("Name of the node this proxy runs on"),
@@ -16,6 +16,7 @@ export const proxyFlags = {
   "ingress-addresses": stringFlag("Addresses or ranges, separated by commas, that network policies select as the ingress-nginx pods"),
   cleanup: boolFlag("Remove the rules for Services from the kernel and exit"),
   "nftables-min-sync-period": durationFlag("Minimum interval between updates of the nftables rules", 100),
+  "nftables-sync-period": durationFlag("Interval at which rules and routes that another program removed are restored", 10_000),
   "conntrack-tcp-timeout-close-wait": durationFlag(
     "Conntrack timeout of connections in CLOSE_WAIT; 0 keeps the kernel's setting",
     3_600_000,
@@ -34,6 +35,7 @@ export function validateProxyOptions(options: ProxyOptions): string[] {
   if (options.hostnameOverride === "") problems.push("--hostname-override is required");
   if (!["nftables", "routes"].includes(options.proxyMode))
     problems.push(`--proxy-mode must be "nftables" or "routes", got ${JSON.stringify(options.proxyMode)}`);
+  if (options.nftablesSyncPeriod <= 0) problems.push("--nftables-sync-period must be greater than 0");
   const ranges = options.clusterCidr === "" ? [] : options.clusterCidr.split(",");
   if (!ranges.every((range) => isRange(range.trim())) || new Set(ranges.map(familyOf)).size < ranges.length)
     problems.push(

@@ -15,6 +15,7 @@ import { kernelFamilies } from "./kernel-families.js";
 import { removeServiceRules } from "./kernel-rules.js";
 import { PolicyKeeper } from "./policy-keeper.js";
 import { SyncLoop } from "./sync-loop.js";
+import { monitorTables } from "./table-monitor.js";
 
 async function start(options: ProxyOptions, context: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = context;
@@ -63,6 +64,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
   informers.start();
   tasks.run("sync loop", (signal) => loop.run(signal));
   tasks.run("network policies", (signal) => policies.run(signal));
+  tasks.run("table monitor", (signal) => monitorTables([loop, policies], { clock, logger, periodMs: options.nftablesSyncPeriod }, signal));
   return {
     failed: Promise.race([tasks.failed, informers.failed]),
     // The rules stay: services keep working while the proxy is away.

@@ -47,6 +47,14 @@ export class KernelRules {
     return true;
   }
 
+  canary(): string | undefined {
+    return this.#isInstalled ? `${wordsOf[this.options.family ?? "IPv4"].ip} ${tableName} nat-prerouting` : undefined;
+  }
+
+  forget(): void {
+    this.#isInstalled = false;
+  }
+
   /** Clients stay with their endpoints when the table is replaced, as at each start. */
   async #remembered(rules: RuleSet): Promise<string> {
     if (rules.affinitySets.size === 0) return "";

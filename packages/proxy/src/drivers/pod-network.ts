@@ -1,6 +1,6 @@
 // The kernel's side of the pods' network: routes to other nodes' pods, and the node's address for pods that talk to the outside.
-import { rangeOf } from "../core/ip-family.js";
-import { formatPodMasquerade, formatRouteChanges, type RouteSet, routeProtocol } from "../core/route-plan.js";
+import { rangeOf, wordsOf } from "../core/ip-family.js";
+import { formatPodMasquerade, formatRouteChanges, podTableName, type RouteSet, routeProtocol } from "../core/route-plan.js";
 import { feed } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
 
@@ -23,6 +23,17 @@ export class PodNetwork {
     await feed("ip", ["-batch", "-"], batch);
     this.#routes = desired;
     return true;
+  }
+
+  canaries(): string[] {
+    const families = kernelFamilies.filter((family) => rangeOf(this.clusterCIDR, family) !== "");
+    return families.map((family) => `${wordsOf[family].ip} ${podTableName} nat-postrouting`);
+  }
+
+  /** The next sync reads the routes again, and with `includesTables` replaces the tables. */
+  forget(includesTables: boolean): void {
+    this.#routes = undefined;
+    if (includesTables) this.#isMasquerading = false;
   }
 
   #masquerade(): string {

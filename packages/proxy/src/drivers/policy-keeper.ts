@@ -11,7 +11,7 @@ import type { IPFamily } from "../core/ip-family.js";
 import type { TableContent } from "../core/nft-table.js";
 import { isEmptyPlan, planPolicies } from "../core/policy/policy-plan.js";
 import { keepPolicyPartOfPod } from "../core/policy/policy-pods.js";
-import { formatNoPolicies, formatPolicies, formatPolicyChange } from "../core/policy/policy-table.js";
+import { canaryOf, formatNoPolicies, formatPolicies, formatPolicyChange } from "../core/policy/policy-table.js";
 import type { SystemPeer } from "../core/policy/system-peers.js";
 import { ClusterPolicies } from "./cluster-policies.js";
 
@@ -41,6 +41,7 @@ export class PolicyKeeper {
   #node: Informer<corev1.Node> | undefined;
   /** What is not there is unknown. Without a policy there is no table. */
   #installed: ReadonlyMap<IPFamily, Installed> = new Map();
+  #isLost = false;
   #isDirty = true;
   #wake: (() => void) | undefined;
   /** Ends the pause after a sync. */
@@ -79,6 +80,16 @@ export class PolicyKeeper {
     }
   }
 
+  /** See table-monitor.ts. */
+  canaries(): string[] {
+    return [...this.#installed].flatMap(([family, content]) => (content === "no table" ? [] : canaryOf(family)));
+  }
+
+  resync(isLost: boolean): void {
+    this.#isLost ||= isLost;
+    if (isLost) this.#touch();
+  }
+
   /** The rules stay: policies hold while the proxy is away. */
   async close(): Promise<void> {
     await Promise.all([this.#informers.close(), this.#clusterPolicies.close()]);
@@ -108,6 +119,8 @@ export class PolicyKeeper {
         return [family, isEmptyPlan(content) ? "no table" : content];
       }),
     );
+    if (this.#isLost) this.#installed = new Map();
+    this.#isLost = false;
     const script = [...desired].map(([family, content]) => changeOf(this.#installed.get(family), content, family)).join("");
     if (script !== "") await this.options.executeScript(script);
     this.#installed = desired;

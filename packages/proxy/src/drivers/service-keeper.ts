@@ -83,6 +83,15 @@ export class ServiceKeeper {
     return result;
   }
 
+  canaries(): string[] {
+    return [...this.#kept.values()].flatMap(({ rules }) => rules.canary() ?? []);
+  }
+
+  /** The next sync replaces the tables. */
+  forget(): void {
+    for (const { rules } of this.#kept.values()) rules.forget();
+  }
+
   #noteChanges<T extends KubeObject>(serviceOf: (object: T) => string): InformerHandler<T> {
     const note = (...objects: T[]): void => {
       for (const { changed } of this.#kept.values()) for (const object of objects) changed.add(serviceOf(object));

@@ -38,6 +38,8 @@ export class SyncLoop {
   #wake: (() => void) | undefined;
   #syncedOnce = false;
   #isFailing = false;
+  /** What the next sync must not assume to be in the kernel. */
+  #doubt: "routes" | "tables" | undefined;
 
   constructor(readonly options: SyncLoopOptions) {
     const { informers, metrics } = options;
@@ -91,6 +93,16 @@ export class SyncLoop {
     }
   }
 
+  /** See table-monitor.ts. */
+  canaries(): string[] {
+    return this.hasSynced ? [...(this.#serviceKeeper?.canaries() ?? []), ...this.#podNetwork.canaries()] : [];
+  }
+
+  resync(isLost: boolean): void {
+    this.#doubt = isLost ? "tables" : (this.#doubt ?? "routes");
+    this.#touch();
+  }
+
   async close(): Promise<void> {
     await this.#serviceKeeper?.close();
   }
@@ -98,6 +110,9 @@ export class SyncLoop {
   async #sync(): Promise<void> {
     const { clock, nodeName, logger } = this.options;
     const startedMs = clock.monotonicMs();
+    if (this.#doubt === "tables") this.#serviceKeeper?.forget();
+    if (this.#doubt !== undefined) this.#podNetwork.forget(this.#doubt === "tables");
+    this.#doubt = undefined;
     const nodes = this.#nodes.lister.list();
     const services = await this.#serviceKeeper?.sync(nodes);
     if (!this.#syncedOnce && services !== undefined) rememberHalfClosed(this.options.closeWaitMs, logger);

@@ -9,6 +9,9 @@ const layoutOf = (family: IPFamily = "IPv4"): TableLayout => ({
   maps: [...directions.map(podsOf), ...directions.map(heldRangesOf), knownPods],
 });
 
+/** A base chain that always has rules, as "FAMILY TABLE CHAIN". */
+export const canaryOf = (family: IPFamily): string => `${layoutOf(family).family} ${layoutOf(family).name} forward-ingress`;
+
 /**
  * Only what is forwarded: the node itself always reaches its pods, which probes need. Services' addresses are rewritten before, and answers
  * belong to connections that were allowed.
