@@ -224,14 +224,23 @@ function evictionProblems({ evictionHard, evictionSoft, evictionSoftGracePeriod 
   ];
 }
 
+/** As upstream. A reservation of PIDs has no effect here. */
+const reservable = ["cpu", "memory", "ephemeral-storage", "pid"];
+
 function amountProblems(options: KubeletOptions): string[] {
   const { imageGcHighThreshold: high, imageGcLowThreshold: low } = options;
   const amounts: (readonly [flag: string, amount: string])[] = [["container-log-max-size", options.containerLogMaxSize]];
+  const unknown: string[] = [];
   for (const flag of ["kube-reserved", "system-reserved"] as const) {
     const reserved = flag === "kube-reserved" ? options.kubeReserved : options.systemReserved;
-    for (const [resource, amount] of Object.entries(reserved)) amounts.push([`${flag} ${resource}`, amount]);
+    for (const [resource, amount] of Object.entries(reserved)) {
+      amounts.push([`${flag} ${resource}`, amount]);
+      if (!reservable.includes(resource))
+        unknown.push(`--${flag}: cannot reserve ${JSON.stringify(resource)} resource, only ${reservable.join(", ")}`);
+    }
   }
   return [
+    ...unknown,
     ...(high >= 0 && high <= 100 ? [] : [`--image-gc-high-threshold ${high} must be between 0 and 100, inclusive`]),
     ...(low >= 0 && low < high ? [] : [`--image-gc-low-threshold ${low} must be less than --image-gc-high-threshold ${high}`]),
     ...(options.containerLogMaxFiles > 1 ? [] : ["--container-log-max-files must be greater than 1"]),

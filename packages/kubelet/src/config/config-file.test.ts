@@ -95,6 +95,9 @@ authentication: {x509: {clientCAFile: /ca.crt}, anonymous: {enabled: false}}
       "--image-gc-low-threshold 90 must be less than --image-gc-high-threshold 85",
       '--kube-reserved cpu: "lots" is not a quantity',
     ]);
+    expect(validateOptions({ ...defaults, systemReserved: { memroy: "1Gi", pid: "100" } })).toEqual([
+      expect.stringContaining('--system-reserved: cannot reserve "memroy" resource'),
+    ]);
   });
 
   it("reserves of each memory node what the node reserves altogether", () => {

@@ -118,6 +118,7 @@ function readValue(type: FieldType, path: string, value: unknown, idle: string[]
       const entries = Object.entries(asGroup(value, path));
       const wrong = entries.find(([, amount]) => typeof amount !== "string");
       if (wrong !== undefined) throw mismatch(wrong[1], `${path}.${wrong[0]}`, "string");
+      if (path.endsWith("Reserved") && entries.some(([resource]) => resource === "pid")) idle.push(`${path}.pid`);
       return type === "thresholds" ? thresholdsText(entries as [string, string][], path, idle) : value;
     }
   }

@@ -121,6 +121,9 @@ export function describeKubeletLimits(components: Components, lab: KubeletSurrou
     ...cgroupSettings
       .filter(({ flag, controller }) => sets(flag) && !lab.controllers.includes(controller))
       .map(({ field, controller }) => `${field} is not enforced: no writable cgroup has the ${controller} controller`),
+    ...(kubelets.some(([, { args = [] }]) => args.some((arg) => /^--(kube|system)-reserved=(.*,)?pid=/.test(arg)))
+      ? ["a reservation of pid is not enforced"]
+      : []),
     ...(sets("register-with-taints") && lab.areRegistered
       ? ["registerWithTaints applies only to new nodes: use `kubectl taint` for the others"]
       : []),
