@@ -63,7 +63,9 @@ export class Conversion {
   addPort(hostPort: number, nodePort: number): boolean {
     if (!(hostPort >= (this.host.isRoot ? 1 : 1024))) return false;
     if (nodePort === 80 || nodePort === 443) return this.set(nodePort === 80 ? "ingress-port" : "ingress-tls-port", hostPort);
-    if (!(nodePort >= 30_000 && nodePort <= 32_767)) return false;
+    const range = this.#components["apiserver"]?.args["service-node-port-range"]?.at(-1) ?? "";
+    const [, first = 30_000, last = 32_767] = /^(\d+)-(\d+)$/.exec(range)?.map(Number) ?? [];
+    if (!(nodePort >= first && nodePort <= last)) return false;
     if (!this.#publish.includes(`${hostPort}:${nodePort}`)) this.#publish.push(`${hostPort}:${nodePort}`);
     return true;
   }
