@@ -260,6 +260,6 @@ function describeNetworkError(error: unknown): string {
   const { code = "", message, reason } = error as NodeJS.ErrnoException & { reason?: string };
   // Go's words, which people search for. OpenSSL says "wrong version number".
   if (/^(ERR_SSL_|EPROTO)/.test(code) && /wrong version number|packet length too long/.test(message))
-    return "http: server gave HTTP response to HTTPS client (to allow that, start the lab with the registry in LENJ_INSECURE_REGISTRIES)";
+    return "http: server gave HTTP response to HTTPS client (to allow that, name the registry in LENJ_INSECURE_REGISTRIES: for pods when you start the lab, for `lenj image pull` when you run it)";
   return (code.startsWith("ERR_SSL_") && reason) || message || code;
 }
