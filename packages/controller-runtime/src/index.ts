@@ -17,7 +17,7 @@ export { isSameStatus } from "./controller/same-status.js";
 export { formatMicroTime, type LeaderElectionConfig, LeaderElector, type LeaderElectorOptions } from "./election/leader-elector.js";
 export { LeadersClient } from "./election/leaders-client.js";
 export { runAsLeader } from "./election/run-as-leader.js";
-export { TerminalError } from "./loop/errors.js";
+export { PlanProblem, TerminalError } from "./loop/errors.js";
 export { type Reconcile, ReconcileLoop, type ReconcileLoopOptions, type ReconcileResult } from "./loop/reconcile-loop.js";
 export { createQueueMetrics, noQueueMetrics, type QueueMetrics } from "./queue/queue-metrics.js";
 export { CONTROLLER_LIMITS, type ExponentialLimits, ExponentialRateLimiter, type RateLimiter } from "./queue/rate-limiter.js";

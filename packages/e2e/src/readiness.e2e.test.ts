@@ -125,6 +125,47 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await lab.mustLenj("kubeconfig", "remove")).toContain("Removed context");
   });
 
+  it("has a proxy that restores the tables that a user flushed", async () => {
+    const policy = { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata: { name: "deny" }, spec: { podSelector: {} } };
+    await lab.apply(JSON.stringify(policy));
+    const nft = (...args: string[]) => lab.mustLenj("shell", "node-1", "nft", ...args);
+    const tables = () => Promise.all(["lenj-proxy", "lenj-pods", "lenj-policies"].map((name) => nft("list", "table", "ip", name)));
+    const lines = async () =>
+      (await tables())
+        .join("")
+        .split(/[\n,]/)
+        .map((line) => line.replace(/elements = |[{}\s]/g, ""))
+        .sort()
+        .join();
+    const installed = await eventually("the tables", lines);
+    expect(await lab.mustLenj("logs", "node-1/proxy")).not.toContain("Another program");
+    for (const command of ["flush ruleset", "flush table ip lenj-policies"]) {
+      await nft(command);
+      await eventually(`the tables after ${command}`, async () => (await lines()) === installed);
+    }
+    await lab.must(["delete", "networkpolicy", "deny"]);
+  });
+
+  it("lists a namespace that waits for a dead APIService, which goes with the APIService", async () => {
+    const service = { namespace: "default", name: "absent" };
+    const spec = {
+      group: "example.test",
+      version: "v1",
+      groupPriorityMinimum: 100,
+      versionPriority: 1,
+      service,
+      insecureSkipTLSVerify: true,
+    };
+    await lab.apply(
+      JSON.stringify({ apiVersion: "apiregistration.k8s.io/v1", kind: "APIService", metadata: { name: "v1.example.test" }, spec }),
+    );
+    await lab.must(["delete", "namespace", await lab.namespace("ending"), "--wait=false"]);
+    await eventually("the failing reconcile", async () => (await lab.mustLenj("status")).includes("discovery fails for example.test/v1"));
+    expect(await lab.mustLenj("logs", "controller-manager-1")).toMatch(/Reconcile keeps failing.*discovery fails/);
+    await lab.must(["delete", "apiservice", "v1.example.test"]);
+    await lab.must(["wait", "--for=delete", "namespace/ending", "--timeout=60s"]);
+  });
+
   it("is not ready while its proxy's syncs fail, and quotes nft", async () => {
     writeFileSync(`${directory}/refused`, "lenj-proxy\n");
     await lab.must(["create", "service", "clusterip", "late", "--tcp=80"]);

@@ -5,6 +5,7 @@
 // No defineController: what is left is known only from the answers to its own deletions, so there is no plan to make before them.
 // Source: pkg/controller/namespace/deletion.
 import { type CallOptions, type GroupVersionResource, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
+import { PlanProblem } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import type { CatalogEntry } from "../../core/resource-catalog.js";
@@ -31,7 +32,7 @@ export function createNamespaceController(context: ControllerContext): Controlle
   const { client, clock } = context;
   const namespaces = context.informers.informer<corev1.Namespace>(resources.namespaces);
   const pods = context.informers.informer<corev1.Pod>(resources.pods);
-  const loop = makeLoop(context, {
+  const loop: ReturnType<typeof makeLoop> = makeLoop(context, {
     name: "namespace",
     workers: context.config.concurrentNamespaceSyncs,
     caches: [namespaces],
@@ -48,7 +49,12 @@ export function createNamespaceController(context: ControllerContext): Controlle
       const catalog = await context.catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal });
       const remaining = remainingPods === undefined ? await emptyAll(name, catalog.entries.filter(isContent), call) : [remainingPods];
       const updated = await writeConditions(namespace, { remaining, stale: catalog.stale }, call);
-      if (remaining.length > 0 || catalog.stale.length > 0) return { requeueAfterMs: RETRY_MS, keepsCauses: true };
+      if (catalog.stale.length > 0) {
+        // An extension server is often back long before the back-off ends.
+        loop.queue.addAfter(name, RETRY_MS);
+        throw new PlanProblem(`discovery fails for ${catalog.stale.join(", ")}: repair or delete the APIService`);
+      }
+      if (remaining.length > 0) return { requeueAfterMs: RETRY_MS, keepsCauses: true };
       const finalizers = (updated.spec?.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
       await client
         .update(resources.namespaces, { ...updated, spec: { ...updated.spec, finalizers } }, { subresource: "finalize", ...call })
