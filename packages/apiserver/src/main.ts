@@ -55,6 +55,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
         ...(await readAdmissionConfiguration(options.admissionControlConfigFile)),
         enabled: options.enableAdmissionPlugins,
         disabled: options.disableAdmissionPlugins,
+        deniesPrivileged: !options.allowPrivileged,
         tolerationSeconds: {
           notReady: options.defaultNotReadyTolerationSeconds,
           unreachable: options.defaultUnreachableTolerationSeconds,

@@ -43,7 +43,7 @@ export interface APIServerSettings {
   readonly storageMediaType: StorageMediaType;
   readonly createAuth: (tools: { readonly reader: CacheReader }) => Promise<AuthModule>;
   readonly admission: PluginRules &
-    Pick<AdmissionDependencies, "enabled" | "disabled" | "tolerationSeconds"> & {
+    Pick<AdmissionDependencies, "enabled" | "disabled" | "deniesPrivileged" | "tolerationSeconds"> & {
       /** In place of the built-in ones. */
       readonly plugins?: readonly AdmissionPlugin[];
     };

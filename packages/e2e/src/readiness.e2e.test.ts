@@ -384,6 +384,16 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await lab.mustLenj("up")).toContain("lab is ready");
   });
 
+  it("honours --allow-privileged=false", async () => {
+    await lab.mustLenj("down");
+    await lab.up("--component-arg", "apiserver:--allow-privileged=false");
+    const create = (...flags: string[]) => lab.kubectl(["run", "p", "--image=lenj.local/pause:1", "--dry-run=server", ...flags]);
+    expect((await create("--privileged")).stderr).toContain(
+      "spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy",
+    );
+    expect((await create()).code).toBe(0);
+  });
+
   it("refuses settings with which it cannot start", async () => {
     await lab.mustLenj("down");
     const label = await lab.lenj("up", "--component-arg=kubelet:--node-labels=a=b,node-role.kubernetes.io/worker=");

@@ -10,6 +10,7 @@ import { nodeRestriction } from "./node-restriction.js";
 import { alwaysAdmit, alwaysDeny } from "./optional/always.js";
 import { alwaysPullImages } from "./optional/always-pull-images.js";
 import { denyExternalIPs } from "./optional/deny-external-ips.js";
+import { denyPrivileged } from "./optional/deny-privileged.js";
 import { eventRateLimit } from "./optional/event-rate-limit.js";
 import { extendedResourceToleration } from "./optional/extended-resource-toleration.js";
 import { imagePolicyWebhook } from "./optional/image-policy.js";
@@ -93,7 +94,13 @@ export function createAdmission(dependencies: AdmissionDependencies & AdmissionT
       throw new Error(`Admission plugin ${name} needs a configuration: set --admission-control-config-file`);
   return {
     // No plugins that could be switched off: upstream checks it where the objects are stored.
-    plugins: [escalation, deviceClaims(dependencies), expressionCheck, ...plugins],
+    plugins: [
+      escalation,
+      deviceClaims(dependencies),
+      expressionCheck,
+      ...(dependencies.deniesPrivileged === true ? [denyPrivileged] : []),
+      ...plugins,
+    ],
     hooks: [],
     close: () => {
       escalation.close();

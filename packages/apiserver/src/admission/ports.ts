@@ -108,4 +108,5 @@ export interface AdmissionDependencies extends PluginRules {
   readonly tolerationSeconds: { readonly notReady: number; readonly unreachable: number };
   readonly enabled: readonly string[];
   readonly disabled: readonly string[];
+  readonly deniesPrivileged?: boolean;
 }
