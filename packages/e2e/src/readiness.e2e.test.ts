@@ -384,6 +384,18 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await lab.mustLenj("up")).toContain("lab is ready");
   });
 
+  it("names a store's damaged identity file, and keeps its data if the user follows the message", async () => {
+    await lab.must(["create", "configmap", "identity"]);
+    await lab.mustLenj("down");
+    const file = `${lab.state}/hosts/store-1/member/identity.json`;
+    writeFileSync(file, "");
+    expect((await lab.lenj("up")).stderr).toContain(`${file} is empty. If this is the only member, delete the file`);
+    rmSync(file);
+    await lab.mustLenj("down");
+    await lab.up();
+    await lab.must(["delete", "configmap", "identity"]);
+  });
+
   it("honours --allow-privileged=false", async () => {
     await lab.mustLenj("down");
     await lab.up("--component-arg", "apiserver:--allow-privileged=false");

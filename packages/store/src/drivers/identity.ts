@@ -2,8 +2,7 @@
 //
 // I1. Written once, when the data is made; afterwards it decides, not the flags.
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
-import { writeDurably } from "@lenj/base/durable";
+import { readStateFile, writeDurably } from "@lenj/base/durable";
 import { StoreError } from "../core/errors.js";
 
 /**
@@ -33,13 +32,15 @@ export interface IdentityOptions {
  */
 export function readIdentity(folder: string): Identity | undefined {
   const file = `${folder}/identity.json`;
-  if (!existsSync(file)) return undefined;
-  const found = JSON.parse(readFileSync(file, "utf8")) as { layoutVersion: number; memberID: string; clusterID: string };
+  const advice = "If this is the only member, delete the file, and the next start writes it again. Otherwise replace the member";
+  const found = readStateFile<{ layoutVersion: number; memberID: string; clusterID: string }>(file, advice);
+  if (found === undefined) return undefined;
   if (found.layoutVersion !== layoutVersion && found.layoutVersion !== layoutVersionBefore)
     throw new StoreError(
       "CONFIG_INVALID",
       `Cannot use ${folder}: its layout is version ${found.layoutVersion}, but this release reads ${layoutVersionBefore} and ${layoutVersion}`,
     );
+  if (![found.memberID, found.clusterID].every((id) => /^[0-9a-f]{1,16}$/.test(id))) throw new Error(`${file} is damaged. ${advice}`);
   const identity = { memberID: BigInt(`0x${found.memberID}`), clusterID: BigInt(`0x${found.clusterID}`) };
   if (found.layoutVersion !== layoutVersion) writeIdentity(folder, identity);
   return identity;

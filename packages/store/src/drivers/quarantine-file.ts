@@ -1,6 +1,6 @@
 // The quarantine mark as a file in the member's directory.
-import { existsSync, readFileSync, rmSync } from "node:fs";
-import { writeDurably } from "@lenj/base/durable";
+import { rmSync } from "node:fs";
+import { readStateFile, writeDurably } from "@lenj/base/durable";
 import type { QuarantineMark } from "./quarantine.js";
 
 interface StoredQuarantine {
@@ -15,8 +15,8 @@ export function quarantineFile(folder: string): QuarantineMark {
   const file = `${folder}/quarantine.json`;
   return {
     read: () => {
-      if (!existsSync(file)) return undefined;
-      const stored = JSON.parse(readFileSync(file, "utf8")) as StoredQuarantine;
+      const stored = readStateFile<StoredQuarantine>(file, "Replace the member");
+      if (stored === undefined) return undefined;
       return { ...stored, peers: stored.peers.map(({ id, peerURLs }) => ({ id: BigInt(`0x${id}`), peerURLs })) };
     },
     write: ({ reason, peers, isRefilled }) => {
