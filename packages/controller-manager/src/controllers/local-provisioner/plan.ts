@@ -55,7 +55,7 @@ export function planFolderClaim({ object: claim, storageClass, volume, path, has
           message: `failed to provision volume with StorageClass ${JSON.stringify(storageClassOf(claim))}: ${refusal}`,
         },
       ],
-      ...(problem !== undefined && { problem }),
+      problem: refusal,
     };
   const volumeName = volumeNameOf(claim);
   const isLimited = hasDisk === true || storageClass.parameters?.["limitCapacity"] === "true";
