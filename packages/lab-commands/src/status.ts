@@ -3,7 +3,7 @@ import type { LabStatus, ProcessStatus } from "@lenj/lab/api/control";
 import { describeLink } from "@lenj/lab/backends/netem/link-plan";
 import { formatFailingReconciles } from "@lenj/lab/status/failing-reconciles";
 import { dryRunPendingText } from "@lenj/lab/status/pod-obstacles";
-import { findProblems, isReady } from "@lenj/lab/status/problems";
+import { findProblems, hasLostQuorum, isReady } from "@lenj/lab/status/problems";
 import type { LabContext } from "./context.js";
 import { formatTable } from "./table.js";
 
@@ -66,7 +66,7 @@ function formatStatus(found: LabStatus): string {
   const links = found.links.map(({ host, ...quality }) => [host, describeLink(quality)]);
   const hardships = (found.hardships ?? []).map((hardship) => [...hardship]);
   const problems = findProblems(found);
-  const verdict = found.phase === "starting" ? "The lab is still starting.\n" : "The lab is not ready.\n";
+  const verdict = found.phase === "starting" && !hasLostQuorum(found) ? "The lab is still starting.\n" : "The lab is not ready.\n";
   return [
     formatTable(["PROCESS", "STATE", "PID", "RESTARTS", "ROLE", "LAST EXIT"], processes),
     ...(stores.length === 0 ? [] : [formatTable(storeHeader, stores)]),

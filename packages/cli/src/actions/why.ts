@@ -8,6 +8,7 @@ import { withLab } from "@lenj/lab/api/drivers/connect";
 import { logFileOf } from "@lenj/lab/backends/supervision/drivers/lab-supervisor";
 import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
 import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
+import { hasLostQuorum, problemsOf } from "@lenj/lab/status/problems";
 import { formatWhy } from "@lenj/lab-commands/why";
 
 const timeoutMs = 60_000;
@@ -18,6 +19,8 @@ export async function why(about: string, options: { readonly state: string; read
   // The status of a Compose lab needs access to Docker; the API alone does not.
   const reading = withLab(lab, readStatusWithReconciles);
   const status = await (lab.config.containers === undefined ? reading : reading.catch(() => undefined));
+  // Each read would wait for the store in vain.
+  if (status !== undefined && hasLostQuorum(status)) throw new Error(`Cannot read the cluster:\n  ${problemsOf(status).join("\n  ")}`);
   const config = await loadKubeconfig(`${lab.paths.state}/kubeconfig`);
   const clock = new SystemClock();
   const client = await createApiClient(config, { clock, logger: silentLogger });

@@ -134,7 +134,7 @@ export function needsCommand(problem: string): boolean {
 
 function problemOf(process: ProcessStatus, isQuorumLost: boolean): string | undefined {
   const { name, kind, state, lastExit, store } = process;
-  const why = lastExit === undefined ? "" : ` (${lastExit})`;
+  const why = lastExit === undefined ? "" : ` (${withoutStoreAdvice(lastExit)})`;
   if (state === "paused") return `${name} is paused: \`lenj resume ${name}\``;
   if (state === "held" || state === "stopped") return `${name} is down${why}: \`lenj start ${name}\``;
   if (hasLostData(process) && isQuorumLost) return `${name} has lost its data${why}. ${lostQuorumAdvice}`;
@@ -145,7 +145,11 @@ function problemOf(process: ProcessStatus, isQuorumLost: boolean): string | unde
 }
 
 export const lostQuorumAdvice =
-  "Too few store members are left to replace it: use `lenj rewind SNAPSHOT`, or start over with `lenj down --purge`";
+  "Too few store members are left to replace it: use `lenj rewind SNAPSHOT` or `lenj restore BACKUP`, or start over with `lenj down --purge`";
+
+/** A member's own advice is for a store without a lab. */
+export const withoutStoreAdvice = (lastExit: string): string =>
+  lastExit.replace(/\. (Restore a snapshot: lenj-store|If it is the only member|The log holds this member).*/, "");
 
 const hasLostData = ({ kind, store, lastExit = "" }: ProcessStatus): boolean =>
   kind === "store" && store === undefined && isBeyondRestart(lastExit);

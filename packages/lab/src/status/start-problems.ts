@@ -3,7 +3,16 @@
 // W1. Progress is a step of the start, or a condition that is met for the first time. Both are finite, so every wait ends.
 import type { LabStatus, ProcessStatus } from "../api/control.js";
 import { uncordonAdvice } from "./pod-obstacles.js";
-import { diskFullText, findProblems, hasLostQuorum, lostQuorumAdvice, needsCommand, type Problem, requirementsOf } from "./problems.js";
+import {
+  diskFullText,
+  findProblems,
+  hasLostQuorum,
+  lostQuorumAdvice,
+  needsCommand,
+  type Problem,
+  requirementsOf,
+  withoutStoreAdvice,
+} from "./problems.js";
 
 /** A process that has exited this often, and once more since the last progress, will not succeed. */
 const restartsMax = 5;
@@ -44,7 +53,7 @@ export class StartWatch {
     if (status.isDiskFull === true) return diskFullText;
     const crashing = this.#findCrashing(status);
     if (crashing !== undefined)
-      return `${crashing.name} keeps exiting (${crashing.lastExit})${hasLostQuorum(status) ? `. ${lostQuorumAdvice}` : ""}`;
+      return `${crashing.name} keeps exiting (${withoutStoreAdvice(crashing.lastExit ?? "")})${hasLostQuorum(status) ? `. ${lostQuorumAdvice}` : ""}`;
     const blocking = findProblems(status).filter(({ isBlocking }) => isBlocking);
     const stalledMs = nowMs - (this.#progressMs ?? nowMs);
     const failing = blocking.filter((problem) => this.#countRepeats(problem) >= repeatsMax && stalledMs >= repeatsMsMin);
