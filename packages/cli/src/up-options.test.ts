@@ -5,6 +5,7 @@ import {
   describeEvictionChange,
   describeGroupChanges,
   describeUnenforcedLimits,
+  describeUnusableNodePorts,
   planConfig,
   rememberFlags,
   type UpFlags,
@@ -133,6 +134,11 @@ describe("the configuration of a lab", () => {
 it("the first start after a lab.json was guessed may name the settings that are otherwise fixed", () => {
   const config = planConfig({ ipFamilies: ["ipv4", "ipv6"] }, { ...labOf({}), isGuessed: true }, host);
   expect([config.hasIPv6, "isGuessed" in config]).toEqual([true, false]);
+});
+
+it("names a published port that is no NodePort", () => {
+  const published = [80, 30_080].map((nodePort) => ({ port: 8080, target: { nodePort } }));
+  expect(describeUnusableNodePorts({ ...labOf({}), published })).toEqual([expect.stringContaining("use --publish 8080:SERVICE:80")]);
 });
 
 describe("node limits without cgroups", () => {

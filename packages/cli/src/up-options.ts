@@ -257,6 +257,16 @@ export function describeGroupChanges(config: Pick<LabConfig, "nodeGroups">, last
   });
 }
 
+/** As in Docker, "8080:80" may be meant as a container's port. */
+export function describeUnusableNodePorts({ published = [], components }: PlannedConfig): string[] {
+  if (formatComponents(components).includes("--service-node-port-range")) return [];
+  return published.flatMap(({ port, target }) =>
+    "nodePort" in target && (target.nodePort < 30_000 || target.nodePort > 32_767)
+      ? `no Service can have the NodePort ${target.nodePort}, so port ${port} leads nowhere: use --publish ${port}:SERVICE:${target.nodePort}`
+      : [],
+  );
+}
+
 /** Admission writes the time into each pod. */
 export function describeEvictionChange(config: PlannedConfig, last: PlannedConfig | undefined): string[] {
   if (last === undefined || config.evictionAfterSeconds === last.evictionAfterSeconds) return [];

@@ -23,6 +23,7 @@ import {
   describeEvictionChange,
   describeGroupChanges,
   describeUnenforcedLimits,
+  describeUnusableNodePorts,
   type PlannedConfig,
   planConfig,
   rememberFlags,
@@ -99,7 +100,7 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
   };
   const config = planConfig({ backend, ...flags }, existing?.config, host);
   for (const line of [...describeUnenforcedLimits(config, host), ...describeGroupChanges(config, existing?.config)]) say(line);
-  for (const line of describeEvictionChange(config, existing?.config)) say(line);
+  for (const line of [...describeEvictionChange(config, existing?.config), ...describeUnusableNodePorts(config)]) say(line);
   if (config.pullThrough === false && existing !== undefined && existing.config.pullThrough !== false)
     say("pull-through is off from now on, until `lenj up --pull-through`");
   // Every process of the lab inherits the variable.
