@@ -2,6 +2,7 @@
 // Upstream: Monitor in pkg/util/iptables, which also checks a few canary chains, because listing all rules is slow.
 import { type Clock, delay, type Logger } from "@lenj/base";
 import { feed } from "./commands.js";
+import { keepForwarding } from "./forwarding.js";
 
 export interface TableOwner {
   /** For each table that it has installed, a base chain with a rule: "FAMILY TABLE CHAIN". */
@@ -18,8 +19,10 @@ interface MonitorOptions {
 
 export async function monitorTables(owners: readonly TableOwner[], options: MonitorOptions, signal: AbortSignal): Promise<void> {
   const expected = (): string[] => owners.flatMap((owner) => owner.canaries());
+  const restoreForwarding = keepForwarding(options.logger);
   for (;;) {
     await delay(options.clock, options.periodMs, signal);
+    restoreForwarding();
     const chains = expected();
     const found = await Promise.all(chains.map(hasRules));
     // An owner may have removed a table meanwhile.
