@@ -144,6 +144,9 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
       await eventually(`the tables after ${command}`, async () => (await lines()) === installed);
     }
     await lab.must(["delete", "networkpolicy", "deny"]);
+    const forwarding = "/proc/sys/net/ipv4/ip_forward";
+    await lab.mustLenj("shell", "node-1", "sh", "-c", `echo 0 > ${forwarding}`);
+    await eventually("IP forwarding", async () => (await lab.mustLenj("shell", "node-1", "cat", forwarding)) === "1\n");
   });
 
   it("lists a namespace that waits for a dead APIService, which goes with the APIService", async () => {
@@ -196,6 +199,8 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await expectProblem("may not bind pods", subject("nobody"), subject("system:kube-scheduler"))).toBe(1);
     const account = (name: string) => replace("clusterrolebinding/system:controller:endpointslice-controller", "/subjects/0/name", name);
     expect(await expectProblem("may not create EndpointSlices", account("nobody"), account("endpointslice-controller"))).toBe(1);
+    const dns = (name: string) => replace("clusterrolebinding/system:coredns", "/subjects/0/name", name);
+    expect(await expectProblem("coredns may not watch Services", dns("nobody"), dns("coredns"))).toBe(1);
     const port = (number: number) => replace("service/kube-dns", "/spec/ports/0/port", number);
     expect(await expectProblem("does not forward to the DNS Service", port(54), port(53))).toBe(1);
     expect(await expectProblem("node-1 is cordoned", ["cordon", "node-1"], ["uncordon", "node-1"])).toBe(1);

@@ -30,7 +30,8 @@ export interface NodeStatus {
 /** Something that a pod needs in order to run and reach a Service. */
 export interface Condition {
   /**
-   * "Scheduler", "Controllers", "ServiceAccount", "RootCA", "Node", "Proxy", "DNS", "DNSService", "Admission", "Schedulable", "Settings",
+   * "Scheduler", "Controllers", "ServiceAccount", "RootCA", "Node", "Proxy", "DNS", "DNSService", "Admission", "Permission",
+   * "Schedulable", "Settings",
    * "Egress" or "Started".
    */
   readonly type: string;

@@ -19,7 +19,7 @@ import {
 } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
 import { clusterDomainOf, findNodeObstacle, findSettingObstacles, usesEndpointSliceAccount } from "../pod-obstacles.js";
-import { AdmissionObserver, bindPods, createEndpointSlices } from "./pod-admission.js";
+import { AdmissionObserver, bindPods, createEndpointSlices, watchPermissionsOf } from "./pod-admission.js";
 import { type Connect, probeDNS, probeHealth, probeMsMax } from "./probes.js";
 
 /** What a backend knows about its lab at one moment. */
@@ -163,6 +163,11 @@ export class ConditionObserver {
     const settings = findSettingObstacles(configured).map((problem) => ({ type: "Settings", subject: "lab", problem, isOptional: true }));
     if (!hasControlPlane) return settings;
     const manager = components.find(({ kind }) => kind === "controller-manager");
+    const watches = watchPermissionsOf(components.map(({ kind }) => kind)).map(async (permission) => ({
+      type: "Permission",
+      subject: `${permission.user} ${permission.action}`,
+      problem: await this.#admission.observePermission(permission),
+    }));
     const [binding, admission, endpoints] = await Promise.all([
       this.#admission.observePermission(bindPods),
       this.#observeAdmission(view),
@@ -173,6 +178,7 @@ export class ConditionObserver {
       { type: "Scheduler", subject: bindPods.user, problem: binding },
       { type: "Controllers", subject: createEndpointSlices.user, problem: endpoints },
       admission,
+      ...(await Promise.all(watches)),
       { type: "Schedulable", subject: "lab", problem: undefined, ...findNodeObstacle((await nodes) ?? [], hasOtherNodes) },
     ];
   }

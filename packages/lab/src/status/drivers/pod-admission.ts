@@ -27,6 +27,21 @@ export const createEndpointSlices: Permission = {
   attributes: { verb: "create", group: "discovery.k8s.io", resource: "endpointslices" },
 };
 
+const watchersByKind = { dns: "system:serviceaccount:kube-system:coredns", proxy: "system:kube-proxy" };
+
+/** A DNS server or a proxy that cannot watch keeps serving what it last saw. */
+export const watchPermissionsOf = (kinds: readonly string[]): Permission[] =>
+  Object.entries(watchersByKind)
+    .filter(([kind]) => kinds.includes(kind))
+    .flatMap(([, user]) => [
+      { user, action: "watch Services", attributes: { namespace: "", verb: "watch", resource: "services" } },
+      {
+        user,
+        action: "watch EndpointSlices",
+        attributes: { namespace: "", verb: "watch", group: "discovery.k8s.io", resource: "endpointslices" },
+      },
+    ]);
+
 /** A webhook may take 30 s. */
 const dryRunMsMax = 35_000;
 
