@@ -26,15 +26,20 @@ export async function monitorTables(owners: readonly TableOwner[], options: Moni
     const chains = expected();
     const found = await Promise.all(chains.map(hasRules));
     // An owner may have removed a table meanwhile.
-    const isLost = chains.some((chain, position) => !found[position] && expected().includes(chain));
-    if (isLost) options.logger.warn("Another program has removed the proxy's nftables rules, installing them again");
-    for (const owner of owners) owner.resync(isLost);
+    const lost = found.filter((has, position) => has !== true && expected().includes(chains[position] ?? ""));
+    const error = lost.find((has) => has instanceof Error);
+    if (error !== undefined) options.logger.warn("Cannot list the proxy's nftables rules, installing them again", { error });
+    else if (lost.length > 0) options.logger.warn("Another program has removed the proxy's nftables rules, installing them again");
+    for (const owner of owners) owner.resync(lost.length > 0);
   }
 }
 
 /** One command for each chain: nft fails to list the chains of several tables at once. */
-async function hasRules(chain: string): Promise<boolean> {
-  const listing = await feed("nft", [`list chain ${chain}`], "").catch(() => undefined);
-  // The declaration of a base chain ends with its policy.
-  return listing !== undefined && !/policy accept;\s*\}/.test(listing);
+async function hasRules(chain: string): Promise<boolean | Error> {
+  try {
+    // The declaration of a base chain ends with its policy.
+    return !/policy accept;\s*\}/.test(await feed("nft", [`list chain ${chain}`], ""));
+  } catch (error) {
+    return /exit code 1: .*No such file or directory/.test(String(error)) ? false : (error as Error);
+  }
 }
