@@ -86,6 +86,8 @@ function writeDraft({ path, content, mode, draftSuffix = ".tmp" }: DurableFile):
     if (!isWindows) ignoring(["EPERM", "ENOTSUP"], () => chmodSync(draft, mode ?? (before?.mode ?? 0o600) & 0o777));
   } catch (error) {
     rmSync(draft, { force: true });
+    // Node.js names no file when a write fails, as it does on a full disk.
+    if (error instanceof Error && !("path" in error)) error.message += ` '${target}'`;
     throw error;
   }
   return { draft, target };
