@@ -9,26 +9,32 @@ import { canBeLabRoot } from "./copy-folder.js";
 
 type Entry = readonly [path: string, sizeBytes: number | null, crc?: number];
 
-/** Larger files are mostly sparse disk images, which take long to read. */
-const checksumBytesMax = 64 * 2 ** 20;
-
 export const inventoryOf = (snapshot: string): string => `${snapshot}/files.json`;
 
 /** It runs in a process that can enter the pods' private directories. Names are Latin-1, which keeps any bytes. Images have digests. */
 const listScript = `const fs = require("node:fs"), entries = [], bytes = (path) => Buffer.from(path, "latin1");
 process.chdir(process.argv[1]);
+const chunk = Buffer.alloc(2 ** 20);
+const checksumOf = (path) => {
+  const file = fs.openSync(bytes(path));
+  let crc = 0;
+  for (let size; (size = fs.readSync(file, chunk)) > 0; ) crc = require("node:zlib").crc32(chunk.subarray(0, size), crc);
+  fs.closeSync(file);
+  return crc;
+};
+// Reading the holes of a disk image would take minutes.
+const isDiskImage = (stat) => stat.size > 64 * 2 ** 20 && stat.blocks * 512 < stat.size / 2;
 const visit = (path) => {
   const stat = fs.lstatSync(bytes(path));
   if (stat.isFile() || stat.isDirectory() || stat.isSymbolicLink()) entries.push([path, stat.isFile() ? stat.size : null]);
-  if (stat.isFile() && stat.size > 0 && stat.size <= Number(process.argv[2]))
-    entries.at(-1).push(require("node:zlib").crc32(fs.readFileSync(bytes(path))));
+  if (stat.isFile() && stat.size > 0 && process.argv[2] === "true" && !isDiskImage(stat)) entries.at(-1).push(checksumOf(path));
   if (stat.isDirectory()) for (const name of fs.readdirSync(bytes(path), "latin1")) visit(path + "/" + name);
 };
 for (const name of fs.readdirSync(".", "latin1")) if (!["registry", "snapshot.json", "files.json"].includes(name)) visit(name);
 process.stdout.write(JSON.stringify(entries));`;
 
 async function listFiles(snapshot: string, readsContent: boolean): Promise<string> {
-  const args = ["--input-type=commonjs", "--eval", listScript, snapshot, String(readsContent ? checksumBytesMax : 0)];
+  const args = ["--input-type=commonjs", "--eval", listScript, snapshot, String(readsContent)];
   return (await canBeLabRoot()) ? run(...asLabRoot([process.execPath, ...args])) : run(process.execPath, args);
 }
 

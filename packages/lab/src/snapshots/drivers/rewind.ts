@@ -41,8 +41,8 @@ export async function rewindState({ config, paths }: Lab, name: string, stop: ()
   }
 }
 
-/** R2. Discards a rewind that was not committed. */
-export function finishRewind(paths: LabPaths): void {
+/** R2. Discards a rewind that was not committed. Returns which of the two it did, if a rewind was under way. */
+export function finishRewind(paths: LabPaths): "finished" | "discarded" | undefined {
   const { hosts, state } = paths;
   if (!existsSync(hosts) && existsSync(`${hosts}.rewound`)) {
     // Unpacked images are the same at any time.
@@ -55,7 +55,9 @@ export function finishRewind(paths: LabPaths): void {
     writeLab({ config, paths });
     removeDurably(`${hosts}/${pending}/lab.json`);
   }
+  const outcome = existsSync(`${hosts}.rewound`) ? "discarded" : existsSync(`${hosts}.before`) ? "finished" : undefined;
   for (const rest of [`${hosts}/${pending}`, `${hosts}.rewound`, `${hosts}.before`]) removeOwnTree(rest);
+  return outcome;
 }
 
 /** Creates a hosts directory from a snapshot. */

@@ -167,6 +167,7 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string, readsCon
   const hasNodeFiles = facts.config.backend !== "process" && facts.config.containers === undefined;
   if (hasNodeFiles && !existsSync(`${directory}/hosts`)) throw damaged(name, `${directory}/hosts`, "missing");
   const changed = await findChangedFile(directory, { hasInventory: facts.hasInventory === true, readsContent });
+  if (changed?.file === `${directory}/store.db`) throw damaged(name, changed.file, changed.problem);
   if (changed !== undefined)
     throw new Error(
       `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, write [] to ${inventoryOf(directory)}.`,

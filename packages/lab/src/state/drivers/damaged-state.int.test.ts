@@ -99,11 +99,11 @@ it.each(kinds)("a snapshot in which a volume's file is %s is listed as damaged, 
     expect(lenj(...command, "earlier")).toMatchObject({ status: 1, stderr: expect.stringContaining("/volumes/pvc-1/däta is ") });
 });
 
-it("a snapshot with a file that has changed, but not in size, is refused", async () => {
+it.each([1, 2 ** 24])("a snapshot with a file of %d words that has changed, but not in size, is refused", async (words) => {
   const file = `${state}/snapshots/earlier/hosts/volumes/note`;
-  writeFileSync(file, "saved");
+  writeFileSync(file, "saved".repeat(words));
   await writeInventory(`${state}/snapshots/earlier`);
-  writeFileSync(file, "sav3d");
+  writeFileSync(file, "sav3d", { flag: "r+" });
   expect(lenj("rewind", "earlier")).toMatchObject({ status: 1, stderr: expect.stringContaining(`${file} is damaged: its checksum`) });
 });
 
@@ -228,6 +228,12 @@ it("an empty tag is removed, and the other images stay", () => {
   expect(lenj("image", "list").stdout).toBe("example.com/loaded:1\nlocalhost:37492/pushed:1\n");
 });
 
+it("a rewind that was interrupted before its commit is discarded", () => {
+  mkdirSync(`${state}/hosts.rewound`);
+  expect(repair()).toMatch(/^discarded an interrupted rewind[^\n]*$/);
+  expect(repair()).toBe("");
+});
+
 it("a rewind that was interrupted after its commit is finished, with its settings and images", () => {
   const { config, paths } = readLab(state);
   cpSync(`${state}/snapshots/earlier/hosts`, `${state}/hosts.rewound`, { recursive: true, verbatimSymlinks: true });
@@ -238,7 +244,7 @@ it("a rewind that was interrupted after its commit is finished, with its setting
   expect(lenj("image", "list").stdout).toBe("");
   mkdirSync(`${state}/hosts/images`);
   execFileSync("mv", [`${state}/hosts`, `${state}/hosts.before`]);
-  expect(repair()).toBe("");
+  expect(repair()).toMatch(/^finished an interrupted rewind[^\n]*$/);
   expect([readLab(state).config.nodes, readdirSync(`${state}/hosts`)]).toEqual([2, ["images", "node-1", "store-1", "volumes"]]);
   expect(lenj("image", "list").stdout).toBe("example.com/loaded:1\nlocalhost:37492/pushed:1\n");
   expect(repair()).toBe("");

@@ -12,7 +12,9 @@ export function findRepairedLab(state: string, say: (line: string) => void): Lab
   if (lab === undefined || lab.config.member !== undefined) return lab;
   for (const line of repairImages(`${lab.paths.state}/registry`)) say(line);
   if (lab.config.containers === true || readLabPid(lab) !== undefined) return lab;
-  finishRewind(lab.paths);
+  const rewind = finishRewind(lab.paths);
+  if (rewind === "finished") say("finished an interrupted rewind: the lab is at its snapshot");
+  if (rewind === "discarded") say("discarded an interrupted rewind: the lab is as it was before");
   finishRestore(lab.paths);
   discardUnsyncedLayers(lab);
   for (const line of repairNodeImages(lab.paths.hosts)) say(line);
