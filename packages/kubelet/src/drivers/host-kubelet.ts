@@ -28,7 +28,7 @@ import { openCPUStore, readCPUs } from "../node/drivers/cpus.js";
 import { enforcesAppArmor, readSwapBytes } from "../node/drivers/host-info.js";
 import { hostMeter } from "../node/drivers/host-meter.js";
 import { openMemoryStore, readMemoryNodes } from "../node/drivers/memory-nodes.js";
-import { readNodeDNS, readNodeFacts } from "../node/drivers/node-facts.js";
+import { checkResolvConf, readNodeDNS, readNodeFacts } from "../node/drivers/node-facts.js";
 import { ObjectSource } from "../objects/object-source.js";
 import { TokenSource } from "../objects/token-source.js";
 import { openClaimStore } from "../plugins/drivers/claim-store.js";
@@ -77,6 +77,7 @@ export interface HostKubelet {
 /** Resolves before the node is ready: readiness is reported as it comes. */
 export async function startKubelet(config: KubeletConfig, dependencies: KubeletDependencies): Promise<HostKubelet> {
   const { client, clock, random, logger } = dependencies;
+  checkResolvConf(config.resolvConf);
   // Drivers' pods mount `plugins` as a host path that must be there.
   const ownDirectories = ["", "/pods", "/plugins"].map((name) => `${config.rootDirectory}${name}`);
   for (const directory of [...ownDirectories, config.podLogRoot, config.containerLogRoot])

@@ -27,6 +27,15 @@ export async function readNodeFacts(config: KubeletConfig): Promise<Omit<NodeFac
   };
 }
 
+/** Throws Error if the user has named a file that cannot be read. A node need not have the default one, and "" means none. */
+export function checkResolvConf(path: string): void {
+  try {
+    if (path !== "" && path !== "/etc/resolv.conf") readFileSync(path);
+  } catch (cause) {
+    throw new Error(`Cannot read ${path}, which --resolv-conf or resolvConf names: ${(cause as Error).message}`, { cause });
+  }
+}
+
 /** Read for each pod: the file changes with the node's network. */
 export function readNodeDNS(path: string): DNSSettings {
   try {

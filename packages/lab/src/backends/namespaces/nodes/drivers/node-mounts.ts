@@ -26,16 +26,22 @@ const installation = resolve(fileURLToPath(new URL("../../../../../../../", impo
 const isIn = (directories: readonly string[], path: string): boolean => directories.some((one) => `${path}/`.startsWith(`${one}/`));
 const call = (name: string, ...args: string[]): string => [name, ...args.map(quoteForShell)].join(" ");
 
+function refuseMount({ hostPath, nodePath }: NodeMount, reason: string): never {
+  const advice = "Change it in --mount or the lab's file, or remove all mounts with --mount none";
+  throw new Error(`Cannot mount ${hostPath} at ${resolve(nodePath)}: ${reason}. ${advice}.`);
+}
+
+/** Throws Error. The source may be removed while the lab runs, so it is checked for each node that starts. */
+export function checkMountSource(mount: NodeMount): void {
+  if (!existsSync(mount.hostPath)) refuseMount(mount, "it does not exist");
+}
+
 /** Throws Error for a mount that would fail, or whose mount point would have to be created on the host. */
 export function checkMounts({ mounts = [], isolateNodes }: NodeFiles): void {
   for (const mount of mounts) {
     const nodePath = resolve(mount.nodePath);
-    const refuse = (reason: string): never => {
-      throw new Error(
-        `Cannot mount ${mount.hostPath} at ${nodePath}: ${reason}. Change it in --mount or the lab's file, or remove all mounts with --mount none.`,
-      );
-    };
-    if (!existsSync(mount.hostPath)) refuse("it does not exist");
+    const refuse = (reason: string): never => refuseMount(mount, reason);
+    checkMountSource(mount);
     if (isIn(["/run"], realpathSync(mount.hostPath))) refuse("a lab cannot see the host's /run");
     if (["/", "/run", "/var", "/var/lib", ...kernelDirectories].includes(nodePath)) refuse("the node needs that directory");
     let parent = nodePath;
@@ -81,7 +87,9 @@ function mountsBelow(path: string): string[] {
 }
 
 /** A read-only remount does not reach the mounts below it. */
-function planMount({ hostPath, nodePath, readOnly }: NodeMount): string[] {
+function planMount(mount: NodeMount): string[] {
+  checkMountSource(mount);
+  const { hostPath, nodePath, readOnly } = mount;
   const source = realpathSync(hostPath);
   if (!readOnly) return [call("share", source, nodePath)];
   const below = mountsBelow(source).map((point) => call("share_read_only", point, nodePath + point.slice(source.length)));

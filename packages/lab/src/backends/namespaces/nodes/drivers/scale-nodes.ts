@@ -12,6 +12,7 @@ import { plural } from "../../../../text/plural.js";
 import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
 import { nodeName, nodesMax } from "../../../../topology/nodes.js";
 import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
+import { checkMountSource } from "./node-mounts.js";
 
 const pollMs = 250;
 /** A node that is not empty after so long stays. */
@@ -39,6 +40,7 @@ export async function scaleNodes({ supervisor, client, clock, status }: ScaleOpt
     updateLab(paths, { nodes: count });
     for (const n of changed) await client.delete(resources.nodes, { name: nodeName(n) }).catch(unlessGone);
   } else {
+    for (const mount of config.mounts ?? []) checkMountSource(mount);
     await ensureCredentials(next, paths, clock.wallMs());
     updateLab(paths, { nodes: count });
     await supervisor.setNodes({ nodes: count });
