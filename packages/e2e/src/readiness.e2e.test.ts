@@ -149,6 +149,16 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await eventually("IP forwarding", async () => (await lab.mustLenj("shell", "node-1", "cat", forwarding)) === "1\n");
   });
 
+  it("is not ready while the node's firewall drops what pods send", async () => {
+    const nft = (script: string) => lab.mustLenj("shell", "node-1", "nft", script);
+    await nft("add table ip firewall; add chain ip firewall forward { type filter hook forward priority 0; policy drop; }");
+    await eventually("the status to fail", async () => (await lab.lenj("status")).code === 1);
+    expect(await lab.status()).toContain("the node's firewall was edited");
+    await nft("delete table ip firewall");
+    await lab.mustLenj("status");
+    await eventually("the probe's link to go", async () => !(await lab.mustLenj("shell", "node-1", "ip", "link")).includes("lenj"));
+  });
+
   it("lists a namespace that waits for a dead APIService, which goes with the APIService", async () => {
     const service = { namespace: "default", name: "absent" };
     const spec = {
@@ -399,6 +409,20 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await lab.mustLenj("down");
     await lab.up();
     await lab.must(["delete", "configmap", "identity"]);
+  });
+
+  it("refuses a kubelet's --resolv-conf that does not exist, and a new node whose mount has lost its source", async () => {
+    const source = `${directory}/source`;
+    mkdirSync(source);
+    await lab.mustLenj("down");
+    const refusal = await lab.lenj("up", `--component-arg=kubelet:--resolv-conf=${directory}/absent`);
+    expect(refusal).toMatchObject({ code: 1, stderr: expect.stringContaining(`Cannot read ${directory}/absent, which --resolv-conf`) });
+    await lab.mustLenj("down");
+    await lab.up("--component-arg=kubelet:--resolv-conf=/etc/resolv.conf", `--mount=${source}:/source`);
+    rmSync(source, { recursive: true });
+    expect((await lab.lenj("scale", "nodes", "2")).stderr).toContain(`Cannot mount ${source} at /source: it does not exist`);
+    expect(readLab(lab.state).config.nodes).toBe(1);
+    mkdirSync(source);
   });
 
   it("honours --allow-privileged=false", async () => {

@@ -1,4 +1,4 @@
-// Observes whether a pod could run in a lab and reach a Service. It changes nothing, and works only when it is called.
+// Observes whether a pod could run in a lab and reach a Service. It leaves no change, and works only when it is called.
 //
 // Owns:  what it has seen once about the current run of each component.
 // C1. Nothing that an earlier run of a component wrote counts for the current one.
@@ -19,6 +19,7 @@ import {
 } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
 import { clusterDomainOf, findNodeObstacle, findSettingObstacles, usesEndpointSliceAccount } from "../pod-obstacles.js";
+import { RecentProbes } from "../recent-probes.js";
 import { AdmissionObserver, bindPods, createEndpointSlices, watchPermissionsOf } from "./pod-admission.js";
 import { type Connect, probeDNS, probeHealth, probeMsMax } from "./probes.js";
 
@@ -37,10 +38,10 @@ export interface LabView {
   readonly connect: Connect;
   /** The end of what the component has logged since it was last started. */
   readLog(component: string): string | Promise<string>;
-  /** Queries the DNS Service from a node. Absent where a proxy starts only after that Service exists. */
-  readonly resolvesOn?: (node: string, name: string) => Promise<boolean>;
-  /** Differs whenever the network faults between a node and the DNS servers do. */
-  readonly dnsPathOf?: (node: string) => string;
+  /** Queries the DNS Service as a pod on that node would, and returns why it fails. Absent where a proxy starts only after that Service exists. */
+  readonly probeDNSService?: (node: string, name: string) => Promise<string | undefined>;
+  /** Describes the network faults between a node and the DNS servers; empty if there are none. */
+  readonly dnsFaultsOf?: (node: string) => string;
 }
 
 interface Finding extends Pick<Condition, "type" | "subject" | "isOptional"> {
@@ -66,6 +67,8 @@ const podPrerequisites = [
     controller: ["root-ca-certificate-publisher-controller", "root-ca-cert-publisher"],
   },
 ] as const;
+/** A query costs a process on each node, and the dashboard asks for the status all the time. */
+const queryAgeMsMax = 5_000;
 const nodeLifecycle = ["node-lifecycle-controller", "nodelifecycle"];
 const readinessTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
@@ -79,6 +82,7 @@ export class ConditionObserver {
   readonly #met = new Map<string, { readonly sinceMs: number; readonly isMet: boolean }>();
   readonly #files = new Map<string, { readonly startedAtMs: number | undefined; readonly file: Promise<ConfigFile> }>();
   readonly #admission: AdmissionObserver;
+  readonly #queries = new RecentProbes(() => performance.now());
 
   /** The DNS Service as last read. A query that reached an earlier version of it proves nothing. */
   #dnsService = "";
@@ -265,7 +269,7 @@ export class ConditionObserver {
   }
 
   async #observeProxy(
-    { connect, resolvesOn, dnsPathOf, components }: LabView,
+    { connect, probeDNSService, dnsFaultsOf, components }: LabView,
     proxy: Component,
     dns: Promise<Finding[]>,
   ): Promise<Finding> {
@@ -275,15 +279,17 @@ export class ConditionObserver {
     const code = endpoint === undefined ? 200 : await probeHealth(connect, endpoint, "/healthz", false);
     if (code !== 200) return finding(code === undefined ? "is not responding" : "has not synced its rules");
     // A proxy may have synced before the DNS Service existed, and kube-proxy reports health before its first sync.
-    if (resolvesOn === undefined || flagValue(proxy, "proxy-mode") === "routes") return finding();
+    if (probeDNSService === undefined || flagValue(proxy, "proxy-mode") === "routes") return finding();
     if ((await dns).some(({ problem, isOptional }) => problem !== undefined && !isOptional)) return finding();
-    const [fact, name] = [
-      `dns ${this.#dnsService} ${dnsPathOf?.(nodeOf(proxy))}`,
-      apiNameOf(components.find(({ kind }) => kind === "dns")),
-    ];
-    const isForwarded = this.#hasSeen(proxy, fact, false) || this.#hasSeen(proxy, fact, await resolvesOn(nodeOf(proxy), name));
+    const [node, name] = [nodeOf(proxy), apiNameOf(components.find(({ kind }) => kind === "dns"))];
+    const faults = dnsFaultsOf?.(node) ?? "";
+    const setting = `${proxy.startedAtMs} ${this.#dnsService} ${faults}`;
+    // A fault that drops only some packets must not make the status flap.
+    const reason = await this.#queries.run(node, setting, faults === "" ? queryAgeMsMax : Infinity, () => probeDNSService(node, name));
+    if (reason === undefined) return finding();
+    if (reason !== "") return { ...finding(), problem: `${node} cannot connect a pod to its network: ${reason}` };
     return finding(
-      isForwarded ? undefined : "does not forward to the DNS Service, or its node cannot reach the DNS servers, or kube-dns was edited",
+      "does not forward to the DNS Service, or its node cannot reach the DNS servers, or kube-dns or the node's firewall was edited",
     );
   }
 

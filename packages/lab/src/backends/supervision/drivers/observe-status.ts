@@ -1,7 +1,9 @@
 // The status of a supervisor's lab, as observed now.
+import { existsSync, readdirSync } from "node:fs";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
+import { flagValue } from "../../../status/component-flags.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
@@ -11,7 +13,7 @@ import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.
 import type { LabConfig } from "../../../topology/config.js";
 import { nodesOf } from "../../../topology/nodes.js";
 import { observeEgress } from "../../namespaces/network/drivers/outside.js";
-import { resolvesOnNode } from "../../namespaces/network/drivers/resolve-on-node.js";
+import { probeDNSService } from "../../namespaces/network/drivers/service-probe.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 import type { Progress } from "./progress.js";
 
@@ -58,16 +60,26 @@ export class StatusObserver {
       // A status does not wait for what is known to time out.
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readLog: (name) => supervisor.process(name).readLog(name),
-      resolvesOn: resolvesOnNode,
-      dnsPathOf: (node) => this.#describeDNSPath(node),
+      probeDNSService: async (node, name) => probeDNSService(node, name, this.#podRangeOf(node, await nodes)),
+      dnsFaultsOf: (node) => this.#describeDNSFaults(node),
     });
   }
 
-  #describeDNSPath(node: string): string {
+  /** Undefined where CNI plugins may connect pods in another way than the built-in network does. */
+  #podRangeOf(node: string, nodes: readonly corev1.Node[] = []): string | undefined {
+    const runtime = this.supervisor.components.find(({ name }) => name === `${node}/runtime`);
+    const plugins = `${this.supervisor.paths.state}/cni`;
+    if (runtime === undefined || flagValue(runtime, "cni-conf-dir") !== plugins) return undefined;
+    if (existsSync(plugins) && readdirSync(plugins).length > 0) return undefined;
+    return nodes.find(({ metadata }) => metadata?.name === node)?.spec?.podCIDRs?.find((range) => !range.includes(":"));
+  }
+
+  #describeDNSFaults(node: string): string {
     const { supervisor } = this;
     const servers = supervisor.components.filter(({ kind }) => kind === "dns").map(({ name }) => supervisor.hostOfProcess(name));
     const cuts = supervisor.cuts.filter((cut) => cut.includes(node) && servers.some((server) => cut.includes(server)));
-    return JSON.stringify([cuts, ...[node, ...servers].map((host) => supervisor.linkOf(host))]);
+    const faults = [...cuts, ...[node, ...servers].flatMap((host) => supervisor.linkOf(host) ?? [])];
+    return faults.length === 0 ? "" : JSON.stringify(faults);
   }
 
   /** Fake nodes are left out, because there may be a thousand. Undefined if the api-server does not respond. */
