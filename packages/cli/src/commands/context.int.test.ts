@@ -80,7 +80,7 @@ describeNeeding(["root"], "another user's lab", () => {
 
 it.each([
   ["is the lab's", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab, namespace: chosen } }]", "chosen", true],
-  ["has no namespace", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab } }]", "default", false],
+  ["has no namespace", "current-context: c\ncontexts: [{ name: c, context: { cluster: lab } }]", "lesson", false],
   ["is another cluster's", "current-context: c\ncontexts: [{ name: c, context: { cluster: work, namespace: chosen } }]", "lesson", false],
   [
     "is of another lab at the same address",

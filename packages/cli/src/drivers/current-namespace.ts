@@ -5,10 +5,13 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { type Mapping, mappingOf, mappingsOf, textOf } from "../lab-file/yaml-values.js";
 
-/** That of the user's current context. If that context belongs to another cluster than the lab in `state`, that of the lab's kubeconfig. */
+/** That of the kubeconfig that `lenj kubectl` uses: the user's if {@link hasUsersNamespace}, and otherwise that of the lab in `state`. */
 export function readCurrentNamespace(state: string): string {
   const { own, users } = readContexts(state);
-  return (own.server === "" || isSameCluster(own, users) ? users : own).namespace || "default";
+  const isUsers = own.server === "" || isSameCluster(own, users);
+  if (isUsers && users.namespace === "" && !["", "default"].includes(own.namespace))
+    process.stderr.write(`Using the namespace ${own.namespace} of the lab's kubeconfig, because your current context names none.\n`);
+  return (isUsers && users.namespace) || own.namespace || "default";
 }
 
 /** Whether the user's current context is one of this lab that names a namespace. */
