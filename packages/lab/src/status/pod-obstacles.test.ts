@@ -8,6 +8,7 @@ const [scheduler, kubelet] = [component("scheduler-1", "scheduler"), component("
 it.each([
   [component("scheduler-1", "scheduler", "--scheduler-name=mine"), "only pods that name mine"],
   [{ ...scheduler, file: { profiles: [{ schedulerName: "a" }, { schedulerName: "b" }] } }, "only pods that name a or b"],
+  [component("node-1/runtime", "runtime", "--registry-mirror=http://mirror.test"), "no built-in, loaded or pushed image"],
   [component("node-1/proxy", "proxy", "--proxy-mode=routes"), "does not forward to Services"],
   [component("node-1/kubelet", "kubelet", "--cluster-dns=192.0.2.1"), "do not use the lab's DNS Service"],
   [{ ...kubelet, file: { clusterDNS: ["192.0.2.1"] } }, "has clusterDNS: 192.0.2.1"],
@@ -20,6 +21,7 @@ it("finds none in consistent settings", () => {
   const components = [
     { ...kubelet, args, file: { clusterDomain: "overridden" } },
     { ...scheduler, file: { profiles: [{}] } },
+    component("node-1/runtime", "runtime", "--registry-mirror=http://10.200.0.1:5000", "--registry-mirror=http://mirror.test"),
     component("node-1/routes", "proxy", "--proxy-mode=routes"),
   ];
   expect(findSettingObstacles([dns, ...components])).toEqual([]);
@@ -39,7 +41,8 @@ describe("nodes", () => {
       problem: "no node accepts an ordinary pod: a is cordoned, b has capacity for 0 pods; use `kubectl uncordon NODE`",
       isOptional: false,
     });
-    expect(findNodeObstacle([tainted("node.kubernetes.io/disk-pressure")], false)?.isOptional).toBe(false);
+    for (const key of ["disk-pressure", "memory-pressure", "out-of-service"])
+      expect(findNodeObstacle([tainted(`node.kubernetes.io/${key}`)], false)?.isOptional).toBe(false);
     expect(findNodeObstacle([...closed, tainted("gpu", "PreferNoSchedule")], false)).toBeUndefined();
     expect(findNodeObstacle(closed.slice(2), false)).toBeUndefined();
   });

@@ -7,6 +7,7 @@ import { isNodeReady } from "./node-ready.js";
 export const clusterDomainOf = (component: Pick<Component, "args"> | undefined): string =>
   (component && flagValue(component, "cluster-domain")) ?? addressPlan.clusterDomain;
 
+const labMirror = new RegExp(`^--registry-mirror=.*//${addressPlan.address}:${addressPlan.registryPort}`);
 const endpointSliceController = ["endpointslice-controller", "endpointslice"];
 
 export const usesEndpointSliceAccount = (manager: Component): boolean =>
@@ -34,6 +35,8 @@ export function findSettingObstacles(components: readonly (Component & { readonl
       return [`Services get no endpoints: --controllers disables ${endpointSliceController[0]}`];
     if (name.endsWith("/proxy") && flagValue(component, "proxy-mode") === "routes")
       return [`${name} has --proxy-mode=routes: it does not forward to Services`];
+    if (kind === "runtime" && flagValue(component, "registry-mirror") && !component.args.some((arg) => labMirror.test(arg)))
+      return [`${name} has another --registry-mirror than the lab's registry: it gets no built-in, loaded or pushed image`];
     if (!name.endsWith("/kubelet") || dns === undefined) return [];
     return [
       ...unless("cluster-dns", "clusterDNS", addressPlan.dnsServiceIP, "its pods do not use the lab's DNS Service"),
@@ -44,7 +47,7 @@ export function findSettingObstacles(components: readonly (Component & { readonl
 
 export interface NodeObstacle {
   readonly problem: string;
-  /** Some pods can still run: those with a toleration, or with requests under memory pressure. */
+  /** Some pods can still run: those that tolerate the user's own taint, or that go to other nodes. */
   readonly isOptional: boolean;
 }
 
@@ -74,6 +77,6 @@ function refusalOf({ metadata, spec, status }: corev1.Node): NodeObstacle | unde
   const keys = (spec?.taints ?? []).flatMap(({ key = "", effect }) =>
     effect === "PreferNoSchedule" || /^node\.kubernetes\.io\/(not-ready|unreachable)$/.test(key) ? [] : key,
   );
-  const closing = keys.find((key) => /^node\.kubernetes\.io\/(unschedulable|disk-pressure|pid-pressure|network-unavailable)$/.test(key));
+  const closing = keys.find((key) => key.startsWith("node.kubernetes.io/"));
   return keys.length === 0 ? undefined : refusal(`has the taint ${closing ?? keys[0]}`, closing === undefined);
 }
