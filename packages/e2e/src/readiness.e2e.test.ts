@@ -425,6 +425,15 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     mkdirSync(source);
   });
 
+  it("warns of a flag that replaces the lab's registry", async () => {
+    await lab.mustLenj("down");
+    const { stdout, stderr } = await lab.lenj("up", "--component-arg=runtime:--registry-mirror=http://127.0.0.1:1");
+    expect(stderr).toContain("Warning: --registry-mirror of runtime replaces the lab's own");
+    expect(stdout).toMatch(/lab works, but not all of it:\n.* gets no built-in, loaded or pushed image/);
+    await lab.mustLenj("down");
+    await lab.up("--reset-components", `--component-arg=apiserver:--encryption-provider-config=${directory}/encryption.yaml`);
+  });
+
   it("honours --allow-privileged=false", async () => {
     await lab.mustLenj("down");
     await lab.up("--component-arg", "apiserver:--allow-privileged=false");

@@ -59,4 +59,5 @@ it("refuses a Service range that a new lab cannot use, and says that an existing
   expect(() => checkAddressRanges(range("10.100.0.0/16"), undefined)).toThrow("must begin at 10.96.0.0");
   expect(checkAddressRanges(range("10.96.0.0/12"), undefined)).toEqual([]);
   expect(checkAddressRanges(range("10.100.0.0/16"), {})).toEqual([expect.stringContaining("does not change")]);
+  expect(() => checkAddressRanges({ "controller-manager": { args: ["--node-cidr-mask-size=31"] } }, {})).toThrow("29 or less");
 });

@@ -10,7 +10,9 @@ import { findLab, kubeconfigVariableOf, type Lab, labPaths, readLabPid, writeLab
 import { findRepairedLab } from "@lenj/lab/state/drivers/repair-state";
 import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory";
 import { quoteIfNeeded } from "@lenj/lab/text/shell";
+import type { Components } from "@lenj/lab/topology/config";
 import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
+import type { ProcessSpec } from "@lenj/lab/topology/spec";
 import { planTopology } from "@lenj/lab/topology/topology";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
 import { findChangedPullVariables } from "../drivers/pull-variables.js";
@@ -128,8 +130,12 @@ export async function checkSettingFiles(config: PlannedConfig, state: string): P
 async function withCheckedComponents(config: PlannedConfig, state: string): Promise<PlannedConfig> {
   if (config.components === undefined) return config;
   const { checkComponents } = await import("../lab-file/drivers/check-components.js");
-  const { processes } = planTopology({ ...config, id: "", ports: { apiserver: 0, grpc: 0, stores: [] } }, labPaths(state));
-  return { ...config, components: checkComponents(config.components, processes) };
+  const { describeReplacedWiring } = await import("@lenj/lab/topology/replaced-wiring");
+  const plan = (components: Components): readonly ProcessSpec[] =>
+    planTopology({ ...config, components, id: "", ports: { apiserver: 0, grpc: 0, stores: [] } }, labPaths(state)).processes;
+  const components = checkComponents(config.components, plan(config.components));
+  for (const line of describeReplacedWiring(components, plan({}))) process.stderr.write(`Warning: ${line}.\n`);
+  return { ...config, components };
 }
 
 function printNextSteps(lab: Lab): void {

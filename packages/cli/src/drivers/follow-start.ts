@@ -7,7 +7,7 @@ import { type LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-ch
 import { messageOf } from "@lenj/lab/api/errors";
 import type { Lab } from "@lenj/lab/state/drivers/lab-state";
 import { readStatusWithReconciles, reconcileProblems } from "@lenj/lab/status/failing-reconciles";
-import { isReady, needsCommand, problemsOf } from "@lenj/lab/status/problems";
+import { findProblems, isReady, needsCommand, problemsOf } from "@lenj/lab/status/problems";
 import { describeWait, StartWatch } from "@lenj/lab/status/start-problems";
 
 export type Progress = (text: string) => void;
@@ -59,7 +59,8 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
         if (readyMs === undefined && (status.faults ?? []).length > 0) say("injected faults are in effect: see `lenj faults`");
         readyMs ??= nowMs;
         const warnings = problemsOf(status);
-        if (warnings.length === 0 || isLate || warnings.some(needsCommand) || nowMs - readyMs > settlingMsMax)
+        const mayPass = findProblems(status).some(({ condition }) => condition?.type !== "Settings");
+        if (!mayPass || isLate || warnings.some(needsCommand) || nowMs - readyMs > settlingMsMax)
           return say(describeReady([...warnings, ...(wasUp ? await readReconcileProblems(channel, status) : [])]));
       } else {
         const reason = watch.onStatus(status, nowMs) ?? (isLate ? `--timeout has passed: ${describeWait(status)}` : undefined);

@@ -89,6 +89,9 @@ function checkKubeletFile(file: string): void {
 export function checkAddressRanges(components: Components, last: Components | undefined): string[] {
   const valuesOf = (some: Components, flag: string): string[] =>
     Object.values(some).flatMap(({ args = [] }) => flagValue({ args }, flag) ?? []);
+  const mask = valuesOf(components, "node-cidr-mask-size").find((value) => Number(value) > 29);
+  if (mask !== undefined)
+    throw new Error(`Cannot use --node-cidr-mask-size=${mask}: a node needs at least 8 addresses, so it must be 29 or less.`);
   if (last !== undefined)
     return ["service-cluster-ip-range", "cluster-cidr"]
       .filter((flag) => valuesOf(components, flag).some((value) => !valuesOf(last, flag).includes(value)))

@@ -6,10 +6,13 @@ import { recordRevision, revisionsSkipped, unseenRevision } from "../../state/dr
 import { ordinals, storeAddress, storePorts } from "../../topology/addresses.js";
 import { runsEtcd } from "../../topology/component-settings.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
+import { findMovedStore } from "../../topology/replaced-wiring.js";
 
 /** etcd would ignore the restored directories and start empty. */
 export function checkOwnStore(config: LabConfig): void {
   if (runsEtcd(config)) throw new Error("This lab's store is etcd. Use etcd's own tools to back it up and restore it.");
+  const flag = findMovedStore(config.components);
+  if (flag !== undefined) throw new Error(`This lab keeps its objects elsewhere (${flag}), so Lenj cannot save or restore them.`);
 }
 
 /** Throws Error for a damaged file. */

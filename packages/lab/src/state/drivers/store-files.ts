@@ -7,12 +7,15 @@ import { crc32 } from "@lenj/base/crc32";
 import { isDamaged, readStateFile, syncTree, writeDurably } from "@lenj/base/durable";
 import { ordinals } from "../../topology/addresses.js";
 import { runsEtcd } from "../../topology/component-settings.js";
+import { findMovedStore } from "../../topology/replaced-wiring.js";
 import type { Lab } from "./lab-state.js";
 
 type Sizes = Record<string, number>;
 
 const membersOf = ({ config, paths }: Lab): string[] =>
-  runsEtcd(config) || config.containers === true ? [] : ordinals(config.storeReplicas).map((n) => `${paths.hosts}/store-${n}`);
+  runsEtcd(config) || findMovedStore(config.components) !== undefined || config.containers === true
+    ? []
+    : ordinals(config.storeReplicas).map((n) => `${paths.hosts}/store-${n}`);
 
 function readSizes(member: string): Sizes {
   const files = ["member/log", "member/state"]
