@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import type { Command } from "commander";
 import { createProgram } from "../commands/program.js";
-import { checkAddressRanges, describeKubeletLimits } from "../lab-file/drivers/check-components.js";
+import { checkAddressRanges, describeIgnoredFlags, describeKubeletLimits } from "../lab-file/drivers/check-components.js";
 import { kubeletFlagOf } from "../lab-file/kind.js";
 import type { UpFlags } from "../up-options.js";
 import { readUpConfig } from "./up-config.js";
@@ -52,6 +52,15 @@ it("says where the settings of kubelets have no effect", () => {
   expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(true))).toHaveLength(4);
   expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(false))).toEqual([]);
   expect(describeKubeletLimits({ "node-1/kubelet": { args: ["--max-pods=3"] } }, surroundings(true))).toEqual([]);
+});
+
+it("names the flags that a component of Lenj ignores", () => {
+  const args = ["--unsafe-no-fsync", "--snapshot-count=5"];
+  expect(describeIgnoredFlags({ "store-1": { args }, apiserver: { args: ["--watch-cache=false"] } })).toEqual([
+    expect.stringContaining("store-1 ignores --unsafe-no-fsync"),
+    expect.stringContaining("apiserver ignores --watch-cache"),
+  ]);
+  expect(describeIgnoredFlags({ store: { binary: "/usr/bin/etcd" }, "store-1": { args } })).toEqual([]);
 });
 
 it("refuses a Service range that a new lab cannot use, and says that an existing lab keeps its own", () => {

@@ -22,11 +22,23 @@ export const takesText = (component: string, flag: string): boolean =>
   !/^(|u?int\d*|float\d*)$/.test(typeOfFlag(component, flag) ?? "string");
 
 /** As Lenj's component lists it in its help: "" for a boolean. */
-function typeOfFlag(component: string, flag: string): string | undefined {
+const typeOfFlag = (component: string, flag: string): string | undefined => helpOfFlag(component, flag)?.[2];
+
+/** The flag's name, type and description. */
+function helpOfFlag(component: string, flag: string): RegExpMatchArray | undefined {
   const kind = kindOfComponent(component) ?? component;
   const help = helpOfKind.get(kind) ?? execFileSync(process.execPath, [ownProgram(kind), "--help"], { encoding: "utf8" });
   helpOfKind.set(kind, help);
-  return [...help.matchAll(/^ {1,6}--([\w-]+) ?(\w*)/gm)].find(([, name]) => name === flag)?.[2];
+  return [...help.matchAll(/^ {1,6}--([\w-]+) ?(\w*).*\s+(.*)/gm)].find(([, name]) => name === flag);
+}
+
+/** One line for each flag that Lenj's own components accept only so that upstream's command lines work. */
+export function describeIgnoredFlags(components: Components): string[] {
+  return Object.entries(components).flatMap(([name, { args = [], binary = components[kindOfComponent(name) ?? ""]?.binary }]) =>
+    [...new Set(args.map(flagOf))]
+      .filter((flag) => binary === undefined && /^Accepted.* and ignored/.test(helpOfFlag(name, flag)?.[3] ?? ""))
+      .map((flag) => `${name} ignores --${flag} (see docs/reference/components.md)`),
+  );
 }
 
 /** Throws Error for the first problem. Returns the settings with the `omittedFlags` of today's configuration files. */
@@ -126,6 +138,9 @@ export function describeKubeletLimits(components: Components, lab: KubeletSurrou
       .map(({ field, controller }) => `${field} is not enforced: no writable cgroup has the ${controller} controller`),
     ...(kubelets.some(([, { args = [] }]) => args.some((arg) => /^--(kube|system)-reserved=(.*,)?pid=/.test(arg)))
       ? ["a reservation of pid is not enforced"]
+      : []),
+    ...(sets("register-schedulable") && lab.areRegistered
+      ? ["--register-schedulable applies only to new nodes: use `kubectl cordon` for the others"]
       : []),
     ...(sets("register-with-taints") && lab.areRegistered
       ? ["registerWithTaints applies only to new nodes: use `kubectl taint` for the others"]
