@@ -178,9 +178,10 @@ export class KubeletServer {
     return this.#upgrades.serveCommand(upgrade, wanted, makeURL);
   }
 
+  /** A pod that was deleted by force may still be stopping when its successor of the same name runs. */
   #pod(namespace: string, name: string, uid?: string): corev1.Pod | undefined {
     return this.ports
       .pods()
-      .find((pod) => podNamespace(pod) === namespace && pod.metadata?.name === name && (uid === undefined || podUID(pod) === uid));
+      .findLast((pod) => podNamespace(pod) === namespace && pod.metadata?.name === name && (uid === undefined || podUID(pod) === uid));
   }
 }
