@@ -87,6 +87,15 @@ describeLab("images from a registry", () => {
       const copy = ["skopeo", "--insecure-policy", "copy", "--src-tls-verify=false", "--dest-tls-verify=false"];
       await lab.mustLenj("shell", "node-1", "--", ...copy, `docker://${inside}/team/app:dev`, `docker://${inside}/team/built:1`);
       expect(await outputOf(await start(`${registry}/team/built:1`, "Always"))).toBe("two");
+      const archive = `${directory}/other.tar`;
+      await push("other:1", "loaded");
+      await reader.type(`skopeo copy --src-tls-verify=false docker://${open.host}/other:1 docker-archive:${archive}`);
+      const load = (name: string) => lab.lenj("image", "load", archive, "--name", name);
+      expect((await load(image)).stderr).toContain("was pushed to the lab's registry");
+      expect((await load("lenj.local/web:1")).stderr).toContain("is built into every lab");
+      expect((await load(`app@sha256:${"0".repeat(64)}`)).stderr).toContain("its image has the digest");
+      expect((await load(`${registry}/team/app:loaded`)).code).toBe(0);
+      expect(await outputOf(await start(`${registry}/team/app:loaded`, "Always"))).toBe("loaded");
       const pruned = await reader.type("lenj image prune");
       expect(pruned.split(`${registry}/team/app@sha256:`)).toHaveLength(2);
       expect(pruned).toContain(`${open.host}/app:dev`);

@@ -46,8 +46,9 @@ export function remove(state: string, name: string): void {
   const pushed = new PushedImages(store.folder);
   const [, host = "", repository = "", reference = ""] = /^([^/]+)\/([^:@]+)[:@](.+)$/.exec(full) ?? [];
   const isLocal = host === registryOf(state) || pushed.wasPushedTo(host, repository);
-  if (isLocal && pushed.findManifest(repository, reference) !== undefined) pushed.remove(repository, reference);
-  else store.remove(full);
+  const isPushed = isLocal && pushed.findManifest(repository, reference) !== undefined;
+  if (isPushed) pushed.remove(repository, reference);
+  if (!isPushed || store.names()[full] !== undefined) store.remove(full);
   print([full]);
 }
 

@@ -32,6 +32,7 @@ export class ImageSource {
     const source = new ImageSource(store);
     const info = statSync(path, { throwIfNoEntry: false });
     if (info === undefined) throw new Error("no such file or directory");
+    if (!info.isDirectory() && !info.isFile()) throw new Error("it is a pipe or a device; save the archive to a file first");
     try {
       await (info.isDirectory() ? source.#readFolder(path) : source.#readArchive(path));
       return source;

@@ -4,8 +4,9 @@
 import { createHash } from "node:crypto";
 import { resolveImage } from "@lenj/runtime/core";
 import { compressionOf, decompress } from "@lenj/runtime/registry";
+import { PushedImages } from "../local-registry/drivers/pushed-images.js";
 import { ImageSource } from "./image-source.js";
-import { type Descriptor, type ImageStore, mediaTypes, normalizeImageName } from "./image-store.js";
+import { type Descriptor, type ImageStore, isBuiltIn, mediaTypes, normalizeImageName } from "./image-store.js";
 
 interface DockerImage {
   readonly Config: string;
@@ -34,14 +35,29 @@ export async function loadArchive(store: ImageStore, path: string, nameOverride?
       }));
       if (named.some(({ names }) => names.length === 0)) throw new Error("an image in it has no name; give one with --name");
       if (named.length === 0) throw new Error("it contains no image");
+      if (nameOverride !== undefined && new Set(named.map(({ manifest }) => manifest.digest)).size > 1)
+        throw new Error(`it contains ${named.length} images, and --name can name only one`);
+      for (const { manifest, names } of named) for (const name of names) checkName(store, name, manifest);
       for (const { manifest, names } of named) for (const name of names) store.setName(name, { ...manifest, origin: "load" });
-      return named.flatMap(({ names }) => names);
+      return [...new Set(named.flatMap(({ names }) => names))];
     } finally {
       source.forget();
     }
   } catch (error) {
     throw new Error(`Cannot load ${path}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
   }
+}
+
+/** Throws Error if pods that name `name` would not get this image. */
+function checkName(store: ImageStore, name: string, { digest }: Descriptor): void {
+  const [known, wanted] = [store.names()[name], name.split("@")[1]];
+  if (known !== undefined && isBuiltIn(name, known))
+    throw new Error(`${name} is built into every lab, and each start builds it again; give another name with --name`);
+  if (wanted !== undefined && wanted !== digest) throw new Error(`its image has the digest ${digest}, not ${wanted}`);
+  const [, host = "", repository = "", reference = ""] = /^([^/]+)\/([^:@]+):(.+)$/.exec(name) ?? [];
+  const pushed = new PushedImages(store.folder);
+  if (pushed.wasPushedTo(host, repository) && pushed.findManifest(repository, reference) !== undefined)
+    throw new Error(`${name} was pushed to the lab's registry; push this image too, or first run \`lenj image remove ${name}\``);
 }
 
 async function readImages(store: ImageStore, source: ImageSource): Promise<Named[]> {

@@ -2,6 +2,7 @@
 //
 // Runtimes use it as a mirror of every registry: the query parameter `ns` says which one they mean, and basic authentication
 // carries a pod's credentials for that registry. Kubelets ask /preloaded?image=NAME which images count as present on their node.
+import { existsSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { requestURL } from "@lenj/component-base";
 import { isSha256 } from "@lenj/runtime/core";
@@ -43,9 +44,15 @@ async function respond(store: ImageStore, request: IncomingMessage, response: Se
   const url = requestURL(request);
   const pushed = new PushedImages(options.folder);
   const [, repository = "", kind, reference = ""] = /^\/v2\/(.+)\/(manifests|blobs)\/([^/]+)$/.exec(url.pathname) ?? [];
+  const host = url.searchParams.get("ns") ?? "";
+  // A repository may have both pushed and loaded tags. A push replaces a loaded tag.
+  const isOnlyLoaded = (): boolean =>
+    isSha256(reference)
+      ? store.hasBlob(reference) && !existsSync(pushed.blobPath(reference))
+      : store.names()[`${host}/${repository}:${reference}`] !== undefined && pushed.findManifest(repository, reference) === undefined;
   if (request.method !== "GET" && request.method !== "HEAD")
     sendError(response, 405, "UNSUPPORTED", "This mirror is read-only. Push to the registry that `lenj up` prints.");
-  else if (pushed.wasPushedTo(url.searchParams.get("ns") ?? "", repository)) await route(pushed, request, response);
+  else if (pushed.wasPushedTo(host, repository) && !isOnlyLoaded()) await route(pushed, request, response);
   else if (url.pathname === "/v2/" || url.pathname === "/v2")
     response.writeHead(200, { "docker-distribution-api-version": "registry/2.0" }).end();
   else if (url.pathname === "/preloaded") {
