@@ -11,6 +11,8 @@ export async function kubectl(args: readonly string[], options: { state: string 
   const { paths } = lab;
   const isOffline = ["config", "completion", "kustomize"].includes(args[0] ?? "") || args.some((arg) => /^--(client|help)$/.test(arg));
   if (!isOffline) await checkOwnPort(lab, lab.config.ports.apiserver);
-  const env = hasUsersNamespace(paths.state) ? process.env : { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) };
+  const namesOwnContext = / --context[= ]lenj /.test(` ${args.join(" ")} `);
+  const env =
+    !namesOwnContext && hasUsersNamespace(paths.state) ? process.env : { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) };
   return runInForeground([await resolveKubectl(paths.state), ...args], env);
 }
