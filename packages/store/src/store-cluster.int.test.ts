@@ -135,9 +135,9 @@ describeNeeding(["etcdctl"], "a cluster of three", () => {
     const rest = createEtcdClient({ endpoints: others.map(({ clientURL }) => clientURL) });
     // Well past the 5,000 entries that are kept behind a truncation and the interval between two.
     for (let round = 0; round < 110; round += 1) {
-      await Promise.all(
-        Array.from({ length: 100 }, (_unused, number) => rest.put({ key: bytes(`s/${number}`), value: bytes(String(round)) })),
-      );
+      const put = (number: number) => rest.put({ key: bytes(`s/${number}`), value: bytes(String(round)) });
+      // On a busy host, the two may hold an election, in which writes time out.
+      await eventually(() => Promise.all(Array.from({ length: 100 }, (_unused, number) => put(number))), 60_000);
     }
     await rest.close();
     cluster.start(away.name);
