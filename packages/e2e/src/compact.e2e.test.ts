@@ -1,5 +1,7 @@
 // A lab whose components share processes.
-import { describeLab, eventually, type Lab, repository } from "./lab.js";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { describeLab, eventually, type Lab, lenjProgram, repository, stop } from "./lab.js";
 import { Reader } from "./reader.js";
 
 describeLab("a compact lab", () => {
@@ -35,6 +37,41 @@ describeLab("a compact lab", () => {
     await eventually("the kubelet to be started again", async () => (await lab.process("node-1/kubelet")).restarts === 1);
     await untilServed();
     expect(await containers()).toBe(before);
+  }, 120_000);
+
+  it("keeps a node whose drain is interrupted or undone, and names the budget that it waits for", async () => {
+    await lab.mustLenj("scale", "nodes", "2");
+    await lab.must(["run", "guarded", "--image=lenj.local/pause:1", '--overrides={"spec":{"nodeName":"node-2"}}']);
+    await lab.must(["wait", "--for=condition=Ready", "pod/guarded", "--timeout=60s"]);
+    await lab.must(["create", "pdb", "guard", "--selector=run=guarded", "--min-available=1"]);
+    const startDrain = async () => {
+      const child = spawn(process.execPath, [lenjProgram, "--state", lab.state, "scale", "nodes", "1"]);
+      const drain = { child, said: "", ended: once(child, "close") };
+      for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (drain.said += text));
+      await eventually("the reason", () => /node-2 is being drained: .*default\/guarded .*disruption budget guard /.test(drain.said));
+      return drain;
+    };
+    const first = await startDrain();
+    expect((await lab.lenj("scale", "nodes", "2")).stderr).toContain("The lab is being scaled to 1 node");
+    await stop(first.child, "SIGINT");
+    await eventually("the drain to end", async () => (await lab.mustLenj("events")).includes("its drain was cancelled"));
+    expect(await lab.must(["get", "node", "node-2"])).not.toContain("SchedulingDisabled");
+    const second = await startDrain();
+    await lab.must(["uncordon", "node-2"]);
+    expect([(await second.ended)[0], second.said]).toEqual([1, expect.stringContaining("node-2 stays: it was uncordoned")]);
+    await lab.must(["delete", "pdb/guard", "pod/guarded"]);
+  }, 240_000);
+
+  it("runs exec and logs in a new pod while a force-deleted one of that name still stops", async () => {
+    for (const generation of ["1", "2"]) {
+      await lab.must(["delete", "pod", "twin", "--force", "--ignore-not-found"]);
+      const [place, command] = ['--overrides={"spec":{"nodeName":"node-1"}}', ["sh", "-c", "trap '' TERM; echo $GEN; sleep 999"]];
+      await lab.must(["run", "twin", "--image=lenj.local/web:1", `--env=GEN=${generation}`, place, "--command", "--", ...command]);
+      await lab.must(["wait", "--for=condition=Ready", "pod/twin", "--timeout=60s"]);
+    }
+    expect(await lab.must(["exec", "twin", "--", "sh", "-c", "echo $GEN"])).toBe("2\n");
+    expect(await eventually("the log", async () => (await lab.must(["logs", "twin"])) || undefined)).toBe("2\n");
+    await lab.must(["delete", "pod", "twin", "--now"]);
   }, 120_000);
 
   it("gains and loses nodes, and goes on with separate processes", async () => {

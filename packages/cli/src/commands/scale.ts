@@ -1,3 +1,4 @@
+import type { LabClient } from "@lenj/lab/api/lab-client";
 import type { Command } from "commander";
 import { parseNodeCount } from "../arguments.js";
 import type { ProgramContext } from "./context.js";
@@ -12,6 +13,18 @@ export function addScale(program: Command, context: ProgramContext): void {
     .action(async (resource: string, number: number) => {
       if (resource !== "nodes") throw new Error(`Cannot scale ${JSON.stringify(resource)}: must be nodes`);
       process.stdout.write("Starting new nodes and draining removed ones (a few seconds)\n");
-      await context.change((lab) => lab.scale(number));
+      await context.change(async (lab) => {
+        const done = new AbortController();
+        const reports = printDrains(lab, done.signal).catch(() => {}); // The call below reports a lab that has gone.
+        return await lab.scale(number).finally(() => {
+          done.abort();
+          return reports;
+        });
+      });
     });
+}
+
+async function printDrains(lab: LabClient, signal: AbortSignal): Promise<void> {
+  for await (const { subject, text } of lab.events({ follow: true, signal }))
+    if (text.startsWith("is being drained")) process.stdout.write(`${subject} ${text}\n`);
 }

@@ -96,8 +96,8 @@ export interface LabOperations {
   powerOn(node: string): Promise<Change>;
   /** Reconnects two hosts, one host with all others, or all hosts. Unlike `clear`, it can end a part of a partition. */
   heal(host?: string, other?: string): Promise<Change>;
-  /** Adds or drains nodes until the lab has this many. */
-  scale(nodes: number): Promise<Change>;
+  /** Adds or drains nodes until the lab has this many. If `signal` aborts or the client disconnects during a drain, all nodes stay. */
+  scale(nodes: number, options?: { readonly signal?: AbortSignal }): Promise<Change>;
   saveSnapshot(name: string): Promise<Snapshot>;
   listSnapshots(): Promise<Snapshot[]>;
   deleteSnapshot(name: string): Promise<void>;

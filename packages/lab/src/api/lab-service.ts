@@ -158,7 +158,7 @@ export class LabService implements LabClient {
     return await this.#change(() => this.#operation("heal")(host, other));
   };
   readonly selectPods: LabOperations["selectPods"] = async (selection) => this.#operation("selectPods")(selection);
-  readonly scale: LabOperations["scale"] = (nodes) => this.#change(() => this.#operation("scale")(nodes));
+  readonly scale: LabOperations["scale"] = (...args) => this.#change(() => this.#operation("scale")(...args));
   readonly saveSnapshot: LabOperations["saveSnapshot"] = async (name) => this.#operation("saveSnapshot")(name);
   readonly listSnapshots: LabOperations["listSnapshots"] = async () => this.#operation("listSnapshots")();
   readonly deleteSnapshot: LabOperations["deleteSnapshot"] = async (name) => this.#operation("deleteSnapshot")(name);

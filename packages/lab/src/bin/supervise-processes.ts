@@ -11,7 +11,7 @@ import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
 import { Throttles } from "../backends/namespaces/faults/drivers/throttle.js";
-import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
+import { scaleOperation } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
 import { ProcessSupervisor } from "../backends/process/drivers/process-supervisor.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
 import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
@@ -61,7 +61,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     stop: () => stop.abort(new Error("Asked to stop")),
     throttles,
     operations: {
-      scale: async (nodes) => ({ subject: "lab", text: await scaleNodes({ supervisor, client, clock, status }, nodes) }),
+      scale: scaleOperation({ supervisor, client, clock, status }),
       ...snapshotOperations(paths, client, summary),
     },
     listener: listeners[start.listeners.indexOf("lab-api")],

@@ -8,7 +8,6 @@ import { createLogger } from "@lenj/component-base";
 import { PullRequestQueue, serveLocalRegistry, serveRegistry } from "@lenj/images";
 import type { SupervisorStart } from "../api/control.js";
 import { LabError } from "../api/errors.js";
-import type { Change } from "../api/lab-client.js";
 import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
 import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
 import { groupNodeHandlers, portHandlers, pullHandlers } from "../backends/namespaces/drivers/helper-service.js";
@@ -21,7 +20,7 @@ import { LoadBalancerPorts } from "../backends/namespaces/network/drivers/load-b
 import { publishedAddress } from "../backends/namespaces/network/drivers/published-services.js";
 import { relay } from "../backends/namespaces/network/drivers/relay.js";
 import { GroupNodes } from "../backends/namespaces/nodes/drivers/group-nodes.js";
-import { scaleNodes } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
+import { scaleOperation } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
 import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
 import { keepPodRoutes } from "../backends/supervision/drivers/pod-routes.js";
@@ -62,10 +61,11 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
   supervisor.addCloser(() => ports.close());
   const groupNodes = new GroupNodes({ supervisor, client, clock, signal: stop.signal });
-  const scale = async (nodes: number): Promise<Change> => {
+  const scaleNodes = scaleOperation({ supervisor, client, clock, status });
+  const scale: typeof scaleNodes = async (nodes, options) => {
     if (nodes < 1 || nodes > nodesMax) throw new LabError("INVALID_ARGUMENT", `The number of nodes must be from 1 to ${nodesMax}`);
     if (progress.phase !== "ready") throw new Error("The lab is not ready yet: `lenj status` says what is missing");
-    return { subject: "lab", text: await scaleNodes({ supervisor, client, clock, status }, nodes) };
+    return await scaleNodes(nodes, options);
   };
   const closeControl = await serveSupervisor({
     supervisor,

@@ -55,7 +55,7 @@ export function createLabClient(channel: LabChannel): LabClient {
     replace: (target) => channel.call(methods.replace, { target }),
     powerOn: (target) => channel.call(methods.powerOn, { target }),
     heal: (host, other) => channel.call(methods.heal, { host, other }),
-    scale: (nodes) => channel.call(methods.scaleNodes, { nodes }),
+    scale: (nodes, { signal } = {}) => channel.call(methods.scaleNodes, { nodes }, signal),
     saveSnapshot: (name) => channel.call(methods.saveSnapshot, { name }),
     listSnapshots: async () => (await channel.call(methods.listSnapshots, {})).snapshots,
     deleteSnapshot: async (name) => void (await channel.call(methods.deleteSnapshot, { name })),

@@ -16,7 +16,7 @@ import { LabError, messageOf } from "../errors.js";
 /** `signal` aborts when the call ends, however that happens. The stream ends when the handler resolves. */
 type StreamHandler<Request, Response> = (request: Request, send: (response: Response) => void, signal: AbortSignal) => Promise<unknown>;
 
-/** A method without a handler responds with UNIMPLEMENTED. */
+/** A method without a handler responds with UNIMPLEMENTED. A unary handler's `signal` aborts when the client cancels or disconnects. */
 export type Handlers<Service> = {
   readonly [Name in keyof Service]?: Service[Name] extends {
     requestDeserialize: (bytes: Buffer) => infer Request;
@@ -25,7 +25,7 @@ export type Handlers<Service> = {
   }
     ? IsStream extends true
       ? StreamHandler<Request, Response>
-      : (request: Request) => Response | Promise<Response>
+      : (request: Request, signal: AbortSignal) => Response | Promise<Response>
     : never;
 };
 
@@ -78,12 +78,15 @@ export class GrpcServer {
     return await handle();
   }
 
-  #unary(handler: (request: unknown) => unknown): UntypedHandleCall {
-    return (call: ServerUnaryCall<unknown, unknown>, respond: sendUnaryData<unknown>) =>
-      void this.#authorized(call, () => handler(call.request)).then(
+  #unary(handler: (request: unknown, signal: AbortSignal) => unknown): UntypedHandleCall {
+    return (call: ServerUnaryCall<unknown, unknown>, respond: sendUnaryData<unknown>) => {
+      const cancelled = new AbortController();
+      call.once("cancelled", () => cancelled.abort());
+      this.#authorized(call, () => handler(call.request, cancelled.signal)).then(
         (response) => respond(null, response),
         (error: unknown) => respond(statusOf(error)),
       );
+    };
   }
 
   #streaming(handler: StreamHandler<unknown, unknown>): UntypedHandleCall {

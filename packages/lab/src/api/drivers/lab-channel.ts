@@ -26,11 +26,22 @@ export class LabChannel {
     });
   }
 
-  call<Request, Response>(method: MethodDefinition<Request, Response>, request: NoInfer<Request>): Promise<Response> {
+  call<Request, Response>(method: MethodDefinition<Request, Response>, request: NoInfer<Request>, signal?: AbortSignal): Promise<Response> {
     return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(method.path, method.requestSerialize, method.responseDeserialize, request, (error, response) =>
-        error === null ? resolve(response as Response) : reject(this.#errorOf(error)),
+      signal?.throwIfAborted();
+      const cancel = (): void => call.cancel();
+      const call = this.#client.makeUnaryRequest(
+        method.path,
+        method.requestSerialize,
+        method.responseDeserialize,
+        request,
+        (error, response) => {
+          signal?.removeEventListener("abort", cancel);
+          if (error === null) resolve(response as Response);
+          else reject(signal?.aborted === true ? signal.reason : this.#errorOf(error));
+        },
       );
+      signal?.addEventListener("abort", cancel);
     });
   }
 

@@ -121,7 +121,7 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
     replace: ({ target }) => lab.replace(target),
     heal: ({ host, other }) => lab.heal(host, other),
     powerOn: ({ target }) => lab.powerOn(target),
-    scaleNodes: ({ nodes }) => lab.scale(nodes),
+    scaleNodes: ({ nodes }, signal) => lab.scale(nodes, { signal }),
     saveSnapshot: ({ name }) => lab.saveSnapshot(name),
     listSnapshots: async () => ({ snapshots: await lab.listSnapshots() }),
     deleteSnapshot: ({ name }) => lab.deleteSnapshot(name).then(empty),

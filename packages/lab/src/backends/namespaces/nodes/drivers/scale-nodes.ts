@@ -1,9 +1,10 @@
 // More or fewer nodes for a lab that runs. Those that go are emptied first, as `kubectl drain` does.
 
 import { type Clock, delay } from "@lenj/base";
-import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
+import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { LabStatus } from "../../../../api/control.js";
+import type { LabOperations } from "../../../../api/lab-client.js";
 import { updateLab } from "../../../../state/drivers/lab-state.js";
 import { ensureCredentials } from "../../../../state/drivers/pki.js";
 import { isReady } from "../../../../status/problems.js";
@@ -12,11 +13,9 @@ import { plural } from "../../../../text/plural.js";
 import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
 import { nodeName, nodesMax } from "../../../../topology/nodes.js";
 import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
+import { drainNodes, unlessGone } from "./drain-nodes.js";
 import { checkMountSource } from "./node-mounts.js";
 
-const pollMs = 250;
-/** A node that is not empty after so long stays. */
-const drainMsMax = 5 * 60_000;
 const readyPollMs = 500;
 
 export interface ScaleOptions {
@@ -26,8 +25,23 @@ export interface ScaleOptions {
   readonly status: () => Promise<LabStatus>;
 }
 
-/** Resolves when the lab has `count` nodes, all Ready. Throws Error when a pod cannot leave; its node is usable again then. */
-export async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, count: number): Promise<string> {
+/** One change at a time: another is refused, unless the caller of the first has gone. */
+export function scaleOperation(options: ScaleOptions): LabOperations["scale"] {
+  let current: { readonly count: number; readonly signal: AbortSignal; readonly done: Promise<unknown> } | undefined;
+  return async (count, { signal = new AbortController().signal } = {}) => {
+    while (current?.signal.aborted === true) await current.done;
+    if (current !== undefined)
+      throw new Error(`The lab is being scaled to ${plural(current.count, "node")}. Wait for that, or interrupt it.`);
+    const work = scaleNodes(options, count, signal).finally(() => {
+      current = undefined;
+    });
+    current = { count, signal, done: work.catch(() => {}) };
+    return { subject: "lab", text: await work };
+  };
+}
+
+/** Resolves when the lab has `count` nodes, all Ready. Throws Error when a pod cannot leave; all nodes stay then. */
+async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, count: number, signal: AbortSignal): Promise<string> {
   const { config, paths } = supervisor;
   if (!Number.isInteger(count) || count < 1 || count > nodesMax)
     throw new Error(`Cannot have ${count} nodes: must be from 1 to ${nodesMax}`);
@@ -35,7 +49,8 @@ export async function scaleNodes({ supervisor, client, clock, status }: ScaleOpt
   if (podCIDROf(next) !== podCIDROf(config)) throw new Error(`Cannot have ${count} nodes while the lab runs: its pods need more addresses`);
   const changed = ordinals(Math.max(count, config.nodes)).slice(Math.min(count, config.nodes));
   if (count < config.nodes) {
-    for (const n of changed.reverse()) await drain(client, clock, nodeName(n));
+    const report = (node: string, text: string): void => void supervisor.events.add(node, text);
+    await drainNodes(changed.reverse().map(nodeName), { client, clock, report, signal });
     await supervisor.setNodes({ nodes: count });
     updateLab(paths, { nodes: count });
     for (const n of changed) await client.delete(resources.nodes, { name: nodeName(n) }).catch(unlessGone);
@@ -44,7 +59,7 @@ export async function scaleNodes({ supervisor, client, clock, status }: ScaleOpt
     await ensureCredentials(next, paths, clock.wallMs());
     updateLab(paths, { nodes: count });
     await supervisor.setNodes({ nodes: count });
-    await untilReady(status, clock, changed.map(nodeName));
+    await untilReady(status, clock, changed.map(nodeName), signal);
     for (const n of changed) {
       const { spec } = await client.get<corev1.Node>(resources.nodes, { name: nodeName(n) });
       await supervisor.routePods(spec?.podCIDRs ?? [], nodeAddress(n));
@@ -54,7 +69,7 @@ export async function scaleNodes({ supervisor, client, clock, status }: ScaleOpt
 }
 
 /** Waits as `lenj up` does, but for these nodes only. */
-async function untilReady(read: ScaleOptions["status"], clock: Clock, names: readonly string[]): Promise<void> {
+async function untilReady(read: ScaleOptions["status"], clock: Clock, names: readonly string[], signal: AbortSignal): Promise<void> {
   const watch = new StartWatch();
   const isOwn = (name: string): boolean => names.includes(name.split("/")[0] ?? "");
   while (names.length > 0) {
@@ -68,47 +83,6 @@ async function untilReady(read: ScaleOptions["status"], clock: Clock, names: rea
     if (isReady(status)) return;
     const reason = watch.onStatus(status, clock.monotonicMs());
     if (reason !== undefined) throw new Error(`The new nodes have started, but are not ready: ${reason}`);
-    await delay(clock, readyPollMs);
+    await delay(clock, readyPollMs, signal);
   }
-}
-
-async function drain(client: ApiClient, clock: Clock, name: string): Promise<void> {
-  const cordon = (unschedulable: boolean): Promise<unknown> =>
-    client.patch(resources.nodes, { name }, { type: "merge", body: { spec: { unschedulable } } }).catch(unlessGone);
-  await cordon(true);
-  const deadlineMs = clock.monotonicMs() + drainMsMax;
-  for (;;) {
-    const { items } = await client.list<corev1.Pod>(resources.pods, { fieldSelector: `spec.nodeName=${name}` });
-    const staying = items.filter(mustLeave);
-    if (staying.length === 0) return;
-    if (clock.monotonicMs() > deadlineMs) {
-      await cordon(false);
-      throw new Error(
-        `${name} stays: ${staying.map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`).join(", ")} could not leave it`,
-      );
-    }
-    for (const pod of staying.filter(({ metadata }) => metadata?.deletionTimestamp === undefined)) await evict(client, pod);
-    await delay(clock, pollMs);
-  }
-}
-
-/** What a DaemonSet or the node itself makes is bound to the node and goes with it. */
-const mustLeave = ({ metadata, status }: corev1.Pod): boolean =>
-  !["Succeeded", "Failed"].includes(status?.phase ?? "") &&
-  metadata?.annotations?.["kubernetes.io/config.mirror"] === undefined &&
-  metadata?.ownerReferences?.some(({ kind, controller }) => controller === true && kind === "DaemonSet") !== true;
-
-async function evict(client: ApiClient, { metadata }: corev1.Pod): Promise<void> {
-  const [namespace, name] = [metadata?.namespace ?? "", metadata?.name ?? ""];
-  const eviction: KubeObject = { apiVersion: "policy/v1", kind: "Eviction", metadata: { namespace, name } };
-  try {
-    await client.create(resources.pods, eviction, { namespace, name, subresource: "eviction" });
-  } catch (error) {
-    // A budget that allows none now may do so in a moment.
-    if (!isApiError(error) || ![404, 429].includes(error.code)) throw error;
-  }
-}
-
-function unlessGone(error: unknown): void {
-  if (!isNotFound(error)) throw error;
 }
