@@ -59,7 +59,10 @@ describeLab("a compact lab", () => {
     const second = await startDrain();
     await lab.must(["uncordon", "node-2"]);
     expect([(await second.ended)[0], second.said]).toEqual([1, expect.stringContaining("node-2 stays: it was uncordoned")]);
-    await lab.must(["delete", "pdb/guard", "pod/guarded"]);
+    await lab.mustLenj("power", "off", "node-2");
+    await lab.mustLenj("scale", "nodes", "1");
+    expect(await lab.must(["get", "nodes", "-o", "name"])).toBe("node/node-1\n");
+    await lab.must(["delete", "pod", "guarded", "--force", "--ignore-not-found"]);
   }, 240_000);
 
   it("runs exec and logs in a new pod while a force-deleted one of that name still stops", async () => {

@@ -16,10 +16,12 @@ export function addScale(program: Command, context: ProgramContext): void {
       await context.change(async (lab) => {
         const done = new AbortController();
         const reports = printDrains(lab, done.signal).catch(() => {}); // The call below reports a lab that has gone.
-        return await lab.scale(number).finally(() => {
+        try {
+          return await lab.scale(number);
+        } finally {
           done.abort();
-          return reports;
-        });
+          await reports;
+        }
       });
     });
 }

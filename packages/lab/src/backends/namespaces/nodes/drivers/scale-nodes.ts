@@ -50,7 +50,9 @@ async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, c
   const changed = ordinals(Math.max(count, config.nodes)).slice(Math.min(count, config.nodes));
   if (count < config.nodes) {
     const report = (node: string, text: string): void => void supervisor.events.add(node, text);
-    await drainNodes(changed.reverse().map(nodeName), { client, clock, report, signal });
+    // No kubelet would confirm an eviction. The pod garbage collector removes the pods of a deleted Node.
+    const running = changed.map(nodeName).filter((name) => supervisor.isPoweredOn(name));
+    await drainNodes(running.reverse(), { client, clock, report, signal });
     await supervisor.setNodes({ nodes: count });
     updateLab(paths, { nodes: count });
     for (const n of changed) await client.delete(resources.nodes, { name: nodeName(n) }).catch(unlessGone);
