@@ -64,7 +64,7 @@ export function nodeCauses(name: string, view: ClusterView): Cause[] {
 }
 
 /** The lab knows of a fault at once; the API only after the node's grace period. */
-function labCauses(name: string, { lab }: ClusterView): Cause[] {
+export function labCauses(name: string, { lab }: ClusterView): Cause[] {
   if (lab === undefined) return [];
   const isOwn = (subject: string): boolean => subject === name || subject.startsWith(`${name}/`);
   const peers = lab.cuts.flatMap(([a, b]) => (a === name ? [b] : b === name ? [a] : []));

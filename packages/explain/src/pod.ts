@@ -8,7 +8,7 @@ import { type Cause, sinceCreation, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
 import { containerCauses, pullCauses, readinessGateCauses } from "./containers.js";
 import type { Decider } from "./log-line.js";
-import { isFake, nodeCauses } from "./node.js";
+import { isFake, labCauses, nodeCauses } from "./node.js";
 import { snapshotOf, verdictsNow } from "./scheduler-view.js";
 import type { ClusterView } from "./view.js";
 
@@ -154,7 +154,12 @@ export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: Nod
   return {
     text: `${about} has no node: 0/${verdicts.length} nodes fit`,
     ...link,
-    causes: [...verdictCauses(verdicts), ...claimCauses(pod, view), ...preemptionCauses(pod, candidates, preemption)],
+    causes: [
+      ...verdictCauses(verdicts),
+      ...verdicts.flatMap(({ node }) => labCauses(node, view)),
+      ...claimCauses(pod, view),
+      ...preemptionCauses(pod, candidates, preemption),
+    ],
     remedies,
   };
 }
