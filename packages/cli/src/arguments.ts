@@ -135,7 +135,7 @@ export function parsePublished(text: string, previous: readonly PublishedPort[] 
   if (published === undefined)
     throw new InvalidArgumentError("Must be PORT:NODEPORT or PORT:[NAMESPACE/]SERVICE[:PORT], such as 8080:30080 or 8080:shop/web:80.");
   if (previous.some(({ port }) => port === published.port))
-    throw new InvalidArgumentError(`The port ${published.port} is published twice.`);
+    throw new InvalidArgumentError(`Must not repeat a port: ${published.port} is published twice.`);
   return [...previous, published];
 }
 

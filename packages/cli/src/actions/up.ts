@@ -129,13 +129,14 @@ export async function checkSettingFiles(config: PlannedConfig, state: string): P
 
 async function withCheckedComponents(config: PlannedConfig, state: string): Promise<PlannedConfig> {
   if (config.components === undefined) return config;
-  const { checkComponents, describeIgnoredFlags } = await import("../lab-file/drivers/check-components.js");
+  const { checkComponents, checkEvictionFlags, describeIgnoredFlags } = await import("../lab-file/drivers/check-components.js");
   const { describeReplacedWiring } = await import("@lenj/lab/topology/replaced-wiring");
   const plan = (components: Components): readonly ProcessSpec[] =>
     planTopology({ ...config, components, id: "", ports: { apiserver: 0, grpc: 0, stores: [] } }, labPaths(state)).processes;
   const components = checkComponents(config.components, plan(config.components));
   for (const line of [...describeIgnoredFlags(components), ...describeReplacedWiring(components, plan({}))])
     process.stderr.write(`Warning: ${line}.\n`);
+  if (config.evictionAfterSeconds !== undefined) checkEvictionFlags(components);
   return { ...config, components };
 }
 

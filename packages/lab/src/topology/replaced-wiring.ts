@@ -15,6 +15,7 @@ const effects: Readonly<Record<string, string>> = {
   "kubelet root-dir": notSaved("the pods' files"),
   "kubelet preloaded-images-url": "nodes do not learn of loaded images",
   "controller-manager volume-folder": notSaved("new volumes"),
+  "dns hosts": "pods cannot resolve those names unless you repeat them",
   "store data-dir": "the lab cannot save snapshots or restore backups",
 };
 

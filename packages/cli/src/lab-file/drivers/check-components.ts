@@ -48,7 +48,7 @@ export function checkComponents(components: Components, processes: readonly Proc
       const matching = processes.filter((spec) => spec.name === name || spec.kind === name);
       return [name, checkComponent(name, settings, matching, processes)];
     } catch (error) {
-      const hint = "Settings are remembered until `lenj up --reset-components`.";
+      const hint = "If an earlier start set this, remove it with `lenj up --reset-components`.";
       throw new Error(`Cannot configure ${name}: ${(error as Error).message}. ${hint}`, { cause: error });
     }
   };
@@ -111,6 +111,15 @@ export function checkAddressRanges(components: Components, last: Components | un
   const wrong = valuesOf(components, "service-cluster-ip-range").find((value) => !value.startsWith("10.96.0.0/"));
   if (wrong === undefined) return [];
   throw new Error(`Cannot use --service-cluster-ip-range=${wrong}: it must begin at 10.96.0.0, where the lab's own Services are.`);
+}
+
+/** Warns if the api-server's flags undo --eviction-after. */
+export function checkEvictionFlags(components: Components): void {
+  const undoing = /^--(default-(not-ready|unreachable)-toleration-seconds=|disable-admission-plugins=.*DefaultTolerationSeconds)/;
+  const arg = Object.values(components)
+    .flatMap(({ args = [] }) => args)
+    .find((one) => undoing.test(one));
+  if (arg !== undefined) process.stderr.write(`Warning: ${arg} of the api-server overrides --eviction-after.\n`);
 }
 
 interface KubeletSurroundings {
