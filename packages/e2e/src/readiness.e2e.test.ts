@@ -50,6 +50,14 @@ describeLab("a new default lab", () => {
       await lab.mustLenj("power-off", "node-3");
       expect(await lab.mustLenj("up")).toMatch(/lab works, but not all of it:\n +store-1 is down.*\n( .*\n)* +node-3 is powered off/);
       expect(await lab.mustLenj("status")).toContain("Unhealthy:");
+      await lab.must(["cordon", "node-1", "node-2"]);
+      expect(await lab.lenj("status")).toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining("node-1 is cordoned, node-2 is cordoned"),
+      });
+      await lab.must(["run", "waiting", "--image=lenj.local/pause:1", '--overrides={"spec":{"nodeSelector":{"absent":"yes"}}}']);
+      expect((await lab.lenj("why", "pod/waiting")).stdout).toContain("`lenj power on node-3`");
+      await lab.must(["uncordon", "node-1", "node-2"]);
       await lab.mustLenj("pause", "node-2/proxy");
       expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("The lab is not ready.") });
       expect(await lab.lenj("up")).toMatchObject({ code: 1, stderr: expect.stringContaining("`lenj resume node-2/proxy`") });
@@ -431,7 +439,7 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(stderr).toContain("Warning: --registry-mirror of runtime replaces the lab's own");
     expect(stdout).toMatch(/lab works, but not all of it:\n.* gets no built-in, loaded or pushed image/);
     await lab.mustLenj("down");
-    await lab.up("--reset-components", `--component-arg=apiserver:--encryption-provider-config=${directory}/encryption.yaml`);
+    await lab.up("--component-arg=runtime:--registry-mirror=http://10.200.0.1:5000");
   });
 
   it("honours --allow-privileged=false", async () => {

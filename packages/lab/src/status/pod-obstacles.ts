@@ -69,6 +69,15 @@ export function findNodeObstacle(nodes: readonly corev1.Node[], hasOthers: boole
   };
 }
 
+/** Why each node that refuses an ordinary pod does so, by its name. Empty if all do: {@link findNodeObstacle} reports that. */
+export function findClosedNodes(nodes: readonly corev1.Node[]): [node: string, problem: string][] {
+  const closed = nodes.flatMap((node): [string, string][] => {
+    const refusal = refusalOf(node);
+    return refusal === undefined ? [] : [[node.metadata?.name ?? "", refusal.problem]];
+  });
+  return closed.length === nodes.length ? [] : closed;
+}
+
 function refusalOf({ metadata, spec, status }: corev1.Node): NodeObstacle | undefined {
   const refusal = (text: string, isOptional = false): NodeObstacle => ({ problem: `${metadata?.name} ${text}`, isOptional });
   if (spec?.unschedulable === true) return refusal("is cordoned");

@@ -60,6 +60,17 @@ describe("problemsOf()", () => {
     expect([problemsOf(found), isReady(found)]).toEqual([[expect.stringContaining("is partitioned from the api-server")], expected]);
   });
 
+  it("does not count a cordoned node as one that works", () => {
+    const conditions = [{ type: "Schedulable", subject: "node-2/pods", isMet: false, isOptional: true, message: "node-2 is cordoned" }];
+    const judge = (...nodes: Parameters<typeof status>[1] & {}) => {
+      const found = { ...status([], [{ name: "node-2" }, ...nodes]), conditions };
+      return [isReady(found), problemsOf(found).length];
+    };
+    expect(judge({})).toEqual([true, 0]);
+    expect(judge({ power: "off" })).toEqual([false, 2]);
+    expect(judge({ power: "off" }, { name: "node-3" })).toEqual([true, 1]);
+  });
+
   it("says of a node without power only that", () => {
     const off = process("node-1/kubelet", { state: "stopped", pid: null });
     expect(problemsOf(status([off], [{ power: "off", ready: false }]))).toEqual(["node-1 is powered off: `lenj power on node-1`"]);

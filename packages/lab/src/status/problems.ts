@@ -28,8 +28,11 @@ export function findProblems(status: LabStatus): Problem[] {
   const off = new Set(nodes.filter(({ power }) => power === "off").map(({ name }) => name));
   const isLost = hasLostQuorum(status);
   const down = new Map(processes.map((process) => [process.name, off.has(hostOf(process.name)) ? undefined : problemOf(process, isLost)]));
-  const unmet = conditions.filter(({ isMet }) => !isMet);
+  const unmet = conditions.filter((condition) => !condition.isMet && !isClosedNode(condition));
   const isRequired = requirementsOf(status);
+  // A cordoned or tainted node matters only when the others do not work.
+  const isExplained = isRequired.hasWorkingNode || unmet.some(({ type }) => type === "Schedulable");
+  const closed = isExplained ? [] : conditions.filter(isClosedNode).map(({ message }) => message);
   const ofCondition = (condition: Condition): Problem => {
     const { message, subject, isOptional, lastError } = condition;
     const text = lastError === undefined ? message : `${message} (last error of ${lastError.process}: ${lastError.text})`;
@@ -61,11 +64,14 @@ export function findProblems(status: LabStatus): Problem[] {
     ...nodes.flatMap(ofNode),
     // A process that is down explains its conditions.
     ...unmet.filter(({ subject }) => down.get(subject) === undefined && !nodes.some(({ name }) => name === subject)).map(ofCondition),
+    ...(closed.length === 0 ? [] : [{ text: `other nodes accept no ordinary pod: ${closed.slice(0, 3).join(", ")}`, isBlocking: false }]),
     ...[...failedUndos, ...reconcileProblems(status.failingReconciles)].map((text) => ({ text, isBlocking: false })),
   ];
 }
 
 const hostOf = (name: string): string => name.split("/")[0] ?? "";
+
+const isClosedNode = ({ type, subject, isMet }: Condition): boolean => type === "Schedulable" && subject.endsWith("/pods") && !isMet;
 
 const apiClientKinds = ["scheduler", "controller-manager", "dns"];
 
@@ -82,6 +88,8 @@ const hasStoreLeader = ({ processes }: LabStatus): boolean =>
   processes.every(({ kind }) => kind !== "store") || processes.some(({ role }) => role === "leader");
 
 interface Requirements {
+  /** Whether some node is healthy and accepts an ordinary pod. */
+  readonly hasWorkingNode: boolean;
   /** Undefined if this is not a node. */
   node(name: string): boolean | undefined;
   /** Whether the lab cannot be ready while this process is down. */
@@ -104,6 +112,7 @@ export function requirementsOf(status: LabStatus): Requirements {
     nodes.map((node) => [node.name, (apiAnswers && !hasWorkingNode) || (isOwn(node.name) && !isTakenOut(node, status))]),
   );
   return {
+    hasWorkingNode,
     node: (name) => required.get(name),
     process: ({ name, kind }) => {
       if (kind === "store") return !hasStoreLeader(status);

@@ -100,7 +100,7 @@ function isWaitingForUser({ processes, nodes }: LabStatus, blocking: readonly Pr
   const isNodeStopped = (node: string): boolean => [node, `${node}/kubelet`, `${node}/runtime`].some(isStopped);
   return (
     blocking.some(({ condition }) => condition?.type === "Storage") ||
-    (blocking.length > 0 && blocking.every(({ text }) => text.includes(uncordonAdvice))) ||
+    (blocking.some(({ text }) => text.includes(uncordonAdvice)) && blocking.every(({ text }) => needsCommand(text))) ||
     (nodes.length > 0 && nodes.every(({ name }) => isNodeStopped(name))) ||
     processes.some(({ name, kind }) => {
       const replicas = processes.filter((process) => process.kind === kind);

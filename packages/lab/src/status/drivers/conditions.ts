@@ -18,7 +18,7 @@ import {
   leaseOf,
 } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
-import { clusterDomainOf, findNodeObstacle, findSettingObstacles, usesEndpointSliceAccount } from "../pod-obstacles.js";
+import { clusterDomainOf, findClosedNodes, findNodeObstacle, findSettingObstacles, usesEndpointSliceAccount } from "../pod-obstacles.js";
 import { RecentProbes } from "../recent-probes.js";
 import { AdmissionObserver, bindPods, createEndpointSlices, watchPermissionsOf } from "./pod-admission.js";
 import { type Connect, probeDNS, probeHealth, probeMsMax } from "./probes.js";
@@ -184,6 +184,12 @@ export class ConditionObserver {
       admission,
       ...(await Promise.all(watches)),
       { type: "Schedulable", subject: "lab", problem: undefined, ...findNodeObstacle((await nodes) ?? [], hasOtherNodes) },
+      ...findClosedNodes((await nodes) ?? []).map(([node, problem]) => ({
+        type: "Schedulable",
+        subject: `${node}/pods`,
+        problem,
+        isOptional: true,
+      })),
     ];
   }
 
@@ -287,6 +293,7 @@ export class ConditionObserver {
     // A fault that drops only some packets must not make the status flap.
     const reason = await this.#queries.run(node, setting, faults === "" ? queryAgeMsMax : Infinity, () => probeDNSService(node, name));
     if (reason === undefined) return finding();
+    if (faults !== "") return finding("cannot reach the DNS servers because of a network fault: end that fault with `lenj clear`");
     if (reason !== "") return { ...finding(), problem: `${node} cannot connect a pod to its network: ${reason}` };
     return finding(
       "does not forward to the DNS Service, or its node cannot reach the DNS servers, or kube-dns or the node's firewall was edited",
