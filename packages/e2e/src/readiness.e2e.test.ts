@@ -167,6 +167,15 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await eventually("the probe's link to go", async () => !(await lab.mustLenj("shell", "node-1", "ip", "link")).includes("lenj"));
   });
 
+  it("is not ready while its only node is frozen, even if that node's processes are resumed", async () => {
+    await lab.mustLenj("pause", "node-1");
+    await lab.mustLenj("resume", "node-1/kubelet");
+    expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("node-1 is frozen: `lenj resume node-1`") });
+    expect((await lab.lenj("up")).code).toBe(1);
+    await lab.mustLenj("resume", "node-1");
+    await lab.up();
+  });
+
   it("lists a namespace that waits for a dead APIService, which goes with the APIService", async () => {
     const service = { namespace: "default", name: "absent" };
     const spec = {

@@ -25,7 +25,7 @@ export const isReady = (status: LabStatus): boolean =>
 export function findProblems(status: LabStatus): Problem[] {
   const { processes, nodes, apiAnswers, isDiskFull, conditions = [], failedUndos = [] } = status;
   const blocking = (text: string): Problem => ({ text, isBlocking: true });
-  const off = new Set(nodes.filter(({ power }) => power === "off").map(({ name }) => name));
+  const off = new Set(nodes.filter(({ name, power }) => power === "off" || isFrozen(name, status)).map(({ name }) => name));
   const isLost = hasLostQuorum(status);
   const down = new Map(processes.map((process) => [process.name, off.has(hostOf(process.name)) ? undefined : problemOf(process, isLost)]));
   const unmet = conditions.filter((condition) => !condition.isMet && !isClosedNode(condition));
@@ -41,6 +41,7 @@ export function findProblems(status: LabStatus): Problem[] {
   const ofNode = ({ name, power, ready }: NodeStatus): Problem[] => {
     const isBlocking = isRequired.node(name) === true;
     if (power === "off") return [{ text: `${name} is powered off: \`lenj power on ${name}\``, isBlocking }];
+    if (isFrozen(name, status)) return [{ text: `${name} is frozen: \`lenj resume ${name}\``, isBlocking }];
     const condition = unmet.find(({ subject }) => subject === name);
     if (condition !== undefined && down.get(`${name}/kubelet`) === undefined) return [ofCondition(condition)];
     return ready || !apiAnswers ? [] : [{ text: `${name} is not Ready`, isBlocking }];
@@ -63,7 +64,9 @@ export function findProblems(status: LabStatus): Problem[] {
     ...(apiAnswers ? [] : [blocking("the api-server is not responding")]),
     ...nodes.flatMap(ofNode),
     // A process that is down explains its conditions.
-    ...unmet.filter(({ subject }) => down.get(subject) === undefined && !nodes.some(({ name }) => name === subject)).map(ofCondition),
+    ...unmet
+      .filter(({ subject }) => down.get(subject) === undefined && !off.has(hostOf(subject)) && !nodes.some(({ name }) => name === subject))
+      .map(ofCondition),
     ...(closed.length === 0 ? [] : [{ text: `other nodes accept no ordinary pod: ${closed.slice(0, 3).join(", ")}`, isBlocking: false }]),
     ...[...failedUndos, ...reconcileProblems(status.failingReconciles)].map((text) => ({ text, isBlocking: false })),
   ];
@@ -72,6 +75,10 @@ export function findProblems(status: LabStatus): Problem[] {
 const hostOf = (name: string): string => name.split("/")[0] ?? "";
 
 const isClosedNode = ({ type, subject, isMet }: Condition): boolean => type === "Schedulable" && subject.endsWith("/pods") && !isMet;
+
+/** Its containers stay stopped even if the user resumes each of its processes. */
+const isFrozen = (node: string, { faults = [] }: LabStatus): boolean =>
+  faults.some(({ fault }) => fault.type === "pause" && fault.target === node);
 
 const apiClientKinds = ["scheduler", "controller-manager", "dns"];
 
@@ -102,6 +109,7 @@ export function requirementsOf(status: LabStatus): Requirements {
   const isWorking = ({ name, power, ready }: NodeStatus): boolean =>
     power === "on" &&
     ready &&
+    !isFrozen(name, status) &&
     !isCutFromAPI(name, status) &&
     processes.every((process) => hostOf(process.name) !== name || isUp(process)) &&
     (conditions ?? []).every(({ subject, isMet }) => hostOf(subject) !== name || isMet);
