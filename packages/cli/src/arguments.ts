@@ -67,6 +67,9 @@ export function parseTimeMs(text: string): number {
   // RFC 3339 allows a space for the T.
   const isTime = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/.test(text);
   const timeMs = isTime ? Date.parse(text.replace(" ", "T")) : Number.NaN;
+  // Date.parse takes February 30 for a day in March.
+  if (!Number.isNaN(timeMs) && !new Date(text.slice(0, 10)).toISOString().startsWith(text.slice(0, 10)))
+    throw new InvalidArgumentError("Must be a date that exists.");
   if (Number.isNaN(timeMs))
     throw new InvalidArgumentError("Must be a time with its zone, such as 2025-03-09T04:00:00Z or 2025-03-30T01:30+01:00.");
   return timeMs;

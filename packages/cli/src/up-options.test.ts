@@ -1,5 +1,5 @@
 import type { LabConfig } from "@lenj/lab/topology/config";
-import { parseGroups, parseMounts, parsePublished } from "./arguments.js";
+import { parseGroups, parseMounts, parsePublished, parseTimeMs } from "./arguments.js";
 import {
   checkUnchanged,
   describeEvictionChange,
@@ -181,6 +181,8 @@ it("refuses a mount that would hide another", () => {
   for (const text of ["/b:/x/", "/a:/x:ro"]) expect(() => parseMounts(text, parseMounts("/a:/x"))).toThrow("/a is mounted at /x");
   expect(parseMounts("/b:/x/y", parseMounts("/a:/x"))).toHaveLength(2);
 });
+
+it("refuses a date that does not exist", () => expect(() => parseTimeMs("2025-02-30T00:00:00Z")).toThrow("a date that exists"));
 
 it("refuses a port that is published twice", () =>
   expect(() => parsePublished("8080:b", parsePublished("8080:a"))).toThrow("published twice"));

@@ -38,7 +38,7 @@ const logger = createLogger({ component: "lenj-supervisor", format: "json", leve
 
 /** For a lab that does not pull through. */
 const imageAdvice =
-  "the lab's nodes reach no other registry; bring the image in with `lenj image pull NAME` or `lenj image load ARCHIVE` (from `docker save`)";
+  "the lab's nodes reach no other registry; bring the image in with `lenj image pull NAME` or `lenj image load ARCHIVE` (from `docker save`), or restart with `lenj up --pull-through`";
 
 async function main(start: SupervisorStart, listeners: readonly Server[]): Promise<void> {
   const clock = new SystemClock();
