@@ -5,7 +5,7 @@ import { existsSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { isDamaged, renameDurably, syncPath } from "@lenj/base/durable";
 import { PushedImages } from "../local-registry/drivers/pushed-images.js";
-import { hasEmptiedBlob, isCorrupt, isCutShort, removeCorrupt, shareBlob } from "./blob-files.js";
+import { hasEmptiedBlob, isCorrupt, isCutShort, namesIn, removeCorrupt, shareBlob } from "./blob-files.js";
 import { type Descriptor, ImageStore, isBuiltIn, type Manifest } from "./image-store.js";
 
 /** The first blob of an image that is cut short, or with `orMissing` absent. An index may lack other platforms. */
@@ -39,13 +39,24 @@ export const findDamagedImageFile = (directory: string): string | undefined =>
 export function mendImages(directory: string, source: string): void {
   for (const tried = new Set<string>(); existsSync(directory); ) {
     const file = findDamagedImageFile(directory) ?? "";
-    const spare = `${source}${file.slice(directory.length)}`;
-    if (tried.has(file) || !/blobs[\\/][\w-]+$/.test(file) || !existsSync(spare) || isCorrupt(spare)) return;
+    if (tried.has(file) || !/blobs[\\/][\w-]+$/.test(file) || !mendBlob(file, `${source}${file.slice(directory.length)}`)) return;
     tried.add(file);
-    rmSync(file, { force: true });
-    shareBlob(spare, file);
-    syncPath(dirname(file));
   }
+}
+
+/** Reads every blob in `directory`. Returns the first one with a wrong digest that `source` cannot replace. */
+export function verifyImages(directory: string, source: string): string | undefined {
+  const blobs = ["blobs", "pushed/blobs"].flatMap((part) => namesIn(`${directory}/${part}`).map((name) => `${part}/${name}`));
+  const wrong = blobs.find((blob) => isCorrupt(`${directory}/${blob}`) && !mendBlob(`${directory}/${blob}`, `${source}/${blob}`));
+  return wrong && `${directory}/${wrong}`;
+}
+
+function mendBlob(file: string, spare: string): boolean {
+  if (!existsSync(spare) || isCorrupt(spare)) return false;
+  rmSync(file, { force: true });
+  shareBlob(spare, file);
+  syncPath(dirname(file));
+  return true;
 }
 
 /** Removes what cannot be pulled any more from a lab's registry directory. Returns a line for the user about each loss. */

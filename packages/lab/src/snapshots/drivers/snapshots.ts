@@ -8,7 +8,7 @@ import { existsSync, statSync } from "node:fs";
 import { isDamaged, makeDirectory, publishTree, readStateFile, renameDurably, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, resources } from "@lenj/client";
 import { copyImages } from "@lenj/images/copy";
-import { findDamagedImageFile, mendImages, repairImages } from "@lenj/images/repair";
+import { findDamagedImageFile, mendImages, repairImages, verifyImages } from "@lenj/images/repair";
 import type { corev1 } from "@lenj/proto/k8s";
 import { run } from "../../host/drivers/run.js";
 import type { Lab } from "../../state/drivers/lab-state.js";
@@ -173,7 +173,9 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string, readsCon
       `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, write [] to ${inventoryOf(directory)}.`,
     );
   mendImages(`${directory}/registry`, `${paths.state}/registry`);
-  const image = existsSync(`${directory}/registry`) ? findDamagedImageFile(`${directory}/registry`) : undefined;
+  const image =
+    (existsSync(`${directory}/registry`) ? findDamagedImageFile(`${directory}/registry`) : undefined) ??
+    (readsContent ? verifyImages(`${directory}/registry`, `${paths.state}/registry`) : undefined);
   if (image !== undefined)
     throw new Error(
       `Cannot use snapshot ${name}: ${image} is damaged. Load or push that image again, or delete ${directory}/registry to use the lab's current tags.`,

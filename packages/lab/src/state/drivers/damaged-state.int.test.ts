@@ -18,7 +18,7 @@ import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { copyImages } from "@lenj/images/copy";
 import { PushedImages } from "@lenj/images/pushed";
-import { findDamagedImageFile, mendImages } from "@lenj/images/repair";
+import { findDamagedImageFile, mendImages, verifyImages } from "@lenj/images/repair";
 import { ImageStore } from "@lenj/images/store";
 import { writeInventory } from "../../snapshots/drivers/inventory.js";
 import { hasLostLayers } from "../../snapshots/drivers/node-images.js";
@@ -127,6 +127,18 @@ it.each(kinds)("a snapshot's blob that is %s is replaced with the lab's", (kind)
   expect(findDamagedImageFile(copy)).toBeDefined();
   mendImages(copy, registry);
   expect(findDamagedImageFile(copy)).toBeUndefined();
+});
+
+it("a snapshot with a blob that has changed, but not in size, is refused until the lab has that blob intact", () => {
+  const [registry, copy] = [`${state}/registry`, `${state}/snapshots/earlier/registry`];
+  cpSync(registry, copy, { recursive: true });
+  const digest = [...new ImageStore(copy).usedDigests()].at(-1) ?? "";
+  const [blob, own] = [new ImageStore(copy).blobPath(digest), new ImageStore(registry).blobPath(digest)];
+  const intact = readFileSync(own);
+  for (const file of [blob, own]) writeFileSync(file, "XXXX", { flag: "r+" });
+  expect(lenj("rewind", "earlier")).toMatchObject({ status: 1, stderr: expect.stringContaining(`${blob} is damaged`) });
+  writeFileSync(own, intact);
+  expect([verifyImages(copy, registry), readFileSync(blob).equals(intact)]).toEqual([undefined, true]);
 });
 
 it("a node's damaged index of images costs the layers that no snapshot holds", () => {
