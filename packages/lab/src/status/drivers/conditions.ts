@@ -293,7 +293,7 @@ export class ConditionObserver {
     // A fault that drops only some packets must not make the status flap.
     const reason = await this.#queries.run(node, setting, faults === "" ? queryAgeMsMax : Infinity, () => probeDNSService(node, name));
     if (reason === undefined) return finding();
-    if (faults !== "") return finding("cannot reach the DNS servers because of a network fault: end that fault with `lenj clear`");
+    if (faults !== "") return finding("cannot reach the DNS servers, and that path has a network fault: end it with `lenj clear`");
     if (reason !== "") return { ...finding(), problem: `${node} cannot connect a pod to its network: ${reason}` };
     return finding(
       "does not forward to the DNS Service, or its node cannot reach the DNS servers, or kube-dns or the node's firewall was edited",
