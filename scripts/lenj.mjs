@@ -1,4 +1,4 @@
 #!/usr/bin/env node
 import { run } from "./bin/run.mjs";
 
-await run("cli");
+run("cli");

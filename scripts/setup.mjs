@@ -3,7 +3,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { invalidateStaleOutput } from "./stale-output.mjs";
@@ -79,7 +79,7 @@ export async function translateAll() {
   await translate(generated);
 }
 
-const isCompiled = () => existsSync(`${root}packages/base/dist/.tsbuildinfo`);
+const isCompiled = () => existsSync(`${root}packages/proto/dist/.tsbuildinfo`);
 
 /** Changes with any file that programs are made of. */
 function stateOfSources() {
@@ -96,8 +96,7 @@ function stateOfSources() {
 const esbuildEnvironment = { GOGC: "off", GOMEMLIMIT: "800MiB" };
 
 function makePrograms() {
-  step(process.execPath, [`${root}scripts/dist/bundle-programs.js`], { env: { ...esbuildEnvironment, ...process.env } });
-  step(process.execPath, [`${root}scripts/dist/bundle-pages.js`]);
+  step(process.execPath, [`${root}scripts/dist/bundle.js`], { env: { ...esbuildEnvironment, ...process.env } });
   linkPrograms();
 }
 
@@ -144,22 +143,17 @@ function linkPackages() {
   }
 }
 
-/** Makes `npx lenj` and its like work: npm links programs when it installs, which is before they are compiled. */
+/** Puts `lenj` and the components on the PATH of `npx` and of npm scripts. */
 function linkPrograms() {
-  mkdirSync(`${root}node_modules/.bin`, { recursive: true });
-  for (const folder of readdirSync(`${root}packages`)) {
-    const file = `${root}packages/${folder}/package.json`;
-    const { bin = {} } = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : {};
-    for (const [name, program] of Object.entries(bin)) {
-      const path = `${root}packages/${folder}/${program}`;
-      if (!existsSync(path)) continue;
-      chmodSync(path, 0o755);
-      const link = `${root}node_modules/.bin/${name}`;
-      if (isWindows) writeFileSync(`${link}.cmd`, `@node "%~dp0../../packages/${folder}/${program}" %*\r\n`);
-      if (isWindows || existsSync(link)) continue;
-      rmSync(link, { force: true });
-      symlinkSync(`../../packages/${folder}/${program}`, link);
-    }
+  for (const name of Object.keys(JSON.parse(readFileSync(`${root}package.json`, "utf8")).bin)) {
+    const [link, program] = [
+      `${root}node_modules/.bin/${name}`,
+      `../../dist/programs/${name === "lenj" ? "cli" : name.slice("lenj-".length)}.js`,
+    ];
+    if (isWindows) writeFileSync(`${link}.cmd`, `@node "%~dp0${program}" %*\r\n`);
+    if (isWindows || (existsSync(link) && readlinkSync(link) === program)) continue;
+    rmSync(link, { force: true });
+    symlinkSync(program, link);
   }
 }
 

@@ -4,6 +4,6 @@ import { fileURLToPath } from "node:url";
 import { setUpToRun } from "./setup.mjs";
 
 await setUpToRun();
-const lenj = fileURLToPath(new URL("../packages/cli/dist/main.js", import.meta.url));
+const lenj = fileURLToPath(new URL("../dist/programs/cli.js", import.meta.url));
 const result = spawnSync(process.execPath, [lenj, "up", ...process.argv.slice(2)], { stdio: "inherit" });
 process.exit(result.status ?? 1);

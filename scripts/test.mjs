@@ -121,7 +121,7 @@ async function runFiles(title, files, workers, environmentIn = () => ({})) {
   } finally {
     // The labs that the end-to-end tests of each worker share (packages/e2e/src/lab.ts).
     for (const lab of readdirSync(directory).filter((entry) => entry.startsWith("lab-")))
-      spawnSync(process.execPath, [`${root}packages/cli/dist/main.js`, "--state", `${directory}/${lab}`, "down", "--purge"], { env });
+      spawnSync(process.execPath, [`${root}dist/programs/cli.js`, "--state", `${directory}/${lab}`, "down", "--purge"], { env });
     leftovers.push(...(await endLeftovers(`LENJ_E2E_STATE=${directory}`)));
     rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
     if (interruption !== undefined) process.kill(process.pid, interruption);

@@ -7,19 +7,21 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 /** Of a folder such as "packages/lab"; without tests. */
 export const sourcesOf = (folder) =>
   readdirSync(`${root}${folder}/src`, { recursive: true })
-    .filter((name) => /(?<!\.test|\.d)\.tsx?$/.test(name))
+    .filter((name) => /(?<!\.test|\.d)\.(?:tsx?|cts)$/.test(name))
     .map((name) => `${root}${folder}/src/${name}`);
 
 /** Writes where the compiler would. */
 export async function translate(...folders) {
   const { build } = await import("esbuild");
   for (const folder of folders)
-    await build({
-      entryPoints: sourcesOf(folder),
-      outdir: `${root}${folder}/dist`,
-      outbase: `${root}${folder}/src`,
-      format: "esm",
-      target: "node20",
-      logLevel: "error",
-    });
+    for (const isCommonJS of [false, true])
+      await build({
+        entryPoints: sourcesOf(folder).filter((file) => file.endsWith(".cts") === isCommonJS),
+        outdir: `${root}${folder}/dist`,
+        outbase: `${root}${folder}/src`,
+        outExtension: { ".js": isCommonJS ? ".cjs" : ".js" },
+        format: isCommonJS ? "cjs" : "esm",
+        target: "node20",
+        logLevel: "error",
+      });
 }

@@ -1,13 +1,13 @@
 // The commands of the root package: in a checkout, and where it was installed from a git URL or from `npm pack`.
 import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
+import { fileURLToPath } from "node:url";
 
-/** `name` is a directory of packages/. */
-export async function run(name) {
+/** `name` is a bundle of dist/programs. */
+export function run(name) {
   // A checkout may have both, and its dist/install may be of an older commit.
-  const program = ["", "dist/install/"]
-    .map((base) => new URL(`../../${base}packages/${name}/dist/main.js`, import.meta.url))
-    .find(existsSync);
-  if (program !== undefined) return void (await import(program.href));
+  const program = ["", "dist/install/"].map((base) => new URL(`../../${base}dist/programs/${name}.js`, import.meta.url)).find(existsSync);
+  if (program !== undefined) return void createRequire(program)(fileURLToPath(program));
   const isCheckout = existsSync(new URL("../setup.mjs", import.meta.url));
   process.stderr.write(
     isCheckout

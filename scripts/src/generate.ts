@@ -5,13 +5,12 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { root } from "./checkout.js";
 import { emitTable } from "./k8s/emit-table.js";
 import { emitTypes } from "./k8s/emit-types.js";
 import { readModel } from "./k8s/model.js";
 import { portableWire } from "./portable-wire.js";
 
-const root = fileURLToPath(new URL("../../", import.meta.url));
 const gen = join(root, "packages/proto/src/gen");
 
 /** Each part is generated when its own inputs changed, so that a change to one protocol does not rewrite the others. */
@@ -31,7 +30,7 @@ const parts = [
     inputs: ["proto/lenj", "proto/k8s", "proto/grpc", "proto/etcd/health.proto", "buf.yaml"],
     run: generateDescriptors,
   },
-  { name: "k8s", inputs: ["proto/k8s", "buf.yaml", "scripts/dist"], run: generateKubernetes },
+  { name: "k8s", inputs: ["proto/k8s", "buf.yaml", "scripts/dist/generate.js", "scripts/dist/k8s"], run: generateKubernetes },
 ];
 
 const bufScript = join(root, "node_modules/@bufbuild/buf/bin/buf");

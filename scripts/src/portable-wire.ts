@@ -1,14 +1,20 @@
 // ts-proto generates code either for Node.js or without gRPC services. This makes its Node.js output run in browsers too.
+import { before, editSource, replacing } from "./edit-source.js";
+
+const portableCalls: Readonly<Record<string, string>> = { "Buffer.from": "copyBytes", "Buffer.alloc": "allocBytes" };
+const makeClient = "makeGenericClientConstructor";
 
 /** The types do not change, nor does anything at run time on Node.js. */
 export function portableWire(source: string): string {
-  const code = source
-    .replaceAll("Buffer.from(", "copyBytes(")
-    .replaceAll("Buffer.alloc(", "allocBytes(")
-    .replaceAll("= makeGenericClientConstructor(", "= /* @__PURE__ */ makeGenericClientConstructor(")
-    .replace(/^import \{([^}]*)\} from "@grpc\/grpc-js";/m, (_, names: string) => {
-      const types = names.replace(/\btype |\s*makeGenericClientConstructor,/g, "");
-      return `import type {${types}} from "@grpc/grpc-js";\nimport { makeGenericClientConstructor } from "#grpc-client";`;
-    });
-  return code === source ? source : code.replace(/^import /m, 'import { allocBytes, copyBytes } from "@lenj/base/bytes";\nimport ');
+  const code = editSource(source, "ts", (node) => {
+    if (node.type === "ImportDeclaration" && node.source.value === "@grpc/grpc-js") {
+      const types = node.specifiers.map(({ local }) => local.name).filter((name) => name !== makeClient);
+      return replacing(node, `import type { ${types.join(", ")} } from "@grpc/grpc-js";\nimport { ${makeClient} } from "#grpc-client";`);
+    }
+    if (node.type !== "CallExpression") return undefined;
+    const callee = source.slice(node.callee.start ?? 0, node.callee.end ?? 0);
+    if (callee === makeClient) return before(node, "/* @__PURE__ */ ");
+    return Object.hasOwn(portableCalls, callee) ? replacing(node.callee, portableCalls[callee] as string) : undefined;
+  });
+  return code === source ? source : `${code}\nimport { allocBytes, copyBytes } from "@lenj/base/bytes";\n`;
 }

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 // The api-server: flags → settings → server, until a signal.
 import { networkInterfaces } from "node:os";
 import { builtinResources } from "@lenj/api";
@@ -23,7 +22,7 @@ import type { KubeletAccess } from "./proxy/subresource-proxies.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
 import { type ServerSettings, type ServerTLS, startServer } from "./server.js";
 
-await runComponent({
+void runComponent({
   name: "lenj-apiserver",
   description: "Serves the Kubernetes API over REST and gRPC, backed by an etcd v3 store.",
   flags: apiserverFlags,

@@ -1,18 +1,24 @@
 // The programs that are measured: the bundles that labs and installations run, which `npm run bench` has built.
 import { existsSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
+import { v8FlagsOf } from "@lenj/base/programs";
 
-let folder = fileURLToPath(new URL("../../../dist/programs/packages", import.meta.url));
+let directory = lenjPath("dist/programs");
+
+/** Older releases have a directory for each program. */
+const find = (name: string): string | undefined => [`${directory}/${name}.js`, `${directory}/${name}/dist/main.js`].find(existsSync);
 
 /** Others, such as those of another checkout. Throws where there are none. */
 export function usePrograms(path: string): void {
-  if (!existsSync(`${path}/scheduler/dist/main.js`)) throw new Error(`--programs: there is no scheduler/dist/main.js in ${path}`);
-  folder = path;
+  directory = path;
+  if (find("scheduler") === undefined) throw new Error(`--programs: there is no scheduler.js in ${path}`);
 }
 
-/** "scheduler", "kubelet/dist/drivers/pretend". */
 export function ownProgram(name: string): string {
-  const path = `${folder}/${name}${name.includes("/") ? "" : "/dist"}/main.js`;
-  if (!existsSync(path)) throw new Error(`there is no ${path}: run npm run build`);
+  const path = find(name);
+  if (path === undefined) throw new Error(`there is no ${name}.js in ${directory}: run npm run build`);
   return path;
 }
+
+/** What Node.js is given to run a store, as the store's README recommends. */
+export const storeArgs = (): string[] => ["--max-semi-space-size=4", ...v8FlagsOf(["store"]), ownProgram("store")];

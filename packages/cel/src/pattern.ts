@@ -1,6 +1,6 @@
 // Regular expressions that users write into schemas and rules: Go's syntax, and time linear in the text whatever the expression is.
 import type { RE2JS } from "re2js";
-import { loadRE2Library } from "#re2-library";
+import loadRE2Library from "./re2-library.cjs";
 
 /** Compiled expressions are kept: definitions and rules name few, and objects are held against them again and again. */
 const compiled = new Map<string, RE2JS>();

@@ -1,9 +1,8 @@
 // Adds a lab's entries to the user's kubeconfig and removes them again. All other entries and comments are preserved. Pure.
-import { createRequire } from "node:module";
 import type { Document, YAMLMap, YAMLSeq } from "yaml";
+import loadYAMLLibrary from "./yaml-library.cjs";
 
-const requireNow = createRequire(import.meta.url);
-const parse = (text: string): Document.Parsed => (requireNow("yaml") as typeof import("yaml")).parseDocument(text);
+const parse = (text: string): Document.Parsed => loadYAMLLibrary().parseDocument(text);
 
 interface Entry {
   readonly name: string;

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 // The `lenj` command.
 import { createProgram } from "./commands/program.js";
 
@@ -8,12 +7,14 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   process.exit();
 });
 
-try {
+async function main(): Promise<void> {
   // A lab's processes and images need real files, and Plug'n'Play keeps packages in archives.
   if (process.versions["pnp"] !== undefined)
     throw new Error("Yarn's Plug'n'Play is not supported. Run `yarn config set nodeLinker node-modules`, then `yarn install`.");
   await createProgram().parseAsync();
-} catch (error) {
+}
+
+main().catch((error: unknown) => {
   process.stderr.write(`lenj: ${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 1;
-}
+});

@@ -16,8 +16,6 @@ export {
   type HealthServerOptions,
   serveHealth,
 } from "./drivers/health.js";
-export { limitHeapGrowth } from "./drivers/heap-growth.js";
-export { optimiseLate } from "./drivers/late-optimising.js";
 export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
 export { removeFile, removeTree } from "./drivers/remove-files.js";
@@ -32,3 +30,8 @@ export {
   watchTLSFiles,
 } from "./drivers/tls-files.js";
 export * from "./portable.js";
+
+/** @deprecated Does nothing. Pass `--heap-growing-percent` and `--max-semi-space-size` to Node.js. */
+export function limitHeapGrowth(): void {}
+/** @deprecated Does nothing. Pass V8's flags to Node.js. */
+export function optimiseLate(): void {}

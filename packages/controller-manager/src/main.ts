@@ -1,6 +1,5 @@
-#!/usr/bin/env node
 // The controller-manager: every control loop of the cluster in one process, of which one of several is active.
 import { runComponent } from "@lenj/component-base";
 import { component } from "./drivers/component.js";
 
-await runComponent(component);
+void runComponent(component);

@@ -1,6 +1,5 @@
-#!/usr/bin/env node
 // Cluster DNS: names of Services and pods, from the api-server's objects.
 import { runComponent } from "@lenj/component-base";
 import { component } from "./drivers/component.js";
 
-await runComponent(component);
+void runComponent(component);

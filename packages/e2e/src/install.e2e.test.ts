@@ -53,7 +53,7 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
     expect(run("npx", "vitest", "run", "a.vitest.test.mjs")).toMatch(/1 passed/);
 
     // What the first of them compiled is there for the others, and harms nobody when it is damaged.
-    const compiled = `${folder}/node_modules/@lenj/cluster/packages/cluster/dist/`;
+    const compiled = `${folder}/node_modules/@lenj/cluster/dist/lib/`;
     const caches = (): string[] => readdirSync(compiled).filter((name) => name.endsWith(".cache"));
     expect(caches()).not.toEqual([]);
     for (const name of caches()) writeFileSync(`${compiled}${name}`, readFileSync(`${compiled}${name}`).subarray(0, 100_000));
@@ -79,7 +79,7 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
 
   it("finds envtest's commands and starts each process's program", () => {
     expect(run(`${run("npx", "lenj", "envtest", "path").trim()}/etcd`, "--help")).toContain("--unsafe-no-fsync");
-    const pretendNodes = `${folder}/node_modules/lenj/packages/fake-nodes/dist/main.js`;
+    const pretendNodes = `${folder}/node_modules/lenj/dist/programs/fake-nodes.js`;
     expect(run(process.execPath, pretendNodes, "--help")).toContain("Usage");
     for (const name of ["apiserver", "controller-manager", "dns", "kubelet", "proxy", "runtime", "scheduler", "store"])
       expect(run(`${folder}/node_modules/.bin/lenj-${name}`, "--help")).toContain("Usage");
@@ -102,10 +102,9 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
         readdirSync(`${project}/node_modules/.bin`).filter((name) => name.startsWith("lenj"));
       expect(commandsIn(other)).toEqual(commandsIn(folder));
       expect(run(`${other}/node_modules/.bin/lenj-store`, "--help")).toContain("Usage");
-      // The names of chunks have hashes, which depend on the compiler.
       const filesIn = (project: string): string[] =>
         readdirSync(`${project}/node_modules/lenj`, { recursive: true, encoding: "utf8" })
-          .filter((path) => !/^(packages\/chunks|node_modules|scripts)\b/.test(path))
+          .filter((path) => !/^(node_modules|scripts)\b|\.cache$/.test(path))
           .sort();
       expect(filesIn(other)).toEqual(filesIn(folder));
       expect(readdirSync(`${other}/node_modules`).length).toBeLessThan(30);

@@ -3,13 +3,14 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
+import { programOf } from "@lenj/base/programs";
 import { describeNeeding, eventually, labNeeds, type Need } from "@lenj/base/testing";
 
 export { eventually };
 
-export const repository = fileURLToPath(new URL("../../../", import.meta.url));
-export const lenjProgram = `${repository}packages/cli/dist/main.js`;
+export const repository = lenjPath();
+export const lenjProgram = programOf("cli");
 
 export interface Outcome {
   readonly code: number;

@@ -1,9 +1,8 @@
-#!/usr/bin/env node
 // lenj-fake-nodes: many fake nodes in one process.
 import { runComponent } from "@lenj/component-base";
 import { fakeNodesFlags, validateOptions } from "./options.js";
 
-await runComponent({
+void runComponent({
   name: "lenj-fake-nodes",
   description: "Registers fake nodes with a cluster. They report the status of their pods without running any container.",
   flags: fakeNodesFlags,

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 // The ingress proxy: hosts and paths of Ingresses and Gateway routes, led to the pods of their Services.
 import { componentAgent } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
@@ -45,7 +44,7 @@ async function start(options: IngressOptions, { logger, clock, random, metrics, 
   };
 }
 
-await runComponent({
+void runComponent({
   name: "lenj-ingress",
   description: "The Lenj ingress proxy routes requests for the hosts and paths of Ingresses, HTTPRoutes and GRPCRoutes to pods.",
   flags: ingressFlags,

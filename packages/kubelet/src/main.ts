@@ -1,6 +1,5 @@
-#!/usr/bin/env node
 // lenj-kubelet: runs the pods that are bound to its node.
 import { runComponent } from "@lenj/component-base";
 import { component } from "./drivers/component.js";
 
-await runComponent(component);
+void runComponent(component);

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 // One-shot and supporting services for clusters without a supervisor: a Compose lab, or one process per host.
 //
 // The addresses are those of topology/addresses.ts, so that a lab's certificates fit.
@@ -191,9 +190,7 @@ function parseCount(text: string): number {
   return Number(text);
 }
 
-try {
-  await program.parseAsync();
-} catch (error) {
+program.parseAsync().catch((error: unknown) => {
   process.stderr.write(`lenj-deploy: ${messageOf(error)}\n`);
   process.exit(1);
-}
+});

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 // lenj-node-autoscaler: groups of nodes that grow when pods cannot be placed, and shrink when nobody needs their nodes.
 import { runComponent, serveHealth } from "@lenj/component-base";
 import { FakeNodeFleet } from "@lenj/fake-nodes/fleet";
@@ -6,7 +5,7 @@ import { Autoscaler, type NodeProvider } from "./autoscaler.js";
 import { labelsOf } from "./core/node-group.js";
 import { autoscalerFlags, groupsOf, validateAutoscalerFlags } from "./options.js";
 
-await runComponent({
+void runComponent({
   name: "lenj-node-autoscaler",
   description: "Adds fake nodes or a lab's real nodes when pods are unschedulable, and removes unneeded nodes.",
   flags: autoscalerFlags,

@@ -1,6 +1,5 @@
-#!/usr/bin/env node
 // The scheduler: gives every pod without a node the best node that takes it.
 import { runComponent } from "@lenj/component-base";
 import { component } from "./drivers/component.js";
 
-await runComponent(component);
+void runComponent(component);

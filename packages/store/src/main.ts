@@ -1,7 +1,7 @@
-#!/usr/bin/env node
 // The store: one member of a replicated key-value store with etcd's API.
 import { readFileSync } from "node:fs";
-import { type ComponentContext, limitHeapGrowth, parseFlags, type RunningComponent, runComponent, stringFlag } from "@lenj/component-base";
+import { lenjVersion } from "@lenj/base/installation";
+import { type ComponentContext, parseFlags, type RunningComponent, runComponent, stringFlag } from "@lenj/component-base";
 import { createConfig, type StoreConfig, type TLSFiles } from "./config.js";
 import { AutoCompactor, historyOf } from "./drivers/auto-compactor.js";
 import { isStoreCommand, runStoreCommand } from "./drivers/commands/program.js";
@@ -27,7 +27,6 @@ async function start(options: StoreOptions, context: ComponentContext): Promise<
   const closeMetrics = await Promise.all(config.metricsURLs.map((url) => serveMetrics(url, config.clientTLS, member.metricsHTTP)));
   const compactor = new AutoCompactor(historyOf(member), config.autoCompaction, clock, logger);
   compactor.start();
-  limitHeapGrowth();
   logger.info("Serving", {
     name: config.name,
     member: member.identity.memberID,
@@ -62,7 +61,7 @@ async function runMember(argv: readonly string[]): Promise<void> {
   const known = { ...flags, ...processFlags };
   const commandLine = readCommandLine({ args: argv, environment: process.env, readText: (file) => readFileSync(file, "utf8") }, known);
   if (commandLine.kind === "version") {
-    process.stdout.write(versionText);
+    process.stdout.write(versionText());
     return;
   }
   if (commandLine.kind === "unreadable") {
@@ -106,8 +105,8 @@ const processFlags = {
 };
 
 /** Scripts read the version of etcd's API from the first line. */
-const versionText = `etcd Version: ${storeVersion}
-Lenj store: 0.1.0
+const versionText = (): string => `etcd Version: ${storeVersion}
+Lenj store: ${lenjVersion()}
 Node.js Version: ${process.version}
 Node.js OS/Arch: ${process.platform}/${process.arch}
 `;
@@ -135,5 +134,5 @@ const argv = process.argv.slice(2);
 if (isStoreCommand(argv[0])) {
   const interrupted = new AbortController();
   process.once("SIGINT", () => interrupted.abort(new Error("interrupted")));
-  process.exitCode = await runStoreCommand(argv, interrupted.signal);
-} else await runMember(argv);
+  void runStoreCommand(argv, interrupted.signal).then((code) => (process.exitCode = code));
+} else void runMember(argv);

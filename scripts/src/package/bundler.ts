@@ -1,200 +1,108 @@
-// Bundles compiled programs with everything that they import: few files load in half the time of hundreds.
-//
-// A bundle keeps the checkout's layout (packages/<name>/dist/main.js): what a file looks for beside itself is found there.
+// Bundles compiled code with everything that it imports. One file starts with a fifth of the work of hundreds.
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, relative, sep } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import { type BuildOptions, build, type Metafile, type PluginBuild } from "esbuild";
-import { wrapped } from "./code-cache.js";
-import { separateLibraries, topPlaceholder, trimLibraries } from "./libraries.js";
-import { noticesFile, noticesOf } from "./notices.js";
-import { withStableSpreads } from "./spreads.js";
+import { basename } from "node:path";
+import { pathToFileURL } from "node:url";
+import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
+import { root } from "../checkout.js";
+import { moduleEnd, moduleStart } from "./code-cache.js";
+import { separateLibraries, trimLibraries } from "./libraries.js";
+import { spreadsBanner, withStableSpreads } from "./spreads.js";
 
-const root = fileURLToPath(new URL("../../../", import.meta.url));
+/** Compiled files, by the name of their bundle. */
+type Entries = Readonly<Record<string, string>>;
 
-/** Where `bundlePrograms` puts them. */
-export const programsFolder = `${root}dist/programs/`;
+/** They load machine code from their own directory. */
+export const nativeModules: string[] = ["bcrypt", "classic-level"];
 
-/** They load machine code from their own folder. */
-const native: string[] = ["bcrypt", "classic-level"];
+const stableSpreads: Plugin = {
+  name: "stable-spreads",
+  setup: (building) =>
+    building.onLoad({ filter: /[\\/]packages[\\/].*[\\/]dist[\\/].*\.js$/ }, ({ path }) =>
+      path.includes("node_modules", root.length) ? undefined : { contents: withStableSpreads(readFileSync(path, "utf8")) },
+    ),
+};
 
-/** A process keeps the text of its program in memory. */
-const small = {
+const common = {
+  absWorkingDir: root,
+  bundle: true,
+  platform: "node",
+  target: "node20",
+  conditions: ["lenj-bundle", "module"],
+  external: nativeModules,
+  metafile: true,
+  // A process keeps the text of its program in memory.
   minifySyntax: true,
   minifyWhitespace: true,
   lineLimit: 160,
   legalComments: "none",
   logLevel: "error",
-  external: native,
+  logOverride: { "empty-import-meta": "error" },
 } as const satisfies BuildOptions;
 
-const baseOf = '.replace(/^(.*)\\/packages\\/.*$/,"$1/")';
-/** How files find the package that they are in. */
-const esmBanner = [
-  'import{createRequire as __createRequire}from"node:module";import{fileURLToPath as __pathOf}from"node:url";',
-  `const require=__createRequire(import.meta.url),__base=import.meta.url${baseOf};`,
-].join("\n");
-const cjsBanner = `const{fileURLToPath:__pathOf,pathToFileURL:__urlOf}=require("node:url"),__base=__urlOf(__filename).href${baseOf};`;
+const cached = {
+  ...common,
+  format: "cjs",
+  outExtension: { ".js": ".code.cjs" },
+  // Code from a code cache cannot import modules.
+  supported: { "dynamic-import": false },
+} as const satisfies BuildOptions;
 
-/** Writes the bundle of `entries` (paths in the checkout) and its licence notices below `folder`; resolves with the packages that it leaves outside. */
-export async function bundle(entries: readonly string[], folder: string): Promise<string[]> {
-  const built = await build({
-    ...small,
-    format: "esm",
-    splitting: true,
-    chunkNames: "packages/chunks/[name]-[hash]",
-    banner: { js: esmBanner },
-    ...optionsOf(entries, folder),
-    plugins: [{ name: "places", setup: (building) => keepPlaces(building, vendored) }],
-  });
-  for (const file of Object.keys(built.metafile.outputs)) writeFileSync(file, withStableSpreads(readFileSync(file, "utf8")));
-  return finishPackage(folder, built);
+/** Writes `NAME.js` for each entry, which runs `NAME.code.cjs` with a code cache. */
+export async function bundlePrograms(entries: Entries, outdir: string): Promise<Metafile[]> {
+  await prepareCodeCache(outdir);
+  const libraries: Record<string, string> = {};
+  // As the function that Node.js makes of a module, so that the text is not copied at each start.
+  const options = { ...cached, outdir, banner: { js: moduleStart + spreadsBanner }, footer: { js: moduleEnd } };
+  const programs = await build({ ...options, entryPoints: entries, plugins: [separateLibraries(libraries), trimLibraries, stableSpreads] });
+  const separate = await build({ ...options, entryPoints: libraries, plugins: [stableSpreads] });
+  const outputs = { ...programs.metafile.outputs, ...separate.metafile.outputs };
+  const filesOf = (name: string): string[] => {
+    const { imports = [] } = Object.entries(outputs).find(([file]) => basename(file) === `${name}.code.cjs`)?.[1] ?? {};
+    const needed = imports.map(({ path }) => basename(path, ".js")).filter((library) => Object.hasOwn(libraries, library));
+    return [...new Set([`${name}.js`, `${name}.code.cjs`, "code-cache.cjs", "package.json", ...needed.flatMap(filesOf)])];
+  };
+  writeFileSync(`${outdir}/files.json`, JSON.stringify(Object.fromEntries(Object.keys(entries).map((name) => [name, filesOf(name)]))));
+  for (const name of Object.keys({ ...entries, ...libraries })) {
+    const run = `require("./code-cache.cjs").runCached(require.resolve("./${name}.code.cjs"),"${idOf(outdir, name)}")`;
+    writeFileSync(`${outdir}/${name}.js`, `#!/usr/bin/env node\nmodule.exports=${run};\n`, { mode: 0o755 });
+  }
+  // The loader of ES modules is a twentieth of a small program's start.
+  writeFileSync(`${outdir}/package.json`, '{"type":"commonjs"}\n');
+  return [programs.metafile, separate.metafile];
 }
 
-/** As `bundle`, for doors that stand open to `import` and `require` alike: one file behind both, which is compiled once for many runs. */
-export async function bundleDoors(entries: readonly string[], folder: string): Promise<string[]> {
-  const built = await buildCached(entries, folder, cjsBanner, (building) => keepPlaces(building, vendored));
-  for (const entry of entries) {
-    const place = `${folder}/${entry.replace(/\.js$/, "")}`;
-    const names = Object.keys((await import(pathToFileURL(`${root}${entry}`).href)) as object);
+/** Writes `NAME.js` for `import` and `NAME.cjs` for `require`, with one cached bundle behind both. */
+export async function bundleForBoth(entries: Entries, outdir: string): Promise<Metafile[]> {
+  await prepareCodeCache(outdir);
+  const { metafile } = await build({ ...cached, outdir, entryPoints: entries, banner: { js: spreadsBanner }, plugins: [stableSpreads] });
+  for (const [name, file] of Object.entries(entries)) {
+    const names = Object.keys((await import(pathToFileURL(file).href)) as object);
     writeFileSync(
-      `${place}.cjs`,
-      `const cache=require(${JSON.stringify(`${upFrom(entry)}code-cache.cjs`)}),code=require.resolve("./${nameOf(place)}.code.cjs");
-module.exports=cache.isMainWorld(globalThis)?cache.runCached(code,"${idOf(`${place}.code.cjs`)}"):require(code);
+      `${outdir}/${name}.cjs`,
+      `const cache=require("./code-cache.cjs"),code=require.resolve("./${name}.code.cjs");
+module.exports=cache.isMainWorld(globalThis)?cache.runCached(code,"${idOf(outdir, name)}"):require(code);
 `,
     );
-    writeFileSync(`${place}.js`, `import code from "./${nameOf(place)}.cjs";\nexport const {${names.join(",")}}=code;\n`);
+    writeFileSync(`${outdir}/${name}.js`, `import code from "./${name}.cjs";\nexport const {${names.join(",")}}=code;\n`);
   }
-  return finishPackage(folder, built);
+  return [metafile];
 }
 
-/**
- * The checkout's own processes, each one file that is compiled once for many runs. What they look for beside themselves is where it was
- * compiled. `starters` become others by importing their files, which only modules can. `doors` are required for what they export.
- */
-export async function bundlePrograms(mains: readonly string[], starters: readonly string[], doors: readonly string[]): Promise<void> {
-  const entries = [...mains, ...doors];
-  const libraries = new Set<string>();
-  const inCheckout = (banner: string): string => banner.replace(baseOf, '.replace(/\\/dist\\/programs\\/.*$/,"/")');
-  await buildCached(entries, programsFolder, inCheckout(cjsBanner), (building) => {
-    // Only packages need it, for their license notices.
-    building.initialOptions.metafile = false;
-    separateLibraries(building, libraries);
-    trimLibraries(building);
-    keepPlaces(building, placeOf, (path, text) => (mains.includes(placeOf(path)) ? inFunction(text) : text));
-  });
-  await buildCached([...libraries], programsFolder, inCheckout(cjsBanner), (building) => keepPlaces(building, placeOf));
-  await build({
-    ...small,
-    format: "esm",
-    banner: { js: inCheckout(esmBanner) },
-    ...optionsOf(starters, programsFolder),
-    plugins: [{ name: "places", setup: (building) => keepPlaces(building, placeOf) }],
-  });
-  for (const entry of [...entries, ...libraries]) {
-    const place = `${programsFolder}${entry.replace(/\.c?js$/, "")}`;
-    writeFileSync(`${place}.code.cjs`, wrapped(readFileSync(`${place}.code.cjs`, "latin1").replaceAll(topPlaceholder, upFrom(entry))));
-    const code = `require.resolve("./${nameOf(place)}.code.cjs")`;
-    writeFileSync(
-      `${place}.js`,
-      `module.exports=require("${upFrom(entry)}code-cache.cjs").runProgram(${code},"${idOf(`${place}.code.cjs`)}");\n`,
-    );
-  }
-  // The loader of modules is a twentieth of a small program's start.
-  writeFileSync(`${programsFolder}package.json`, '{"type":"commonjs"}\n');
-  for (const starter of starters) writeFileSync(`${programsFolder}${dirname(starter)}/package.json`, '{"type":"module"}\n');
+/** Writes ES modules that share their common code. */
+export async function bundleModules(entries: Entries, outdir: string): Promise<Metafile[]> {
+  const require = 'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);';
+  const options = { format: "esm", splitting: true, banner: { js: require + spreadsBanner } } as const;
+  return [(await build({ ...common, ...options, outdir, entryPoints: entries, plugins: [stableSpreads] })).metafile];
 }
 
-/** Writes `<entry>.code.cjs` of each entry, and what runs it. */
-async function buildCached(
-  entries: readonly string[],
-  folder: string,
-  banner: string,
-  place: (building: PluginBuild) => void,
-): Promise<{ readonly metafile: Metafile }> {
-  const format = { format: "cjs", outExtension: { ".js": ".cjs" } } as const;
-  await build({
-    ...small,
-    ...format,
-    ...optionsOf(["scripts/dist/package/code-cache.js"], folder),
-    outbase: `${root}scripts/dist/package`,
-  });
-  for (const file of readdirSync(folder, { recursive: true, encoding: "utf8" })) if (file.endsWith(".cache")) rmSync(`${folder}/${file}`);
-  const built = await build({
-    ...small,
-    ...format,
-    ...optionsOf(entries, folder),
-    entryNames: "[dir]/[name].code",
-    banner: { js: banner },
-    // Code that is compiled for many runs has no loader of its own.
-    supported: { "dynamic-import": false },
-    plugins: [{ name: "places", setup: place }],
-  });
-  for (const entry of entries) {
-    const file = `${folder}/${entry.replace(/\.c?js$/, ".code.cjs")}`;
-    writeFileSync(file, inASCII(withStableSpreads(readFileSync(file, "utf8"))));
-  }
-  return built;
+async function prepareCodeCache(outdir: string): Promise<void> {
+  const entryPoints = [`${root}scripts/dist/package/code-cache.js`];
+  await build({ ...common, format: "cjs", entryPoints, outfile: `${outdir}/code-cache.cjs` });
+  for (const file of readdirSync(outdir)) if (file.endsWith(".cache")) rmSync(`${outdir}/${file}`);
 }
 
-/** A process keeps such a text in as many bytes as it has characters. */
-function inASCII(code: string): string {
-  return code.replace(/[^\x20-\x7e\s]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
-
-function optionsOf(entries: readonly string[], folder: string) {
-  return {
-    entryPoints: entries.map((entry) => `${root}${entry}`),
-    metafile: true,
-    bundle: true,
-    platform: "node",
-    target: "node20",
-    outdir: folder,
-    outbase: root,
-  } as const satisfies BuildOptions;
-}
-
-/** Writes the notices, and returns the packages that stay outside the bundle. */
-function finishPackage(folder: string, { metafile }: { readonly metafile: Metafile }): string[] {
-  writeFileSync(`${folder}/${noticesFile}`, noticesOf(metafile));
-  const outside = Object.values(metafile.outputs).flatMap(({ imports }) => imports.filter(({ external }) => external === true));
-  return native.filter((name) => outside.some(({ path }) => path === name));
-}
-
-/** What a program does on its own, after its imports, in a function that may wait. */
-function inFunction(text: string): string {
-  const program = text.replace(/^#!.*/, "");
-  const imports = /^(?:\s*(?:\/\/.*|\/\*[\s\S]*?\*\/|import\s[^;]*;))*/.exec(program)?.[0] ?? "";
-  return `${imports}\n(async()=>{${program.slice(imports.length)}\n})();`;
-}
-
-const idOf = (file: string): string => createHash("sha256").update(readFileSync(file)).digest("hex").slice(0, 12);
-/** In the checkout, with forward slashes on every system. */
-const placeOf = (path: string): string => relative(root, path).replaceAll(sep, "/");
-const nameOf = (place: string): string => place.slice(place.lastIndexOf("/") + 1);
-const upFrom = (entry: string): string => "../".repeat(entry.split("/").length - 1);
-
-/** A file that looks around itself does so from where it was, not from the chunk that it came into. */
-function keepPlaces(
-  building: PluginBuild,
-  placeOutside: (path: string) => string,
-  change: (path: string, text: string) => string = (_, text) => text,
-): void {
-  building.onLoad({ filter: /[\\/]packages[\\/][^\\/]+[\\/]dist[\\/].*\.js$/ }, ({ path }) => ({
-    loader: "js",
-    contents: change(path, readFileSync(path, "utf8"))
-      // Loaded when it is first needed, which a bundle does by itself.
-      .replaceAll("requireNow(", "require(")
-      .replaceAll("import.meta.url", `(__base+${JSON.stringify(placeOf(path))})`),
-  }));
-  building.onLoad({ filter: /[\\/]node_modules[\\/](@grpc[\\/]|grpc-).*\.js$/ }, ({ path }) => ({
-    loader: "js",
-    contents: readFileSync(path, "utf8").replaceAll("__dirname", `__pathOf(__base+${JSON.stringify(placeOutside(dirname(path)))})`),
-  }));
-}
-
-/** Where a package lays files of an outside package that are read at run time. */
-export function vendored(path: string): string {
-  return path.replaceAll(sep, "/").replace(/^.*\/node_modules\//, "packages/vendor/");
+function idOf(outdir: string, name: string): string {
+  const code = readFileSync(`${outdir}/${name}.code.cjs`);
+  return createHash("sha256").update(code).digest("hex").slice(0, 12);
 }

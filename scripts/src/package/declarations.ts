@@ -1,40 +1,28 @@
-// The TypeScript declarations of a package's doors, with all that they refer to, in the checkout's layout.
-import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path/posix";
-import { fileURLToPath } from "node:url";
+// The TypeScript declarations of a package's entries, with all that they refer to.
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join, relative, sep } from "node:path";
+import { root } from "../checkout.js";
+import { editSource, replacing } from "../edit-source.js";
 
-const root = fileURLToPath(new URL("../../../", import.meta.url));
-const specifier = /(\bfrom\s+|\bimport\(|\bimport\s+)"([^"]+)"/g;
+/** Where a package has the declarations of a compiled file. */
+export const declarationsOf = (file: string): string =>
+  `types/${relative(`${root}packages`, file).replaceAll(sep, "/").slice(0, -".js".length)}.d.ts`;
 
-/** Copies `entries` (declaration files of the checkout) below `folder`; our own packages become relative paths. */
-export function copyDeclarations(entries: readonly string[], folder: string): void {
-  const waiting = [...entries];
-  const done = new Set<string>();
-  for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
-    if (done.has(file)) continue;
-    done.add(file);
-    const from = file;
-    const text = readFileSync(`${root}${file}`, "utf8").replace(specifier, (all, before: string, name: string) => {
-      const target = targetOf(from, name);
-      if (target === undefined) return all;
-      waiting.push(target);
-      const path = relative(dirname(from), target).replace(/\.d\.ts$/, ".js");
-      return `${before}"${path.startsWith(".") ? path : `./${path}`}"`;
+/** Copies the declarations of compiled files below `directory`. Imports of Lenj's own packages become relative. */
+export function copyDeclarations(entries: readonly string[], directory: string): void {
+  const files = new Set(entries);
+  for (const file of files) {
+    const source = readFileSync(`${file.slice(0, -".js".length)}.d.ts`, "utf8").split("//# sourceMappingURL=")[0] ?? "";
+    const text = editSource(source, "d.ts", (node) => {
+      const specifier = node.type === "TSImportType" ? node.argument : "source" in node ? node.source : undefined;
+      if (specifier?.type !== "StringLiteral" || !/^(?:\.|#|@lenj\/)/.test(specifier.value)) return undefined;
+      const target = createRequire(file).resolve(specifier.value);
+      files.add(target);
+      return replacing(specifier, JSON.stringify(`./${relative(dirname(file), target).replaceAll(sep, "/")}`));
     });
-    cpSync(`${root}${file}`, `${folder}/${file}`);
-    writeFileSync(`${folder}/${file}`, text.replace(/^\/\/# sourceMappingURL=.*$/m, ""));
+    const copy = join(directory, declarationsOf(file));
+    mkdirSync(dirname(copy), { recursive: true });
+    writeFileSync(copy, text);
   }
-}
-
-/** The declaration file that an import means; undefined for outside packages. */
-function targetOf(from: string, name: string): string | undefined {
-  if (name.startsWith(".")) return join(dirname(from), name.replace(/\.js$/, ".d.ts"));
-  if (!name.startsWith("@lenj/")) return undefined;
-  const [, packageName = "", ...door] = name.split("/");
-  const manifest = JSON.parse(readFileSync(`${root}packages/${packageName}/package.json`, "utf8")) as {
-    exports: Record<string, { types?: string }>;
-  };
-  const types = manifest.exports[["."].concat(door).join("/")]?.types;
-  const target = types === undefined ? undefined : join("packages", packageName, types);
-  return target !== undefined && existsSync(`${root}${target}`) ? target : undefined;
 }

@@ -3,9 +3,8 @@ import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { inPackages, root } from "../checkout.js";
 
-const root = fileURLToPath(new URL("../../../", import.meta.url));
 const cache = `${root}node_modules/.cache/lenj`;
 
 /** Code of one major version of protobuf runs with that one and the next. */
@@ -45,7 +44,7 @@ function makeModule(target: string, version: string): string {
       `google.golang.org/protobuf v${versions.protocGenGo}`,
       "sigs.k8s.io/yaml v1.6.0",
     ];
-    cpSync(`${root}packages/sdk/go`, `${module}/sdk`, { recursive: true });
+    cpSync(inPackages("sdk/go"), `${module}/sdk`, { recursive: true });
     writeFileSync(`${module}/go.mod`, `module lenj.dev/api\n\ngo 1.24.0\n\nrequire (\n${needs.map((line) => `\t${line}\n`).join("")})\n`);
     const file = join(target, `lenj-api-go-${version}.tar.gz`);
     run("tar", ["-czf", file, "-C", stage, "lenj-api-go"]);
@@ -67,7 +66,7 @@ function makeWheel(target: string, version: string): string {
       .filter((name) => /^(?:lenj|k8s)\/.*\.proto$/.test(name) && !name.startsWith("lenj/typed/"));
     const outputs = ["--python_out", "--pyi_out", "--grpc_python_out"].map((option) => `${option}=${stage}`);
     run(python, ["-m", "grpc_tools.protoc", "-I.", ...outputs, ...files], { cwd: `${root}proto` });
-    cpSync(`${root}packages/sdk/python`, stage, { recursive: true });
+    cpSync(inPackages("sdk/python"), stage, { recursive: true });
     writeFileSync(`${stage}/VERSION`, version);
     writeFileSync(`${stage}/lenj/kinds.py`, kindsModule(files));
     for (const name of ["lenj", "k8s"]) writeFileSync(`${stage}/${name}/py.typed`, "");

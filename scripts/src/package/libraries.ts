@@ -1,36 +1,44 @@
 // Keeps code that few runs need out of the programs' bundles, because a process holds the whole text of its bundle in memory.
 import { createRequire } from "node:module";
-import { relative, sep } from "node:path";
-import { fileURLToPath } from "node:url";
-import type { PluginBuild } from "esbuild";
-
-const root = fileURLToPath(new URL("../../../", import.meta.url));
+import type { Plugin } from "esbuild";
 
 /** Each gets a bundle with its own copy of what it imports, so no class or state of those imports may cross its boundary. */
 const separate = /^(yaml|re2js|undici|@peculiar\/x509|@grpc\/proto-loader|\.\/manifest-reader\.js)$/;
 
-/** Stands for the path from a bundle to the top of the programs' directory. */
-export const topPlaceholder = "lenj-programs:";
+/** Leaves the separate modules out, and adds each one's file to `found`, under the name of its bundle. */
+export const separateLibraries = (found: Record<string, string>): Plugin => ({
+  name: "separate-libraries",
+  setup: (building) =>
+    building.onResolve({ filter: separate }, ({ path, importer }) => {
+      const name = `library-${path.split("/").at(-1)?.split(".")[0]}`;
+      found[name] = createRequire(importer).resolve(path);
+      return { path: `./${name}.js`, external: true };
+    }),
+});
 
-/** Leaves the separate modules out, and adds their paths in the checkout to `found`. */
-export function separateLibraries(building: PluginBuild, found: Set<string>): void {
-  building.onResolve({ filter: separate }, ({ path, importer }) => {
-    const place = relative(root, createRequire(importer).resolve(path)).replaceAll(sep, "/");
-    found.add(place);
-    return { path: `${topPlaceholder}${place.replace(/\.cjs$/, ".js")}`, external: true };
-  });
-}
-
-/** Replaces entry files that load parts which Lenj never uses. A missing export fails the build. */
-export function trimLibraries(building: PluginBuild): void {
-  building.onLoad({ filter: /node_modules[\\/]prom-client[\\/]index\.js$/ }, () => ({
-    contents: [
+/** Entry files that load parts which Lenj never uses, and what replaces them. A missing export fails the build. */
+const trimmedEntries: readonly (readonly [file: RegExp, contents: string])[] = [
+  [
+    /node_modules[\\/]prom-client[\\/]index\.js$/,
+    [
       ...["Counter", "Gauge", "Histogram", "Registry"].map((name) => `export { default as ${name} } from "./lib/${name.toLowerCase()}";`),
       'export { exponentialBuckets, linearBuckets } from "./lib/bucketGenerators";',
     ].join("\n"),
-  }));
+  ],
   // The debug output of winston itself.
-  building.onLoad({ filter: /@dabh[\\/]diagnostics[\\/]node[\\/]index\.js$/ }, () => ({
-    contents: 'module.exports = require("./production.js");',
-  }));
-}
+  [/@dabh[\\/]diagnostics[\\/]node[\\/]index\.js$/, 'module.exports = require("./production.js");'],
+];
+
+/** Fails the build if a library no longer has the file. */
+export const trimLibraries: Plugin = {
+  name: "trim-libraries",
+  setup(building) {
+    const unused = new Set(trimmedEntries.map(([filter]) => filter));
+    for (const [filter, contents] of trimmedEntries)
+      building.onLoad({ filter }, () => {
+        unused.delete(filter);
+        return { contents };
+      });
+    building.onEnd(() => ({ errors: [...unused].map((filter) => ({ text: `No bundled file matches ${filter}` })) }));
+  },
+};

@@ -2,17 +2,19 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Metafile } from "esbuild";
+import { root } from "../checkout.js";
 
 export const noticesFile = "THIRD_PARTY_NOTICES.txt";
 
 /** Throws for a bundled package that has no licence text. */
-export function noticesOf(metafile: Metafile): string {
+export function noticesOf(...metafiles: Metafile[]): string {
   const filesOfPackage = new Map<string, string[]>();
-  for (const file of new Set(Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs)))) {
+  const outputs = metafiles.flatMap((metafile) => Object.values(metafile.outputs));
+  for (const file of new Set(outputs.flatMap(({ inputs }) => Object.keys(inputs)))) {
     const directory = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0];
-    if (directory !== undefined) filesOfPackage.set(directory, [...(filesOfPackage.get(directory) ?? []), resolve(file)]);
+    if (directory !== undefined) filesOfPackage.set(directory, [...(filesOfPackage.get(directory) ?? []), resolve(root, file)]);
   }
-  const notices = new Set([...filesOfPackage].map(([directory, files]) => noticeOf(resolve(directory), files)));
+  const notices = new Set([...filesOfPackage].map(([directory, files]) => noticeOf(resolve(root, directory), files)));
   const introduction = "This package bundles code from the packages below. The full text of the Apache License 2.0 is in LICENSE.";
   return `${[introduction, ...[...notices].sort()].join(`\n\n${"=".repeat(80)}\n`)}\n`;
 }

@@ -1,18 +1,14 @@
 // Bundles what runs in a browser.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { build, type Metafile } from "esbuild";
+import { inPackages, root } from "../checkout.js";
 import { noticesFile, noticesOf } from "./notices.js";
 
-const root = fileURLToPath(new URL("../../../", import.meta.url));
-
-/** The files that `lenj dashboard` serves. */
-export const dashboardSite = "packages/dashboard/dist/site";
-
-/** `entry` is a compiled module or a style sheet, as a path in the checkout. A module becomes a classic script, which also loads from a file. */
+/** `entry` is a package's compiled module or style sheet. A module becomes a classic script, which also loads from a file. */
 export async function bundleForBrowser(entry: string): Promise<{ readonly text: string; readonly metafile: Metafile }> {
   const { outputFiles, metafile } = await build({
-    entryPoints: [`${root}${entry}`],
+    absWorkingDir: root,
+    entryPoints: [inPackages(entry)],
     bundle: true,
     platform: "browser",
     format: "iife",
@@ -26,23 +22,34 @@ export async function bundleForBrowser(entry: string): Promise<{ readonly text: 
   return { text: outputFiles.map(({ text }) => text).join(""), metafile };
 }
 
-export async function bundleDashboard(): Promise<void> {
-  const sources = "packages/dashboard/src/page";
+/** Writes what `lenj dashboard` serves, and what an experiment's HTML report embeds. */
+export async function bundlePages(): Promise<void> {
+  const own = (path: string): string => readFileSync(inPackages(path), "utf8");
+  const uplot = (path: string): string => readFileSync(`${root}node_modules/uplot/${path}`, "utf8");
   const [script, style] = await Promise.all([
-    bundleForBrowser("packages/dashboard/dist/page/main.js"),
-    bundleForBrowser(`${sources}/style.css`),
+    bundleForBrowser("dashboard/dist/page/main.js"),
+    bundleForBrowser("dashboard/src/page/style.css"),
   ]);
-  const files = {
-    "index.html": readFileSync(`${root}${sources}/index.html`, "utf8"),
-    "icon.svg": readFileSync(`${root}${sources}/icon.svg`, "utf8"),
+  writeChanged(`${root}dist/dashboard`, {
+    "index.html": own("dashboard/src/page/index.html"),
+    "icon.svg": own("dashboard/src/page/icon.svg"),
     "main.js": script.text,
     "style.css": style.text,
     [noticesFile]: noticesOf(script.metafile),
-  };
-  mkdirSync(`${root}${dashboardSite}`, { recursive: true });
+  });
+  writeChanged(`${root}dist/report`, {
+    "page.css": own("experiments/src/report/page.css"),
+    "plots.js": own("experiments/dist/report/plots.js").split("//# sourceMappingURL=")[0] ?? "",
+    "uplot.css": uplot("dist/uPlot.min.css"),
+    "uplot.js": `/* ${uplot("LICENSE")} */\n${uplot("dist/uPlot.iife.min.js")}`,
+  });
+}
+
+/** A running program may be reading the files. */
+function writeChanged(directory: string, files: Readonly<Record<string, string>>): void {
+  mkdirSync(directory, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
-    const path = `${root}${dashboardSite}/${name}`;
-    // A dashboard may be serving the file.
+    const path = `${directory}/${name}`;
     if (!existsSync(path) || readFileSync(path, "utf8") !== text) writeFileSync(path, text);
   }
 }

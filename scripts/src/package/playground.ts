@@ -2,28 +2,28 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { pathToFileURL } from "node:url";
+import { inPackages, root } from "../checkout.js";
 import { noticesOf } from "./notices.js";
 import { bundleForBrowser } from "./pages.js";
-
-const root = new URL("../../../", import.meta.url);
 
 /** In a checkout and in the installed package. */
 export const playgroundPage = "dist/playground/index.html";
 
 /** Resolves with the page. */
 export async function buildPlayground(file: string): Promise<string> {
-  const bundle = (path: string) => bundleForBrowser(`packages/playground/${path}`);
+  const bundle = (path: string) => bundleForBrowser(`playground/${path}`);
   const [worker, boot, page, style] = await Promise.all([
     bundle("dist/drivers/worker.js"),
     bundle("dist/page/boot.js"),
     bundle("dist/page/main.js"),
     bundle("src/page/style.css"),
   ]);
-  const { readContent, readPageContent } = (await import(new URL("packages/playground/dist/drivers/content.js", root).href)) as {
+  const { readContent, readPageContent } = (await import(pathToFileURL(inPackages("playground/dist/drivers/content.js")).href)) as {
     readContent(this: void): object;
     readPageContent(this: void): object;
   };
-  const notices = noticesOf({ inputs: {}, outputs: { ...worker.metafile.outputs, ...page.metafile.outputs } });
+  const notices = noticesOf(worker.metafile, page.metafile);
   const [bootScript, pageScript] = [inScript(boot.text), inScript(page.text)];
   const html = `<!doctype html>
 <html lang="en">
@@ -33,7 +33,7 @@ export async function buildPlayground(file: string): Promise<string> {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>Lenj playground</title>
-<link rel="icon" href="data:image/svg+xml,${encodeURIComponent(read("packages/dashboard/src/page/icon.svg"))}">
+<link rel="icon" href="data:image/svg+xml,${encodeURIComponent(read("dist/dashboard/icon.svg"))}">
 <style>${style.text}</style>
 </head>
 <body>
@@ -62,4 +62,4 @@ function policyFor(scripts: readonly string[]): string {
 /** HTML, "Restrictions for contents of script elements". These sequences occur only in strings and regular expressions. */
 const inScript = (code: string): string => code.replace(/(?<!\(\?)<(?=!--|\/script)/gi, "\\x3C");
 
-const read = (path: string): string => readFileSync(new URL(path, root), "utf8");
+const read = (path: string): string => readFileSync(`${root}${path}`, "utf8");

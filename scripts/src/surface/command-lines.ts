@@ -1,8 +1,9 @@
 // Reads the commands and flags of a built checkout from the binaries themselves.
 import { spawnSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
+import { programOf } from "@lenj/base/programs";
 import type { Command } from "commander";
-import { mainOf } from "../package/programs.js";
+import { inPackages } from "../checkout.js";
 
 export interface Flag {
   readonly name: string;
@@ -11,8 +12,8 @@ export interface Flag {
   readonly help: string;
 }
 
-export async function loadCLI(root: string): Promise<Command> {
-  const file = pathToFileURL(`${root}packages/cli/dist/commands/program.js`).href;
+export async function loadCLI(_root: string): Promise<Command> {
+  const file = pathToFileURL(inPackages("cli/dist/commands/program.js")).href;
   return ((await import(file)) as { createProgram(): Command }).createProgram();
 }
 
@@ -22,8 +23,8 @@ export function commandsOf(command: Command, path = command.name()): [string, Co
 }
 
 /** Runs a component with arguments that make it exit at once, and returns its output. */
-export function runComponent(root: string, component: string, args: readonly string[]): string {
-  const { stdout, stderr } = spawnSync(process.execPath, [`${root}${mainOf(component)}`, ...args], { encoding: "utf8", timeout: 60_000 });
+export function runComponent(_root: string, component: string, args: readonly string[]): string {
+  const { stdout, stderr } = spawnSync(process.execPath, [programOf(component), ...args], { encoding: "utf8", timeout: 60_000 });
   return stdout + stderr;
 }
 

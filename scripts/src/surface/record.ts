@@ -76,7 +76,7 @@ export function nameFacts(root: string): Fact[] {
   return [
     ["names", "label, annotation or other key", found(/\blenj\.dev\/[\w-]+/g)],
     ["names", "environment variable", found(/\bLENJ_[A-Z_]+/g)],
-    ["names", "binary", packagesOf(root).flatMap((directory) => Object.keys(readManifest(directory).bin ?? {}))],
+    ["names", "binary", Object.keys(readManifest(root).bin ?? {})],
     ["names", "npm script", Object.keys(readManifest(root).scripts ?? {})],
   ];
 }

@@ -7,12 +7,12 @@
 
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { Alias, Document, Node, Pair, Scalar, YAMLMap } from "yaml";
-import { loadYAMLLibrary } from "#yaml-library";
 import { isSchemaError } from "../schema/errors.js";
 import { parseExactJSON } from "../schema/exact-json.js";
 import { findDuplicateKeys } from "../schema/json-text.js";
 import { setKey } from "../schema/values.js";
 import { decodeText, lineAt } from "./decode-text.js";
+import loadYAMLLibrary from "./library.cjs";
 import { resolvePlain } from "./scalar.js";
 import { syntaxError } from "./syntax-error.js";
 import { YAMLError } from "./yaml-error.js";

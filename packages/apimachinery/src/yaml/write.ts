@@ -1,5 +1,5 @@
 // JSON data as YAML that readers of YAML 1.1 and 1.2 take for the same: a text such as "yes", "0400" or "1_000" stands in quotes.
-import { loadYAMLLibrary } from "#yaml-library";
+import loadYAMLLibrary from "./library.cjs";
 import { resolvePlain } from "./scalar.js";
 
 export function formatYAML(value: unknown): string {

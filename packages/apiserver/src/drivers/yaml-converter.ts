@@ -5,6 +5,7 @@
 import { Worker } from "node:worker_threads";
 import { KeyedLock, type Logger } from "@lenj/base";
 import { asBytes, type Bytes } from "@lenj/base/bytes";
+import { programFile } from "@lenj/base/programs";
 import type { YAMLConverter } from "../core/codec.js";
 
 /** Smaller bodies are parsed in a fraction of the time that a thread needs to start. */
@@ -24,7 +25,7 @@ export function createYAMLConverter(logger: Logger): YAMLConverter {
 function runThread(body: Uint8Array, signal: AbortSignal, logger: Logger): Promise<Bytes | undefined> {
   signal.throwIfAborted();
   // Without the modules that the process preloads.
-  const worker = new Worker(new URL("../bin/yaml-thread.js", import.meta.url), { workerData: body, execArgv: [], env: {} });
+  const worker = new Worker(programFile("apiserver/dist/bin/yaml-thread.js"), { workerData: body, execArgv: [], env: {} });
   const stop = (): void => void worker.terminate();
   signal.addEventListener("abort", stop);
   let json: Bytes | undefined;

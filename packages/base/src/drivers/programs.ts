@@ -1,42 +1,53 @@
-// Where Lenj's programs are: beside this package, in a checkout as in an installed package.
+// Finds Lenj's programs. A checkout and an installed package run the same bundles, from dist/programs.
 //
-// A build ends with a bundle of each program (dist/programs), which starts with a fifth of the work of its compiled files. Whoever compiles a
-// single package afterwards gets the compiled files again.
+// A program is named by its package and its compiled file, as in "lab/dist/bin/supervise.js". In a checkout, the compiled file runs
+// instead of the bundle if a package was compiled after the bundles were written.
 
-import { accessSync, constants, existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { delimiter } from "node:path";
-import { fileURLToPath } from "node:url";
+import { basename, delimiter } from "node:path";
+import { lenjPath } from "./installation.js";
 
-const packages = fileURLToPath(new URL("../../../", import.meta.url));
-const bundles = fileURLToPath(new URL("../../../../dist/programs/", import.meta.url));
+export { v8FlagsOf } from "./v8-flags.js";
+
+/** Only a checkout has it. */
+const packages = lenjPath("node_modules/@lenj/");
+const bundles = lenjPath("dist/programs/");
 const stamp = `${bundles}made`;
 
 /** The file to run for a package that is a process: store, apiserver, kubelet, … */
 export const programOf = (name: string): string => programFile(`${name}/dist/main.js`);
 
-/** `path`: below the folder of packages. */
-export function programFile(path: string): string {
-  const bundle = `${bundles}packages/${path}`;
-  return existsSync(bundle) && areBundlesCurrent() ? bundle : `${packages}${path}`;
-}
+export const programFile = (path: string): string => (areBundlesCurrent() ? bundledProgram(path) : `${packages}${path}`);
 
-/** The same with all that it imports in a few files, though something may have been compiled since. */
+/** The program's bundle, even if it is out of date. */
 export function bundledProgram(path: string): string {
-  const bundle = `${bundles}packages/${path}`;
+  const bundle = `${bundles}${bundleNameOf(path)}.js`;
   return existsSync(bundle) ? bundle : `${packages}${path}`;
 }
 
-/** What `load` imports, which is the file at `path`: from its bundle where there is one. */
-export async function importBundled<Exports>(path: string, load: () => Promise<Exports>): Promise<Exports> {
-  const file = programFile(path);
-  return isBundle(file) ? (createRequire(import.meta.url)(file) as Exports) : await load();
+/** "store/dist/main.js" is "store", and "lab/dist/bin/supervise.js" is "lab-supervise". */
+export const bundleNameOf = (path: string): string => `${path.split("/")[0]}-${basename(path, ".js")}`.replace(/-main$/, "");
+
+/** The files of dist/programs that a bundle needs, itself included. */
+export function bundleFilesOf(name: string): string[] {
+  const needs = JSON.parse(readFileSync(`${bundles}files.json`, "utf8")) as Record<string, string[]>;
+  return needs[name] ?? [];
 }
+
+/** Runs another program in this process. */
+export function becomeProgram(name: string): void {
+  const file = bundledProgram(`${name}/dist/main.js`);
+  createRequire(file)(file);
+}
+
+/** @deprecated Call `load`: the whole `lenj` command is one bundle. */
+export const importBundled = <Exports>(_path: string, load: () => Promise<Exports>): Promise<Exports> => load();
 
 export const isBundle = (file: string): boolean => file.startsWith(bundles);
 
-/** They hold everything that is compiled. */
 export function areBundlesCurrent(): boolean {
+  if (!existsSync(packages)) return true;
   const madeMs = changedMs(stamp);
   return madeMs > 0 && readdirSync(packages).every((name) => changedMs(`${packages}${name}/dist/.tsbuildinfo`) <= madeMs);
 }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdirSync, openSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "@lenj/store/testing";
-import { ownProgram } from "../own-programs.js";
+import { ownProgram, storeArgs } from "../own-programs.js";
 import { pidsUnder, type Usage, usageOf } from "../store/usage.js";
 import { ask } from "./ask.js";
 import type { Credentials } from "./credentials.js";
@@ -90,7 +90,7 @@ export class Side {
     mkdirSync(folder, { recursive: true });
     const [client, peer] = [await freePort(), await freePort()];
     this.#spawn(etcd ?? process.execPath, [
-      ...(etcd === undefined ? [ownProgram("store")] : []),
+      ...(etcd === undefined ? storeArgs() : []),
       ...["--name=s", `--data-dir=${folder}/etcd`, `--initial-cluster=s=http://127.0.0.1:${peer}`],
       ...[`--listen-client-urls=http://127.0.0.1:${client}`, `--advertise-client-urls=http://127.0.0.1:${client}`],
       ...[`--listen-peer-urls=http://127.0.0.1:${peer}`, `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`],

@@ -5,6 +5,7 @@ import { mkdirSync, openSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { findKind } from "@lenj/api";
 import { silentLogger } from "@lenj/base";
+import { v8FlagsOf } from "@lenj/base/programs";
 import { type ApiClient, createApiClient, formatKubeconfig, type KubeObject, parseKubeconfig } from "@lenj/client";
 import { createAuthority, createServiceAccountKey, issueCertificate } from "@lenj/component-base/pki";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
@@ -79,7 +80,7 @@ export class ControlPlane {
   /** In a session of its own: Linux shares processors by session. A program that ends in .js is run by Node.js. */
   run(name: string, program: string, args: readonly string[]): void {
     const log = openSync(`${this.folder}/${name}.log`, "a");
-    const command = program.endsWith(".js") ? [process.execPath, program] : [program];
+    const command = program.endsWith(".js") ? [process.execPath, ...v8FlagsOf([name]), program] : [program];
     this.#children.set(name, spawn("setsid", ["--wait", ...command, ...args], { stdio: ["ignore", log, log], detached: true }));
   }
 

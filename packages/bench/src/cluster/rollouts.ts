@@ -41,7 +41,7 @@ export async function startNodes(plane: ControlPlane, sizes: RolloutSizes): Prom
   plane.run("scheduler", ownProgram("scheduler"), [`--kubeconfig=${kubeconfig}`, "--leader-elect=false", "--secure-port=0"]);
   let next = 0;
   const count = Math.ceil((sizes.deployments * podsPerDeployment * 1.5) / podsPerNode);
-  plane.run("pretend-nodes", ownProgram("kubelet/dist/drivers/pretend"), [
+  plane.run("pretend-nodes", ownProgram("fake-nodes"), [
     ...[
       `--kubeconfig=${kubeconfig}`,
       `--nodes=${count}`,

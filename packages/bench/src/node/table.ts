@@ -24,7 +24,7 @@ const flags = {
 } as const;
 
 export async function benchNode(argv: readonly string[]): Promise<void> {
-  const values = readFlags("node", flags, argv, ({ programs }) => missing("programs", programs && `${programs}/kubelet/dist/main.js`));
+  const values = readFlags("node", flags, argv, ({ programs }) => missing("programs", programs));
   if (process.getuid?.() !== 0) throw new Error("pods need root");
   const here = spawnSync("containerd", ["--version"]).status === 0 ? sides : ["lenj"];
   const settings = {

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { silentLogger } from "@lenj/base";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { freePort } from "@lenj/store/testing";
-import { ownProgram } from "../own-programs.js";
+import { storeArgs } from "../own-programs.js";
 import { type Certificates, certificateFlags } from "./certificates.js";
 import { pidsUnder, type Usage, usageOf } from "./usage.js";
 
@@ -86,7 +86,7 @@ export class BenchCluster {
       "--quota-backend-bytes=8589934592",
       ...(this.options.certificates === undefined ? [] : certificateFlags(this.options.certificates)),
     ];
-    const [program, args] = this.name === "etcd" ? [this.options.etcd, flags] : [process.execPath, [ownProgram("store"), ...flags]];
+    const [program, args] = this.name === "etcd" ? [this.options.etcd, flags] : [process.execPath, [...storeArgs(), ...flags]];
     this.#members.set(
       n,
       spawn("setsid", ["--wait", ...slowDisk(this.options.fsyncDelayMs), program, ...args], { stdio: "ignore", detached: true }),

@@ -1,9 +1,10 @@
 // `lenj examples`: copies the manual's manifests, experiments and clients, for users without a checkout.
+
 import { cpSync, existsSync } from "node:fs";
 import { relative } from "node:path";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
 
-const source = fileURLToPath(new URL("../../../../examples", import.meta.url));
+const source = lenjPath("examples");
 /** Directories that the clients' package managers create. */
 const generated = new Set(["node_modules", "env"]);
 

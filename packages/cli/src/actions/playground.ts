@@ -1,13 +1,14 @@
 // `lenj playground`: serves one static page. It holds no secret and controls nothing, so it needs no token.
+
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
 
-const page = fileURLToPath(new URL("../../../../dist/playground/index.html", import.meta.url));
+const page = lenjPath("dist/playground/index.html");
 /** Only a checkout has it. The installed package has the finished page. */
-const builder = fileURLToPath(new URL("../../../../scripts/dist/playground.js", import.meta.url));
+const builder = lenjPath("scripts/dist/playground.js");
 
 export async function playground(port: number): Promise<void> {
   if (existsSync(builder)) execFileSync(process.execPath, [builder], { stdio: ["ignore", "ignore", "inherit"] });

@@ -1,4 +1,5 @@
-import { fileURLToPath } from "node:url";
+import { resolve } from "node:path";
+import { lenjPath } from "@lenj/base/installation";
 import type { Command } from "commander";
 
 export function addEnvtest(program: Command): void {
@@ -11,5 +12,5 @@ export function addEnvtest(program: Command): void {
       "Print the directory of the etcd, kube-apiserver and kubectl for envtest. Usage: export KUBEBUILDER_ASSETS=$(lenj envtest path)\n\n" +
         "Set LENJ_ENVTEST_CONTROLLERS=true to also run the built-in controllers, such as garbage collection.",
     )
-    .action(() => void process.stdout.write(`${fileURLToPath(new URL("../../../envtest/assets", import.meta.url))}\n`));
+    .action(() => void process.stdout.write(`${resolve(lenjPath("packages/envtest/assets"))}\n`));
 }

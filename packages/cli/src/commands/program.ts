@@ -1,5 +1,5 @@
 // The command tree of `lenj`. Each command is defined in the file of its name, and loads its implementation from ../actions when it runs.
-import { readFileSync } from "node:fs";
+import { lenjVersion } from "@lenj/base/installation";
 import { Command } from "commander";
 import { addCheckOperator } from "./check-operator.js";
 import { addCompletion } from "./completion.js";
@@ -46,7 +46,7 @@ const groups: Readonly<Record<string, readonly ((program: Command, context: Prog
 
 export function createProgram(): Command {
   const program = new Command("lenj")
-    .version(packageVersion(), "-V, --version", "print the version")
+    .version(lenjVersion(), "-V, --version", "print the version")
     .description(
       "Run Kubernetes clusters (labs) on this host, with real containers and fault injection.\n\n" +
         "Durations and quantities are written as in Kubernetes: 1m30s, 1.5Gi, 500m.",
@@ -74,8 +74,4 @@ function hintAfterErrors(command: Command): void {
     outputError: (text, write) => write(text.replace(misplacedOption, "error: $1 goes before the command: lenj $1 VALUE COMMAND\n")),
   });
   command.commands.forEach(hintAfterErrors);
-}
-
-function packageVersion(): string {
-  return (JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8")) as { version: string }).version;
 }

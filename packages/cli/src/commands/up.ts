@@ -1,4 +1,3 @@
-import { importBundled } from "@lenj/base/programs";
 import type { Command } from "commander";
 import {
   integerIn,
@@ -154,7 +153,7 @@ export function addUp(program: Command, context: ProgramContext): void {
       const fromFile = flags.config === undefined ? {} : (await import("../actions/up-config.js")).readUpConfig(flags.config, command);
       const hasPaths = (flags.mount ?? flags.componentArg ?? flags.componentBinary) !== undefined;
       const given = hasPaths ? (await import("../actions/up-config.js")).withAbsolutePaths(flags, ".") : flags;
-      const { up } = await importBundled("cli/dist/actions/up.js", () => import("../actions/up.js"));
+      const { up } = await import("../actions/up.js");
       const parent = context.parentState();
       if (parent !== undefined)
         context.stderr(`Creating a lab in this directory. To start the lab in ${parent} instead, name it with --state.\n`);

@@ -1,4 +1,3 @@
-import { importBundled } from "@lenj/base/programs";
 import { whySyntax } from "@lenj/lab-commands/inspection";
 import { aboutOf } from "@lenj/lab-commands/parsers";
 import type { Command } from "commander";
@@ -7,7 +6,7 @@ import { addSyntax } from "./syntax.js";
 
 export function addWhy(program: Command, context: ProgramContext): void {
   addSyntax(program, whySyntax).action(async (object: string, name: string | undefined, options: { namespace?: string }) => {
-    const { why } = await importBundled("cli/dist/actions/why.js", () => import("../actions/why.js"));
+    const { why } = await import("../actions/why.js");
     await why(aboutOf(object, name), { state: context.state(), namespace: options.namespace ?? (await context.namespace()) });
   });
 }

@@ -1,11 +1,12 @@
 // Starts and stops a lab as a Docker Compose project.
+
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
 import { dockerHubMirrors } from "@lenj/images/pull";
 import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
 import { ContainerEngine } from "@lenj/lab/backends/compose/drivers/engine";
@@ -18,8 +19,6 @@ import type { UpFlags } from "../up-options.js";
 import { planComposeFile } from "./compose-file.js";
 import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
 
-/** The checkout or the installed package. */
-const root = fileURLToPath(new URL("../../../../", import.meta.url));
 const startMsMax = 600_000;
 const gatewayMsMax = 120_000;
 const pollMs = 500;
@@ -91,7 +90,7 @@ async function start(request: StartRequest): Promise<Lab> {
   const lab = await saveLab({ ...request, config }, published);
   const file = join(lab.paths.hosts, "docker-compose.yml");
   mkdirSync(lab.paths.hosts, { recursive: true });
-  writeFileSync(file, planComposeFile(readFileSync(join(root, "deploy/docker-compose.yml"), "utf8"), lab, image, mirrors));
+  writeFileSync(file, planComposeFile(readFileSync(lenjPath("deploy/docker-compose.yml"), "utf8"), lab, image, mirrors));
   say(`starting the Compose project ${projectOf(lab.config)}`);
   if (await succeeds([...compose, "--project-name", projectOf(lab.config), "--file", file, "up", "--detach"], startMsMax)) {
     if (lab.config.hasOutside === true)
@@ -121,8 +120,8 @@ async function findCompose(): Promise<string[]> {
 async function buildImage(say: Progress): Promise<string> {
   const [image, base] = ["lenj:local", process.env["LENJ_BASE_IMAGE"]];
   say(`building the image ${image} (a few minutes the first time)`);
-  const options = ["--tag", image, "--file", join(root, "deploy/Dockerfile"), ...(base ? ["--build-arg", `BASE=${base}`] : [])];
-  if (await succeeds(["docker", "build", ...options, root])) return image;
+  const options = ["--tag", image, "--file", lenjPath("deploy/Dockerfile"), ...(base ? ["--build-arg", `BASE=${base}`] : [])];
+  if (await succeeds(["docker", "build", ...options, lenjPath()])) return image;
   throw new Error(`Cannot build the image ${image}. To use an image that Docker already has, set LENJ_IMAGE to its name.`);
 }
 

@@ -1,6 +1,8 @@
 // Life of a process: flags, logger, health and metrics, signals, orderly stop.
+
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { type Clock, FastClock, type Logger, parseClockSpeed, type Random, SystemClock, SystemRandom, slowHandshakes } from "@lenj/base";
+import { lenjVersion } from "@lenj/base/installation";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { grpcDriverVariable, isGrpcDriverName, leanConnections } from "@lenj/grpc/driver-choice";
 import type { Registry } from "prom-client";
@@ -98,7 +100,7 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
   }
   const common = parsed.values as FlagValues<typeof commonFlags>;
   if (common.version) {
-    process.stdout.write(`${definition.name} v0.1.0\n`);
+    process.stdout.write(`${definition.name} v${lenjVersion()}\n`);
     return undefined;
   }
   const options = parsed.values as unknown as FlagValues<F>;

@@ -19,7 +19,8 @@ export function readChecks(file: UnitFile, section: Details): Check[] {
 function readCheck(reader: FieldReader): Check | undefined {
   const text = (name: string): string => reader.required(name, reader.text(name)) ?? "";
   const words = (value = ""): string[] => value.trim().split(/\s+/);
-  const output = (): string => reader.required("output", reader.matching("output", "a string with some text to match", /[^\s…]/)) ?? "";
+  const output = (): string =>
+    reader.required("output", reader.matching("output", "a string with some text to match", /[^\s\u2026]/)) ?? "";
   const message = text("message");
   const type = reader.kind(["workload", "get", "absent", "lab", "can", "cannot", "exec", "logs"]);
   switch (type) {

@@ -1,9 +1,11 @@
 // The dashboard's web server: the page's files, and the data interface on a WebSocket. It listens on 127.0.0.1 only.
 // `GET /messages` and the POST routes are the interface of earlier releases.
+
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { AddressInfo } from "node:net";
+import { lenjPath } from "@lenj/base/installation";
 import { requestURL } from "@lenj/component-base";
 import { WebSocketServer } from "ws";
 import { type AccessFacts, cookieName, cookieValue, decideAccess } from "../model/access.js";
@@ -125,7 +127,7 @@ function sendFile(response: ServerResponse, path: string): void {
   const file = files.get(path);
   if (file === undefined) response.writeHead(404, { "content-type": "text/plain" }).end("There is no such page\n");
   else {
-    const content = readFileSync(new URL(`../site/${file.name}`, import.meta.url));
+    const content = readFileSync(lenjPath(`dist/dashboard/${file.name}`));
     response.writeHead(200, { "content-type": `${file.type}; charset=utf-8` }).end(content);
   }
 }

@@ -1,6 +1,5 @@
 // `etcd` as envtest starts it.
-import { pathToFileURL } from "node:url";
-import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
+import { becomeProgram } from "@lenj/base/programs";
 import { exitWithBatchFile } from "../drivers/batch-file.js";
 import { etcdUsage, isAskedForHelp } from "../drivers/usage.js";
 
@@ -9,5 +8,5 @@ else {
   exitWithBatchFile();
   // Alone, a member has nobody to wait for before it leads.
   process.argv.splice(2, 0, "--heartbeat-interval=20", "--election-timeout=100");
-  await import(pathToFileURL(ownProgram("store")).href);
+  becomeProgram("store");
 }

@@ -1,12 +1,13 @@
 // `kube-apiserver` as envtest starts it, with whatever flags of upstream's a project adds.
-import { pathToFileURL } from "node:url";
-import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
+import { becomeProgram } from "@lenj/base/programs";
 import { exitWithBatchFile } from "../drivers/batch-file.js";
 import { apiserverUsage, isAskedForHelp } from "../drivers/usage.js";
 import { splitFlags } from "../known-flags.js";
 
 if (isAskedForHelp(process.argv)) process.stdout.write(apiserverUsage);
-else {
+else void start();
+
+async function start(): Promise<void> {
   exitWithBatchFile();
   const [{ apiserverFlags }, { parseFlags }] = await Promise.all([import("@lenj/apiserver/options"), import("@lenj/component-base")]);
   const { known, unknown } = splitFlags(process.argv.slice(2), new Set([...Object.keys(apiserverFlags), "v", "log-format", "version"]));
@@ -23,5 +24,5 @@ else {
     void startControllers(`https://127.0.0.1:${values.securePort}`, token);
   }
   process.argv.splice(2, Number.POSITIVE_INFINITY, ...known);
-  await import(pathToFileURL(ownProgram("apiserver")).href);
+  becomeProgram("apiserver");
 }

@@ -1,6 +1,8 @@
 // Writes an experiment's reports. It overwrites only empty files and Lenj's own reports.
-import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+
+import { accessSync, constants, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, extname } from "node:path";
+import { lenjPath } from "@lenj/base/installation";
 import type { PageAssets } from "../report/page.js";
 import type { Outcome } from "../report/report.js";
 import { type ReportForm, reportForms } from "../report/report-forms.js";
@@ -33,18 +35,12 @@ export function writeReportFile(file: string, outcome: Outcome): void {
   writeFileSync(file, checkReportFile(file).format(outcome, readPageAssets));
 }
 
-const read = (path: string): string => readFileSync(new URL(path, import.meta.url), "utf8");
+const read = (name: string): string => readFileSync(lenjPath(`dist/report/${name}`), "utf8");
 
-export const readPageStyle = (): string => read("../../src/report/page.css");
+export const readPageStyle = (): string => read("page.css");
 
-export function readPageAssets(): PageAssets {
-  // Where the installed package has it, and where a checkout has it.
-  const library = existsSync(new URL("../../../vendor/uplot", import.meta.url))
-    ? "../../../vendor/uplot"
-    : "../../../../node_modules/uplot";
-  return {
-    style: readPageStyle() + read(`${library}/dist/uPlot.min.css`),
-    library: `/* ${read(`${library}/LICENSE`)} */\n${read(`${library}/dist/uPlot.iife.min.js`)}`,
-    script: read("../report/plots.js").replace(/^\/\/# sourceMappingURL.*/m, ""),
-  };
-}
+export const readPageAssets = (): PageAssets => ({
+  style: readPageStyle() + read("uplot.css"),
+  library: read("uplot.js"),
+  script: read("plots.js"),
+});

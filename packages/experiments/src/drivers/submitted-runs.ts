@@ -1,6 +1,7 @@
 // Submitted experiments on a real lab.
+
 import { readdirSync, readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
 import type { SubmissionAccess } from "../submitted/ports.js";
 import { SubmittedRuns } from "../submitted/runs.js";
 import type { ExampleFiles } from "../submitted/submission.js";
@@ -12,7 +13,7 @@ export function createLabRuns(access: Pick<SubmissionAccess, "client" | "transpo
 
 /** The manifests, experiments and Chaos Mesh resources that are installed with Lenj. */
 export function readExampleFiles(): ExampleFiles {
-  const root = fileURLToPath(new URL("../../../../examples/", import.meta.url));
+  const root = lenjPath("examples/");
   const paths = ["", "experiments/", "chaos-mesh/"].flatMap((directory) => readdirSync(root + directory).map((name) => directory + name));
   return Object.fromEntries(
     paths

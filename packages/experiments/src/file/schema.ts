@@ -12,7 +12,7 @@ const of =
 const text = of("string");
 const flag = of("boolean");
 const integer = of("integer", { minimum: 0 });
-const duration = of(["string", "integer"], { pattern: "^[-+]?(0|([0-9.]+(ns|us|µs|ms|s|m|h))+)$", maximum: 0 });
+const duration = of(["string", "integer"], { pattern: "^[-+]?(0|([0-9.]+(ns|us|\u00b5s|ms|s|m|h))+)$", maximum: 0 });
 const percent = of("string", { pattern: "^[0-9.]+ ?%$" });
 const argv = (description: string): Schema =>
   of(["string", "array"])(`${description} A string is run by sh -c; a list is a program and its arguments.`);

@@ -1,9 +1,10 @@
 // Lenj's own small images, made from what is on the host: nothing has to be pulled for a first pod.
+
 import { spawnSync } from "node:child_process";
 import { createHash, type Hash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
 import { encodePause } from "@lenj/syscalls";
 import { architecture as hostArchitecture } from "@lenj/syscalls/spawn";
 import { type Descriptor, type ImageStore, type Manifest, mediaTypes } from "./image-store.js";
@@ -196,7 +197,7 @@ function externalBuiltins(): string[] {
     .filter((file) => /\.([cm]?js|wasm)$/.test(file) && existsSync(file));
 }
 
-const readApplication = (name: string): Buffer => readFileSync(fileURLToPath(new URL(`../../assets/${name}`, import.meta.url)));
+const readApplication = (name: string): Buffer => readFileSync(lenjPath(`packages/images/assets/${name}`));
 
 function addApplication(tar: LayerArchive): void {
   tar.addFile("app/server.mjs", readApplication("web/server.mjs"), 0o644);
@@ -209,7 +210,7 @@ function addApplication(tar: LayerArchive): void {
 
 function addStore(tar: LayerArchive, { main, files }: ProgramFiles): void {
   for (const [path, content] of files) tar.addFile(`opt/lenj/${path}`, content, 0o644);
-  tar.addFile("usr/local/bin/lenj-store", Buffer.from(`#!/bin/sh\nexec node /opt/lenj/${main} "$@"\n`), 0o755);
+  tar.addFile("usr/local/bin/lenj-store", Buffer.from(`#!/bin/sh\nexec node --max-semi-space-size=4 /opt/lenj/${main} "$@"\n`), 0o755);
   tar.addFile("usr/local/lib/etcdctl.mjs", readApplication("store/etcdctl.mjs"), 0o755);
   tar.addSymlink("usr/local/bin/etcdctl", "/usr/local/lib/etcdctl.mjs");
 }

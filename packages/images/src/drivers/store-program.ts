@@ -1,8 +1,8 @@
-// The store's program as files for an image: what it imports by path, and by name those packages that load machine code.
+// The store's program as files for an image: its bundle, and the packages that load machine code.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join, relative } from "node:path";
-import { bundledProgram } from "@lenj/base/programs";
+import { basename, dirname, join } from "node:path";
+import { bundledProgram, bundleFilesOf } from "@lenj/base/programs";
 
 /** Left out of bundles, as they load machine code from their own folders. */
 const native = ["bcrypt", "classic-level"] as const;
@@ -17,28 +17,9 @@ export interface ProgramFiles {
 
 export function readStoreProgram(): ProgramFiles {
   const program = bundledProgram("store/dist/main.js");
-  const root = program.replace(/packages\/store\/dist\/main\.js$/, "");
-  const files = new Map([["package.json", Buffer.from(`${JSON.stringify({ type: moduleTypeIn(root) })}\n`)]]);
-  addImported(program, root, files);
+  const files = new Map(bundleFilesOf("store").map((name) => [name, readFileSync(join(dirname(program), name))]));
   for (const name of native) addPackage(name, program, files);
-  return { main: relative(root, program), files };
-}
-
-/** Bundles of a checkout are CommonJS; everything else is a module. */
-function moduleTypeIn(root: string): string {
-  const file = `${root}package.json`;
-  return existsSync(file) ? ((JSON.parse(readFileSync(file, "utf8")) as { type?: string }).type ?? "module") : "module";
-}
-
-function addImported(file: string, root: string, files: Map<string, Buffer>): void {
-  const place = relative(root, file);
-  if (files.has(place)) return;
-  const content = readFileSync(file);
-  files.set(place, content);
-  for (const [, path] of content.toString("latin1").matchAll(/["'](\.{1,2}\/[\w@./-]+\.c?js)["']/g)) {
-    const imported = join(dirname(file), path as string);
-    if (imported.startsWith(root) && existsSync(imported)) addImported(imported, root, files);
-  }
+  return { main: basename(program), files };
 }
 
 /** With the packages that it depends on; `from`: the file that asks for it. */

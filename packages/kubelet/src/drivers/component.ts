@@ -1,5 +1,5 @@
 // The kubelet as a component: its flags and how it starts.
-import { type ComponentDefinition, optimiseLate } from "@lenj/component-base";
+import type { ComponentDefinition } from "@lenj/component-base";
 import { kubeletFlags, validateOptions } from "../options.js";
 
 export const component: ComponentDefinition<typeof kubeletFlags> = {
@@ -9,6 +9,6 @@ export const component: ComponentDefinition<typeof kubeletFlags> = {
   validate: validateOptions,
   start: async (options, context) => {
     const { startProcess } = await import("../process.js");
-    return startProcess(options, context).finally(optimiseLate);
+    return startProcess(options, context);
   },
 };

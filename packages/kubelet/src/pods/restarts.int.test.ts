@@ -90,8 +90,8 @@ describeNeeding([...nodeNeeds("lenj"), "procps"], "a node whose kubelet or runti
   it("keeps node and pods ready while the runtime comes back, twice in a row", async () => {
     const before = await state();
     await nextSecond();
-    const kill = 'kill -9 $(pgrep -f "runtime/dist/main.js")';
-    const isUp = (): Promise<{ code: number }> => node.run("pgrep", "-f", "runtime/dist/main.js");
+    const kill = 'kill -9 $(pgrep -f "(programs/runtime|runtime/dist/main).js")';
+    const isUp = (): Promise<{ code: number }> => node.run("pgrep", "-f", "(programs/runtime|runtime/dist/main).js");
     for (let round = 0; round < 2; round += 1) {
       await node.run("sh", "-c", kill);
       await node.until(isUp, ({ code }) => code === 0);

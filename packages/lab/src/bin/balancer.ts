@@ -1,10 +1,9 @@
-#!/usr/bin/env node
 // The process in front of a lab's api-servers where there are several.
 import { readFileSync } from "node:fs";
 import { listFlag, runComponent, stringFlag } from "@lenj/component-base";
 import { Balancer } from "../balancer/drivers/balancer.js";
 
-await runComponent({
+void runComponent({
   name: "lenj-balancer",
   description: "Load balancer for several api-servers. Skips those that are not ready.",
   flags: {

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 // The process of `lenj up --chaos-mesh`. Its faults belong to one session of the lab API, so they end with it.
 import { readFileSync } from "node:fs";
 import { startManager } from "@lenj/chaos-mesh/manager";
@@ -9,7 +8,7 @@ import { LabChannel } from "../api/drivers/lab-channel.js";
 import { readLab } from "../state/drivers/lab-state.js";
 import { chaosMeshAddress as address, chaosMeshPorts } from "../topology/addresses.js";
 
-await runComponent({
+void runComponent({
   name: "lenj-chaos-mesh",
   description: "Injects the faults that chaos-mesh.org resources describe into a lab.",
   flags: { state: stringFlag("State directory of the lab") },

@@ -25,4 +25,4 @@ const preparers: Readonly<Record<ColocatedKind, Prepare>> = {
 };
 
 const lodgers = JSON.parse(process.argv[2] ?? "[]") as readonly ColocatedComponent[];
-await runTogether(await Promise.all(lodgers.map((lodger) => preparers[lodger.kind](lodger))));
+void Promise.all(lodgers.map((lodger) => preparers[lodger.kind](lodger))).then(runTogether);

@@ -22,7 +22,8 @@ async function serve(): Promise<void> {
   await Promise.race([listenForServices(channel), ...(lab.config.pullThrough === false ? [] : [pullWanted(channel, say)])]);
 }
 
-await (mode === "bind" ? bindHostRelays(lab) : serve()).catch((error: unknown) => {
-  if (!(error instanceof LabDownError)) say(String(error));
-});
-process.exit(0);
+void (mode === "bind" ? bindHostRelays(lab) : serve())
+  .catch((error: unknown) => {
+    if (!(error instanceof LabDownError)) say(String(error));
+  })
+  .then(() => process.exit(0));

@@ -11,32 +11,37 @@ import { RemoteHostController } from "../remote-hosts/drivers/controller.js";
 import { readLab } from "../state/drivers/lab-state.js";
 
 const logger = createLogger({ component: "lenj-machines", format: "json", level: "info" });
-const lab = readLab(process.argv[2] ?? "");
-const { joinAddress, ports } = lab.config;
-if (joinAddress === undefined) throw new Error("No join address is configured");
 
-const server = createServer();
-server.listen(joinAddress.port, joinAddress.address);
-try {
-  await once(server, "listening");
-} catch (error) {
-  process.send?.({ error: (error as Error).message }, () => process.exit(1));
-  throw error;
-}
-relay(server, () => ({ address: "127.0.0.1", port: ports.apiserver }));
+async function main(): Promise<void> {
+  const lab = readLab(process.argv[2] ?? "");
+  const { joinAddress, ports } = lab.config;
+  if (joinAddress === undefined) throw new Error("No join address is configured");
 
-const control = new LabChannel(lab.paths);
-control
-  .stream(supervisorMethods.watchLifetime, {})
-  .next()
-  .then(
-    () => process.exit(0),
-    () => process.exit(0),
+  const server = createServer();
+  server.listen(joinAddress.port, joinAddress.address);
+  try {
+    await once(server, "listening");
+  } catch (error) {
+    process.send?.({ error: (error as Error).message }, () => process.exit(1));
+    throw error;
+  }
+  relay(server, () => ({ address: "127.0.0.1", port: ports.apiserver }));
+
+  const control = new LabChannel(lab.paths);
+  control
+    .stream(supervisorMethods.watchLifetime, {})
+    .next()
+    .then(
+      () => process.exit(0),
+      () => process.exit(0),
+    );
+  process.send?.({}, () => process.disconnect());
+
+  const [clock, random] = [new SystemClock(), new SystemRandom()];
+  const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock });
+  await new RemoteHostController({ lab, address: joinAddress.address, control, client, clock, random, logger }).run(
+    new AbortController().signal,
   );
-process.send?.({}, () => process.disconnect());
+}
 
-const [clock, random] = [new SystemClock(), new SystemRandom()];
-const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock });
-await new RemoteHostController({ lab, address: joinAddress.address, control, client, clock, random, logger }).run(
-  new AbortController().signal,
-);
+void main();

@@ -89,4 +89,4 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   }
 }
 
-await main(...(await receiveStart()));
+void receiveStart().then((start) => main(...start));

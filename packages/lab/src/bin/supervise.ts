@@ -141,4 +141,9 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
 process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));
 process.on("unhandledRejection", (error) => logger.error("Unexpected rejection", { error }));
 allowConcurrentWaits();
-await main(...(await receiveStart()));
+receiveStart()
+  .then((start) => main(...start))
+  .catch((error: unknown) => {
+    logger.error("Unexpected error", { error });
+    process.exitCode = 1;
+  });

@@ -1,21 +1,22 @@
 // Reads the examples and the course that the playground embeds.
+
 import { readdirSync, readFileSync } from "node:fs";
+import { lenjPath } from "@lenj/base/installation";
 import { listUnits } from "@lenj/course/catalog";
 import { readCourse } from "@lenj/course/drivers/course-files";
 import type { Content, PageContent, Texts } from "../session/home.js";
 
-const root = new URL("../../../../", import.meta.url);
 /** They need an image, an ingress proxy or a CSI driver that only a lab has. */
 const labOnly = /^(database|gateway|ingress|volume-snapshot)/;
 
 export function readContent(): Content {
   const paths = ["examples/", "examples/experiments/"].flatMap((directory) =>
-    readdirSync(new URL(directory, root))
+    readdirSync(lenjPath(directory))
       .filter((name) => name.endsWith(".yaml") && !labOnly.test(name))
       .sort()
       .map((name) => directory + name),
   );
-  const examples = Object.fromEntries(paths.map((path) => [path, readFileSync(new URL(path, root), "utf8").replaceAll("\r\n", "\n")]));
+  const examples = Object.fromEntries(paths.map((path) => [path, readFileSync(lenjPath(path), "utf8").replaceAll("\r\n", "\n")]));
   return { examples, course: courseFiles(".md") };
 }
 

@@ -1,5 +1,5 @@
 // The runtime as a component: its flags and how it starts.
-import { type ComponentContext, type ComponentDefinition, optimiseLate, type RunningComponent, serveHealth } from "@lenj/component-base";
+import { type ComponentContext, type ComponentDefinition, type RunningComponent, serveHealth } from "@lenj/component-base";
 import { type RuntimeProcessOptions, runtimeFlags, socketPath, validateRuntimeOptions } from "../options.js";
 import { serveCRI } from "./cri/server.js";
 import { Runtime } from "./runtime.js";
@@ -27,7 +27,6 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
   const closeCRI = await serveCRI(socketPath(options.listen) as string, runtime, streaming);
   const healthServer =
     options.healthPort === 0 ? undefined : await serveHealth({ address: options.healthAddress, port: options.healthPort, health, metrics });
-  optimiseLate();
   logger.info("Serving the CRI", { socket: options.listen });
   return {
     // Containers keep running; the next runtime adopts them.

@@ -78,8 +78,8 @@ function isDuration(text: string): boolean {
     parseDurationNs(text);
     return true;
   } catch {
-    const units = [...text.matchAll(/\d+\s*([A-Za-zµ]+)/g)].map((match) => (match[1] as string).toLowerCase());
-    return units.some((unit) => /^(ns|us|µs|ms|s|m|h|hr|d|w|wk)$|^(nano|micro|milli|sec|min|hour|day|week)/.test(unit));
+    const units = [...text.matchAll(/\d+\s*([A-Za-z\u00b5]+)/g)].map((match) => (match[1] as string).toLowerCase());
+    return units.some((unit) => /^(ns|us|\u00b5s|ms|s|m|h|hr|d|w|wk)$|^(nano|micro|milli|sec|min|hour|day|week)/.test(unit));
   }
 }
 

@@ -1,5 +1,6 @@
 // The CRI RuntimeService on top of the runtime.
 
+import { lenjVersion } from "@lenj/base/installation";
 import type { RpcCall, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import {
   CgroupDriver,
@@ -28,7 +29,6 @@ import { containerState, describeContainerStatus, describeSandboxStatus, sandbox
 import { Stats } from "./stats.js";
 
 export const runtimeName = "lenj";
-export const runtimeVersion = "0.1.0";
 /** The most output that ExecSync returns per stream: 16 MiB, as in containerd. */
 const execOutputBytesMax = 16 * 1024 * 1024;
 const eventBacklogMax = 1_000;
@@ -52,7 +52,7 @@ export function createRuntimeService(runtime: Runtime, streaming: StreamingServe
   const wrap = <Request, Response>(name: string, handle: (request: Request, call: RpcCall) => Promise<Response> | Response) =>
     unary<Request, Response>(logger, name, handle);
   return {
-    version: wrap("Version", () => ({ version: "0.1.0", runtimeName, runtimeVersion, runtimeApiVersion: "v1" })),
+    version: wrap("Version", () => ({ version: "0.1.0", runtimeName, runtimeVersion: lenjVersion(), runtimeApiVersion: "v1" })),
     status: wrap("Status", (request) => describeRuntime(runtime, request.verbose)),
     runtimeConfig: wrap("RuntimeConfig", () => ({ linux: { cgroupDriver: CgroupDriver.CGROUPFS } })),
     updateRuntimeConfig: wrap("UpdateRuntimeConfig", async (request) => {

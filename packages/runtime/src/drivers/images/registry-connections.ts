@@ -5,10 +5,9 @@ import { lookup } from "node:dns";
 import { existsSync, readFileSync } from "node:fs";
 import { BlockList, isIP, type LookupFunction } from "node:net";
 import { createSecureContext, rootCertificates } from "node:tls";
-import { setFlagsFromString } from "node:v8";
 import { slowHandshakes } from "@lenj/base";
 import type { Dispatcher } from "undici";
-import { loadUndici } from "./http-library.js";
+import loadUndici from "./http-library.cjs";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -117,8 +116,6 @@ export class RegistryConnections {
     private readonly environment: Environment = process.env,
     private readonly tls: RegistryTLS = {},
   ) {
-    // The library parses HTTP in WebAssembly. V8 would spend a quarter of a second and 35 MB on optimising that, for a few headers.
-    setFlagsFromString("--no-wasm-dynamic-tiering --no-wasm-tier-up");
     this.dispatcher = this.#plain.compose((dispatch) => (options, handler) => {
       const url = new URL(options.origin ?? "");
       const proxy = proxyFor(url, environment);
@@ -128,8 +125,6 @@ export class RegistryConnections {
   }
 
   async close(): Promise<void> {
-    // Compiled code that is kept for later starts counts only under V8's usual flags.
-    setFlagsFromString("--wasm-dynamic-tiering --wasm-tier-up");
     await Promise.all([this.#plain, ...this.#agents.values()].map((agent) => agent.destroy()));
   }
 

@@ -9,7 +9,7 @@ import type { Dispatcher } from "undici";
 import { parseChallenges } from "../../core/auth-challenges.js";
 import { RuntimeError } from "../../core/errors.js";
 import { parseRetryAfter, parseServerMessage, RegistryError } from "../../core/registry-responses.js";
-import { loadUndici } from "./http-library.js";
+import loadUndici from "./http-library.cjs";
 import { readRegistryCertificates } from "./registry-certificates.js";
 import { proxyFor, RegistryConnections } from "./registry-connections.js";
 

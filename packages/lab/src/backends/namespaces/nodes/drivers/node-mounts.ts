@@ -3,9 +3,10 @@
 // M1. A node has its own root directory. The host's system directories are copy-on-write there, or else read-only.
 // M2. The host's other top-level directories are shared, unless the node is isolated.
 // M3. Paths that the user chose are mounted after the change of root, so that symbolic links in them resolve on the node.
+
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { quoteForShell } from "../../../../text/shell.js";
 import { type LabConfig, type NodeMount, resolvConfOf } from "../../../../topology/config.js";
@@ -21,7 +22,7 @@ const systemDirectories = ["/bin", "/boot", "/etc", "/lib", "/lib32", "/lib64", 
 const packageDatabases = ["/var/cache/debconf", ...["apt", "dnf", "dpkg", "pacman", "rpm"].map((name) => `/var/lib/${name}`)];
 const kernelDirectories = ["/dev", "/proc", "/sys"];
 /** The checkout, or the node_modules directory that has Lenj and its dependencies. */
-const installation = resolve(fileURLToPath(new URL("../../../../../../../", import.meta.url))).replace(/(\/node_modules)\/.*/, "$1");
+const installation = resolve(lenjPath()).replace(/(\/node_modules)\/.*/, "$1");
 
 const isIn = (directories: readonly string[], path: string): boolean => directories.some((one) => `${path}/`.startsWith(`${one}/`));
 const call = (name: string, ...args: string[]): string => [name, ...args.map(quoteForShell)].join(" ");

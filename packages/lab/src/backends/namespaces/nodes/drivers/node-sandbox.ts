@@ -4,15 +4,16 @@
 // Not:   the network namespace (see addressPlan.ts) and which processes run in the node (see supervisor.ts).
 // C1. Killing the init ends every process and mount of the node at once, as pulling the plug does.
 // C2. What the node had in its directory on disk stays for the next power on.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { lenjPath } from "@lenj/base/installation";
 import type { Host } from "../../../../topology/spec.js";
 import { type CgroupLayout, createNodeCgroup, initFileOf, type NodeLimits, nameOf, removeCgroups } from "./cgroups.js";
 import { prepareNodeLib } from "./node-lib.js";
 import { type NodeFiles, planMounts, planRoot } from "./node-mounts.js";
 
-const initScript = fileURLToPath(new URL("../../../../../src/backends/namespaces/nodes/drivers/node-init.sh", import.meta.url));
+const initScript = lenjPath("packages/lab/src/backends/namespaces/nodes/drivers/node-init.sh");
 const readyTimeoutMs = 300_000;
 
 /** Options of nsenter. Entering the mount namespace also changes to the node's root directory. */

@@ -1,3 +1,0 @@
-import * as library from "yaml";
-
-export const loadYAMLLibrary = (): typeof library => library;

@@ -1,0 +1,22 @@
+// The V8 flags that Lenj starts its programs with, besides the size of the young generation.
+
+const v8Major = Number.parseInt(process.versions.v8, 10);
+/** From Node.js 23 on, a quick compiler comes first, and V8 optimizes late by itself. */
+const hasMaglev = Boolean((process.config.variables as { v8_enable_maglev?: number }).v8_enable_maglev);
+
+/** Each pod passes through thousands of functions, none of them for long. Optimizing them took a quarter of the node agents' CPU time. */
+const optimizeLate = hasMaglev ? [] : [v8Major >= 12 ? "--invocation-count-for-turbofan=48000" : "--interrupt-budget=1081344"];
+/** undici parses HTTP in WebAssembly. Optimizing that takes a quarter of a second and 35 MB, for a few headers. */
+const plainWebAssembly = ["--no-wasm-dynamic-tiering", "--no-wasm-tier-up"];
+
+const flagsOfComponent: Readonly<Record<string, readonly string[]>> = {
+  // On a large host, V8 lets a busy process grow to four times its live heap.
+  store: ["--heap-growing-percent=50"],
+  kubelet: optimizeLate,
+  runtime: [...optimizeLate, ...plainWebAssembly],
+  helper: plainWebAssembly,
+};
+
+/** `components` share one process. Node.js does not start with an unknown flag, so a V8 newer than that of Node.js 24 gets none. */
+export const v8FlagsOf = (components: readonly string[]): string[] =>
+  v8Major > 13 ? [] : [...new Set(components.flatMap((component) => flagsOfComponent[component] ?? []))];

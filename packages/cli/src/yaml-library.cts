@@ -1,0 +1,2 @@
+/** Loaded on first use: most commands never read YAML. */
+export = (): typeof import("yaml") => require("yaml");
