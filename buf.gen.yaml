@@ -2,7 +2,7 @@
 version: v2
 plugins:
   - local: [node, node_modules/ts-proto/protoc-gen-ts_proto]
-    out: packages/proto/src/gen/wire
+    out: packages/lib/proto/src/gen/wire
     strategy: all
     opt:
       - outputServices=grpc-js

@@ -1,18 +1,15 @@
 // Projects by cost: unit (no sockets, disk or real timers), int (real processes on loopback), e2e (a whole lab).
 // "mutation" runs tests of the first two against code that was made wrong. "kernel" exists only in the virtual machine of
 // scripts/test-kernel.mjs, which names the packages that have such tests: crawling all files takes minutes there.
-import { existsSync, readdirSync } from "node:fs";
+import { packageDirectories } from "./scripts/workspaces.mjs";
 
 const kernelPackages = process.env.LENJ_TEST_KERNEL?.split(" ");
-const packages = new URL("packages/", import.meta.url);
-const roots = (kernelPackages ?? readdirSync(packages))
-  .filter((name) => existsSync(new URL(`${name}/src`, packages)))
-  .map((name) => `<rootDir>/packages/${name}/src`);
+const roots = (kernelPackages ?? packageDirectories()).map((directory) => `<rootDir>/${directory}/src`);
 
 const project = (displayName, suffix, settings) => ({
   displayName,
   roots,
-  testMatch: [`<rootDir>/packages/*/src/**/*${suffix}.test.ts`],
+  testMatch: [`<rootDir>/packages/*/*/src/**/*${suffix}.test.ts`],
   runner: "<rootDir>/scripts/jest-native/runner.mjs",
   transform: {},
   cacheDirectory: "<rootDir>/node_modules/.cache/jest",

@@ -7,7 +7,7 @@ FROM ${BASE} AS build
 WORKDIR /src
 COPY . .
 # Files from Windows may have CRLF line endings and no execute permission.
-RUN sed -i 's/\r$//' deploy/*.sh packages/images/assets/*/*.mjs && chmod +x deploy/*.sh && rm -rf deploy/state \
+RUN sed -i 's/\r$//' deploy/*.sh packages/lab/images/assets/*/*.mjs && chmod +x deploy/*.sh && rm -rf deploy/state \
   && if [ -e scripts/setup.mjs ]; then node scripts/setup.mjs --to-run && deploy/stage.sh /opt/lenj; \
   elif [ -d node_modules/classic-level ] && [ -d node_modules/bcrypt ]; then mkdir -p /opt && cp -a /src /opt/lenj; \
   else npm install --omit=dev --no-audit --no-fund && cp -a /src /opt/lenj; fi \

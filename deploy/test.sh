@@ -168,7 +168,7 @@ expect "paused until" lenj pause apiserver-1
 expect "resumed" lenj resume apiserver-1
 
 # The dashboard, in a browser: what it shows, and that its buttons work here.
-node "$here/../packages/e2e/dist/dashboard-of-containers.js" "$LENJ_STATE" > "$work/out" 2>&1 || { cat "$work/out" >&2; failed; }
+node "$here/../packages/test/e2e/dist/dashboard-of-containers.js" "$LENJ_STATE" > "$work/out" 2>&1 || { cat "$work/out" >&2; failed; }
 say "dashboard: $(tail -n 1 "$work/out")"
 
 # Load, faults of every kind and a verdict.
@@ -214,7 +214,7 @@ say "node-2 killed and back"
 # The contract of every backend. All of it takes minutes, so only LENJ_CONTRACT=1 includes the faults that are tested above.
 cases='^(stress|io-fault|clock-skew|throttle) '
 [ "${LENJ_CONTRACT:-}" != 1 ] || cases=.
-node "$here/../packages/e2e/dist/contract-of-containers.js" "$LENJ_STATE" "$cases" || failed
+node "$here/../packages/test/e2e/dist/contract-of-containers.js" "$LENJ_STATE" "$cases" || failed
 eventually "two Ready nodes after the contract" both_ready
 say "the backend keeps the contract"
 

@@ -3,29 +3,35 @@
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { invalidateStaleOutput } from "./stale-output.mjs";
 import { sourcesOf, translate } from "./translate.mjs";
+import { manifestOf, packageDirectories, root } from "./workspaces.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
 const installStamp = `${root}node_modules/.lenj-installed`;
 const translatedStamp = `${root}dist/translated`;
 const tsc = `${root}node_modules/typescript/bin/tsc`;
 const isWindows = process.platform === "win32";
 const say = (text) => process.stdout.write(`[setup] ${text}\n`);
 const secondsSince = (startedMs) => ((performance.now() - startedMs) / 1000).toFixed(1);
-const packageFolders = () =>
-  readdirSync(`${root}packages`)
-    .map((name) => `packages/${name}`)
-    // Others are left over from another commit.
-    .filter((folder) => existsSync(`${root}${folder}/package.json`));
 
 export const isInstalled = () => existsSync(installStamp);
 
 /**
- * Builds everything, or only the packages in `only` ("packages/dns") with those they import, and no bundles.
+ * Builds everything, or only the packages in `only` ("packages/components/dns") with those they import, and no bundles.
  * Ends the process with the exit code of the step that failed.
  */
 export function setUp(only = []) {
@@ -39,7 +45,7 @@ export function setUp(only = []) {
     ...only,
     ...referencesOf(".").filter((project) => only.length === 0 || only.includes(project.replace(/\/src\/.*/, ""))),
   ]);
-  for (const folder of packageFolders()) if (projects.has(folder)) invalidateStaleOutput(`${root}${folder}`);
+  for (const folder of packageDirectories()) if (projects.has(folder)) invalidateStaleOutput(`${root}${folder}`);
   step(process.execPath, [tsc, "-b", ...projects]);
   if (only.length === 0) makePrograms();
   say(`generated and compiled (${secondsSince(startedMs)} s)`);
@@ -73,20 +79,23 @@ export async function setUpToRun() {
 export async function translateAll() {
   await translate("scripts");
   const generator = spawn(process.execPath, [`${root}scripts/dist/generate.js`], { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
-  const generated = "packages/proto";
-  const [[code]] = await Promise.all([once(generator, "exit"), translate(...packageFolders().filter((folder) => folder !== generated))]);
+  const generated = "packages/lib/proto";
+  const [[code]] = await Promise.all([
+    once(generator, "exit"),
+    translate(...packageDirectories().filter((folder) => folder !== generated)),
+  ]);
   if (code !== 0) process.exit(code ?? 1);
   await translate(generated);
 }
 
-const isCompiled = () => existsSync(`${root}packages/proto/dist/.tsbuildinfo`);
+const isCompiled = () => existsSync(`${root}packages/lib/proto/dist/.tsbuildinfo`);
 
 /** Changes with any file that programs are made of. */
 function stateOfSources() {
-  const assets = ["proto", "packages/dashboard/src/page"].flatMap((folder) =>
+  const assets = ["proto", "packages/apps/dashboard/src/page"].flatMap((folder) =>
     readdirSync(`${root}${folder}`, { recursive: true }).map((name) => `${root}${folder}/${name}`),
   );
-  const files = [installStamp, `${root}buf.gen.yaml`, ...assets, ...["scripts", ...packageFolders()].flatMap(sourcesOf)];
+  const files = [installStamp, `${root}buf.gen.yaml`, ...assets, ...["scripts", ...packageDirectories()].flatMap(sourcesOf)];
   return createHash("sha256")
     .update(files.map((file) => `${file} ${statSync(file).mtimeMs}`).join())
     .digest("hex");
@@ -116,6 +125,7 @@ function install(extent) {
     writeFileSync(installStamp, wanted);
   }
   linkPackages();
+  removeUngroupedOutput();
 }
 
 function hasNativeModules() {
@@ -131,9 +141,9 @@ function outsidePackages() {
 
 /** A new workspace package needs no installation. A renamed one also stays importable under its `lenj.formerNames`. */
 function linkPackages() {
-  for (const folder of packageFolders()) {
-    const { name, lenj } = JSON.parse(readFileSync(`${root}${folder}/package.json`, "utf8"));
-    for (const link of [name, ...(lenj.formerNames ?? [])].map((each) => `${root}node_modules/${each}`)) {
+  for (const folder of packageDirectories()) {
+    const { name, lenj } = manifestOf(folder);
+    for (const link of [name, ...(lenj?.formerNames ?? [])].map((each) => `${root}node_modules/${each}`)) {
       if (existsSync(`${link}/package.json`)) continue;
       mkdirSync(dirname(link), { recursive: true });
       rmSync(link, { force: true });
@@ -143,9 +153,20 @@ function linkPackages() {
   }
 }
 
+/** A checkout that was built before packages had groups has compiled files at packages/NAME/dist, which would still run. */
+function removeUngroupedOutput() {
+  if (!existsSync(`${root}packages/base/dist`)) return;
+  const old = packageDirectories().map((directory) => `packages/${posix.basename(directory)}`);
+  for (const output of ["packages/proto/src/gen", ...old.map((directory) => `${directory}/dist`)])
+    rmSync(`${root}${output}`, { recursive: true, force: true });
+  for (const directory of ["packages/proto/src", ...old].map((path) => `${root}${path}`))
+    if (existsSync(directory) && readdirSync(directory).length === 0) rmdirSync(directory);
+  rmSync(`${root}dist/programs`, { recursive: true, force: true });
+}
+
 /** Puts `lenj` and the components on the PATH of `npx` and of npm scripts. */
 function linkPrograms() {
-  for (const name of Object.keys(JSON.parse(readFileSync(`${root}package.json`, "utf8")).bin)) {
+  for (const name of Object.keys(manifestOf(".").bin)) {
     const [link, program] = [
       `${root}node_modules/.bin/${name}`,
       `../../dist/programs/${name === "lenj" ? "cli" : name.slice("lenj-".length)}.js`,

@@ -20,6 +20,7 @@ import { tmpdir } from "node:os";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import { setUp } from "./setup.mjs";
+import { packageDirectories } from "./workspaces.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const unpacked = `${root}node_modules/.cache/lenj-kernel`;
@@ -38,10 +39,8 @@ setUp();
 if (!existsSync(unpacked)) unpackKernel();
 const [release] = readdirSync(`${unpacked}/lib/modules`);
 const jest = [process.execPath, "node_modules/jest/bin/jest.js", "--runInBand", "--ci"];
-const packagesWithTests = readdirSync(`${root}packages`).filter(
-  (name) =>
-    existsSync(`${root}packages/${name}/src`) &&
-    readdirSync(`${root}packages/${name}/src`, { recursive: true }).some((file) => file.endsWith(".kernel.test.ts")),
+const packagesWithTests = packageDirectories().filter((directory) =>
+  readdirSync(`${root}${directory}/src`, { recursive: true }).some((file) => file.endsWith(".kernel.test.ts")),
 );
 const folder = mkdtempSync(`${tmpdir()}/lenj-kernel-`);
 try {

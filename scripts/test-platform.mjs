@@ -9,7 +9,7 @@ import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { setUp, step } from "./setup.mjs";
 
-const checks = fileURLToPath(new URL("../packages/e2e/dist/platform-checks.js", import.meta.url));
+const checks = fileURLToPath(new URL("../packages/test/e2e/dist/platform-checks.js", import.meta.url));
 const [platform, ...given] = process.argv.slice(2);
 const isWindows = platform === "windows";
 const defaults = isWindows ? ["22"] : ["22", "24", "26"];

@@ -119,7 +119,7 @@ async function runFiles(title, files, workers, environmentIn = () => ({})) {
     const missing = { status: "failed", assertionResults: [] };
     return files.map((path) => resultOf(path, reported.find(({ name }) => relative(root, name) === path) ?? missing));
   } finally {
-    // The labs that the end-to-end tests of each worker share (packages/e2e/src/lab.ts).
+    // The labs that the end-to-end tests of each worker share (packages/test/e2e/src/lab.ts).
     for (const lab of readdirSync(directory).filter((entry) => entry.startsWith("lab-")))
       spawnSync(process.execPath, [`${root}dist/programs/cli.js`, "--state", `${directory}/${lab}`, "down", "--purge"], { env });
     leftovers.push(...(await endLeftovers(`LENJ_E2E_STATE=${directory}`)));

@@ -1,10 +1,8 @@
 // TypeScript to JavaScript without a look at the types: a tenth of the compiler's time, for those who only want to run it.
 import { readdirSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { root } from "./workspaces.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
-
-/** Of a folder such as "packages/lab"; without tests. */
+/** Of a folder such as "packages/lab/lab"; without tests. */
 export const sourcesOf = (folder) =>
   readdirSync(`${root}${folder}/src`, { recursive: true })
     .filter((name) => /(?<!\.test|\.d)\.(?:tsx?|cts)$/.test(name))

@@ -12,7 +12,7 @@ const checks = [
   ["promises", bin("oxlint"), ["--type-aware", "--quiet", "packages", "scripts/src"]],
   ["proto files", bin("buf"), ["lint"]],
   ["clients of proto/lenj", bin("buf"), ["breaking", "--against", "proto/lenj/released.binpb"]],
-  ["package boundaries", process.execPath, ["scripts/dist/verify-layers.js"]],
+  ["architecture", process.execPath, ["scripts/dist/verify-architecture.js"]],
   ["generated reference", process.execPath, ["scripts/dist/reference/main.js", "--check"]],
   ["public surface", process.execPath, ["scripts/dist/surface/main.js"]],
 ];

@@ -43,7 +43,7 @@ jobs:
           node-version: "20"
       - uses: actions/setup-go@v5
         with:
-          go-version-file: packages/e2e/clients/go/go.mod
+          go-version-file: packages/test/e2e/clients/go/go.mod
           cache: false
       - name: Allow rootless labs
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0

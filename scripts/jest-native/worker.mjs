@@ -51,8 +51,8 @@ Object.assign(globalThis, {
   xdescribe: describe.skip,
   fdescribe: describe.only,
 });
-// Tests run as compiled by tsc: packages/<p>/src/x.test.ts is packages/<p>/dist/x.test.js.
-const compiledPath = (path) => path.replace(/(\/(?:packages\/[^/]+|scripts))\/src\//, "$1/dist/").replace(/\.ts$/, ".js");
+// Tests run as compiled by tsc: a package's src/x.test.ts is its dist/x.test.js.
+const compiledPath = (path) => path.replace(/(\/(?:packages\/[^/]+\/[^/]+|scripts))\/src\//, "$1/dist/").replace(/\.ts$/, ".js");
 let n = 0,
   setupDone = false;
 circus.addEventHandler((ev) => {

@@ -1,4 +1,4 @@
-// Generates packages/proto/src/gen from /proto: buf and ts-proto for the wires, our own emitters for the Kubernetes types.
+// Generates packages/lib/proto/src/gen from /proto: buf and ts-proto for the wires, our own emitters for the Kubernetes types.
 // A stamp over all inputs makes an unchanged run a no-op.
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -11,7 +11,7 @@ import { emitTypes } from "./k8s/emit-types.js";
 import { readModel } from "./k8s/model.js";
 import { portableWire } from "./portable-wire.js";
 
-const gen = join(root, "packages/proto/src/gen");
+const gen = join(root, "packages/lib/proto/src/gen");
 
 /** Each part is generated when its own inputs changed, so that a change to one protocol does not rewrite the others. */
 const parts = [

@@ -14,8 +14,8 @@ const reference = {
 
 /** `kubectl` is the build that `lenj kubectl` downloads. On a platform without one, tests use the host's. */
 export async function downloadKubectls() {
-  const { downloadKubectl } = await import("../../packages/lab/dist/host/drivers/kubectl-binary.js");
-  const { kubectlBuilds } = await import("../../packages/lab/dist/host/kubectl-builds.js");
+  const { downloadKubectl } = await import("../../packages/lab/lab/dist/host/drivers/kubectl-binary.js");
+  const { kubectlBuilds } = await import("../../packages/lab/lab/dist/host/kubectl-builds.js");
   if (process.platform !== "linux" || process.arch !== "x64") return;
   const current = kubectlBuilds.find(({ platform, arch }) => platform === "linux" && arch === "x64");
   await downloadKubectl(kubectlDirectory, process, [current]);

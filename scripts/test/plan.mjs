@@ -5,11 +5,11 @@ export const suiteOf = (path) => /\.(int|e2e|mutation)\.test\.ts$/.exec(path)?.[
 /** The quick run: the unit tests but the two longest simulations, the integration tests that take seconds, and one lab. */
 export const quickFiles = [
   String.raw`(?<!\.(int|e2e|mutation)|/cluster-simulation|/every-fault)\.test\.ts$`,
-  String.raw`/packages/(base|client|component-base|controller-manager|dns|envtest|etcd-client|grpc|proxy|scheduler|streaming)/src/.*\.int\.`,
-  String.raw`/packages/apiserver/src/(drivers|grpc)/.*\.int\.`,
-  String.raw`/packages/cluster/src/drivers/(endpoint|ingress|manifest-files|webhooks)\.int\.`,
-  String.raw`/packages/store/src/(client-flags|http|lock-election|store-cluster)\.int\.`,
-  String.raw`/packages/e2e/src/smoke\.e2e\.`,
+  String.raw`/packages/[\w-]+/(base|client|component-base|controller-manager|dns|envtest|etcd-client|grpc|proxy|scheduler|streaming)/src/.*\.int\.`,
+  String.raw`/packages/components/apiserver/src/(drivers|grpc)/.*\.int\.`,
+  String.raw`/packages/in-process/cluster/src/drivers/(endpoint|ingress|manifest-files|webhooks)\.int\.`,
+  String.raw`/packages/store/store/src/(client-flags|http|lock-election|store-cluster)\.int\.`,
+  String.raw`/packages/test/e2e/src/smoke\.e2e\.`,
 ];
 
 /** Longest first, so that no worker is left alone with a long file at the end. Jest knows durations only from an earlier run. */
@@ -21,7 +21,7 @@ const startOrder = [
   /\/(check-operator|course|differential|playground)\.int\./,
   /\/(campaign|etcdctl|chaos|flood|cri-contract|snapshot-resume)\.int\./,
   /\/(pod-fields|server|termination|store-failure|membership|data-directory|streams|store-cluster)\.int\./,
-  /\/packages\/simulator\/src\/.*simulation\.test\.|\/every-fault\.test\./,
+  /\/packages\/test\/simulator\/src\/.*simulation\.test\.|\/every-fault\.test\./,
   /\.int\./,
   /./,
 ];

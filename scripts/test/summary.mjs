@@ -4,7 +4,7 @@ import { suiteOf } from "./plan.mjs";
 
 const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
 const firstWords = (message) => stripVTControlCharacters(message).replace(/\s+/g, " ").slice(0, 300);
-const shortName = (path) => path.replace(/^packages\/|\.test\.ts$/g, "").replace("/src/", "/");
+const shortName = (path) => path.replace(/^packages\/[^/]+\/|\.test\.ts$/g, "").replace("/src/", "/");
 
 /** From an entry of `testResults` in the report of `jest --json`. */
 export function resultOf(path, { status, assertionResults: tests }) {
@@ -31,7 +31,7 @@ export function formatSummary(results, leftOut) {
   const failures = results.filter(({ failed }) => failed > 0);
   const { passed, failed, skipped } = totalOf(results);
   const sections = {
-    "Only `npm run test:full` runs:": group(leftOut.map((path) => [suiteOf(path), path.split("/")[1]])).map(
+    "Only `npm run test:full` runs:": group(leftOut.map((path) => [suiteOf(path), path.split("/")[2]])).map(
       ([suite, packages]) => `${count(packages.length, `${suite} file`)} in ${[...new Set(packages)].join(", ")}`,
     ),
     "Skipped:": group(skips).map(([reason, files]) => `${reason}: ${count(files.length, "test")} in ${[...new Set(files)].join(", ")}`),

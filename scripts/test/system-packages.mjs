@@ -1,4 +1,4 @@
-// Installs the Debian packages that the full suite needs (the table is in packages/base/src/testing/needs.ts).
+// Installs the Debian packages that the full suite needs (the table is in packages/lib/base/src/testing/needs.ts).
 import { spawnSync } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
@@ -7,7 +7,7 @@ const say = (text) => process.stdout.write(`[test] ${text}\n`);
 
 /** Names the missing packages first, and asks on a terminal unless `isConfirmed`. */
 export async function installSystemPackages(isConfirmed) {
-  const { unmetNeeds } = await import("../../packages/base/dist/testing/needs.js");
+  const { unmetNeeds } = await import("../../packages/lib/base/dist/testing/needs.js");
   const packages = [...new Set(unmetNeeds().flatMap(({ debianPackages = [] }) => debianPackages))];
   if (packages.length === 0) return;
   if (process.getuid() !== 0 || !existsSync("/usr/bin/apt-get"))

@@ -1,5 +1,5 @@
 // The runtime schema as one JSON text, and the descriptions as another: loaded only by processes that serve the API.
-// The form is described by SchemaTable in packages/apimachinery/src/schema/table.ts.
+// The form is described by SchemaTable in packages/kube/apimachinery/src/schema/table.ts.
 import { createHash } from "node:crypto";
 import type { EmittedFile } from "./emit-types.js";
 import type { FieldModel, MessageModel, PackageModel } from "./model.js";

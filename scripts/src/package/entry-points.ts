@@ -3,7 +3,6 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, relative, sep } from "node:path";
 import { bundleNameOf } from "@lenj/base/programs";
-import { root } from "../checkout.js";
 import { envtestPrograms, mainOf, processes } from "./programs.js";
 
 const bundleOf = (program: string): string => `dist/programs/${bundleNameOf(program)}.js`;
@@ -19,7 +18,6 @@ export function writeEntryPoints(top: string): void {
   const write = (path: string, target: string, textOf: (target: string) => string): void => {
     if (!existsSync(`${top}/${target}`)) return;
     const file = `${top}/packages/${path}`;
-    if (top === root && path.includes("/dist/")) return;
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, textOf(relative(dirname(file), `${top}/${target}`).replaceAll(sep, "/")), { mode: 0o755 });
   };

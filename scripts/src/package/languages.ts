@@ -1,4 +1,4 @@
-// Clients of the gRPC API for other languages, as a Go module and a Python wheel: code generated from /proto, and /packages/sdk.
+// Clients of the gRPC API for other languages, as a Go module and a Python wheel: code generated from /proto, and /packages/tools/sdk.
 import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -25,8 +25,8 @@ export const recipes: readonly Recipe[] = [
     bin: { lenj: "cli", ...Object.fromEntries(processes.map((name) => [`lenj-${name}`, name])) },
     files: [
       ...["dist/programs", "dist/dashboard", "dist/report", "proto", "examples", "docs", "README.md"],
-      "packages/images/assets",
-      "packages/lab/src/backends/namespaces/nodes/drivers/node-init.sh",
+      "packages/lab/images/assets",
+      "packages/lab/lab/src/backends/namespaces/nodes/drivers/node-init.sh",
       // Never deploy/state, which holds keys.
       ...readdirSync(`${root}deploy`)
         .filter((name) => /^(Dockerfile|docker-compose\.yml|README\.md|healthy\.mjs|(node|store|run|rewind)\.sh)$/.test(name))

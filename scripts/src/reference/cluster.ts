@@ -4,7 +4,7 @@ import { type Declaration, exportsOf } from "../surface/declarations.js";
 import { code, prose, table } from "./markdown.js";
 
 export function clusterReference(root: string): string[] {
-  const exported = [...exportsOf(`${root}packages/cluster/dist/index.d.ts`)];
+  const exported = [...exportsOf(`${root}packages/in-process/cluster/dist/index.d.ts`)];
   // `resources` lists every built-in kind, and the namespaces of API types have no declaration of their own.
   const isListed = ([name, { source }]: (typeof exported)[number]): boolean => source === undefined || name === "resources";
   const isEntry = ([name]: (typeof exported)[number]): number => Number(name === "startCluster");

@@ -1,6 +1,7 @@
 // The public surface of a built checkout: what programs and scripts may rely on.
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { packageDirectories } from "../checkout.js";
 import { processes } from "../package/programs.js";
 import { commandsOf, helpOf, loadCLI } from "./command-lines.js";
 import { type Declaration, exportsOf } from "./declarations.js";
@@ -29,10 +30,7 @@ interface Manifest {
 
 const readManifest = (directory: string): Manifest => JSON.parse(readFileSync(`${directory}package.json`, "utf8")) as Manifest;
 
-const packagesOf = (root: string): string[] =>
-  readdirSync(`${root}packages`)
-    .map((name) => `${root}packages/${name}/`)
-    .filter((directory) => existsSync(`${directory}package.json`));
+const packagesOf = (root: string): string[] => packageDirectories().map((directory) => `${root}${directory}/`);
 
 export async function recordSurface(root: string): Promise<Fact[]> {
   const flags = processes.map((name): Fact => ["flags", name, helpOf(root, name).flags.map((flag) => flag.name)]);

@@ -1,0 +1,119 @@
+// Steps, probes, clients and saved runs, on the in-process backend and with servers on this host.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { describeNeeding, temporaryDirectory } from "@lenj/base/testing";
+import { eventually, lenjProgram, repository, run, stop } from "./lab.js";
+import { readPage } from "./page.js";
+
+describeNeeding(["kubectl", "prometheus", "python"], "lenj experiment", () => {
+  const cwd = temporaryDirectory("experiment-tools");
+  const experiment = (...args: string[]) => run(process.execPath, [lenjProgram, "experiment", ...args], { cwd });
+  const runText = (name: string, text: string) => {
+    writeFileSync(`${cwd}/${name}.yaml`, `name: ${name}\n${text}`);
+    return experiment("run", `${name}.yaml`, "--backend", "in-process", "--save", `${name}.run`, "--seed", "1");
+  };
+
+  it("runs each kind of step on its condition, and aborts when a probe exceeds its bound", async () => {
+    const web = (cel: string): string => `when: { object: deployment/web, cel: "${cel}" }`;
+    const text = `duration: 10m
+namespace: shop
+steps:
+  - { at: 0, apply: ${repository}examples/deployment.yaml }
+  - { ${web("object.status.readyReplicas > 0")}, scale: deployment/web, replicas: 5 }
+  - { ${web("object.status.readyReplicas == 5")}, rollout: deployment/web, image: "web:2" }
+  - when: { objects: pods, cel: "size(objects) == 5 && objects.all(pod, pod.spec.containers[0].image == 'web:2')" }
+    drain: node-1
+  - when: { objects: pods, cel: "size(objects) == 5 && objects.all(pod, pod.spec.containers[0].image == 'web:2' && pod.spec.nodeName != 'node-1')" }
+    run: kubectl -n $LENJ_NAMESPACE label deployment/web done=yes
+probes:
+  - { name: unlabelled, phases: during, objects: deployments.apps, selector: done, cel: size(objects) == 0, expect: { recovery: 1s } }
+  - { name: uncordoned, phases: after, object: node/node-1, cel: "!has(object.spec.unschedulable)" }
+expect: { abort: true }`;
+    const { stdout, code } = await runText("steps", text);
+    expect(stdout).toMatch(
+      /drain node-1 started.*probe unlabelled exceeded a bound.*\nhealthy .*BROKEN: checks of probe unlabelled failed for/s,
+    );
+    expect(code).toBe(1);
+    writeFileSync(`${cwd}/looser.yaml`, `name: x\n${text.replace("recovery: 1s", "recovery: 1h")}`);
+    expect(await experiment("judge", "steps.run", "--expect", "looser.yaml")).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining("UNPROVEN: the run was aborted"),
+    });
+  }, 180_000);
+
+  it("passes and fails each kind of probe against Prometheus", async () => {
+    const free = createServer().listen(0, "127.0.0.1");
+    await once(free, "listening");
+    const address = `127.0.0.1:${(free.address() as AddressInfo).port}`;
+    await once(free.close(), "close");
+    const flags = ["--config.file=/dev/null", `--storage.tsdb.path=${cwd}/tsdb`, `--web.listen-address=${address}`];
+    const prometheus = spawn("prometheus", flags, { cwd, stdio: "ignore" });
+    const url = `http://${address}`;
+    const metric = `url: "${url}/metrics", metric: 'prometheus_http_requests_total{code=~"2.."}'`;
+    const passing = [
+      `http: "${url}/-/ready", body: Ready`,
+      `tcp: "${address}"`,
+      `${metric}, min: 1`,
+      `url: "${url}", promql: "vector(2) + 1", min: 3, max: 3`,
+    ];
+    const failing = {
+      [`http: "${url}/none"`]: "status 404",
+      [`http: "${url}/-/ready", body: Busy`]: "does not match Busy",
+      [`${metric}, max: 0`]: "above 0",
+      [`url: "${url}", promql: missing, max: 0`]: "missing has no sample",
+      [`url: "${url}", promql: "(", max: 0`]: "parse error",
+      'run: "echo sorry >&2; exit 3"': "exit code 3: sorry",
+      "run: [lenj-no-such-program]": "not found",
+      [`grpc: "${address}"`]: "",
+    };
+    const probes = [
+      ...passing.map((one) => `${one}, timeout: 30s`),
+      ...Object.keys(failing).map((one) => `${one}, timeout: 30s, phases: during`),
+    ];
+    try {
+      const { stdout } = await runText(
+        "probes",
+        `duration: 1ms\nprobes:\n${probes.map((one, n) => `  - { name: p${n}, ${one} }\n`).join("")}`,
+      );
+      expect(stdout.match(/BROKEN.*/g)).toEqual(Object.values(failing).map((text) => expect.stringContaining(text)));
+    } finally {
+      await stop(prometheus);
+    }
+  }, 180_000);
+
+  it("checks the manual's client, and is inconclusive if a step or client does not do its part", async () => {
+    writeFileSync(`${cwd}/counter.py`, readPage("docs/how-to/consistency.md").files.get("counter.py") ?? "");
+    const { stdout, code } = await runText(
+      "clients",
+      `duration: 1s
+load:
+  clients:
+    - { name: whole, model: counter, run: [python3, counter.py] }
+    - { name: broken, model: counter, run: "python3 counter.py; exit 4" }
+steps:
+  - { at: 0, name: slow, run: "sleep 600 & echo $! > pid; wait", timeout: 2s }
+  - { name: never, when: { run: "false" }, run: "true" }`,
+    );
+    expect(stdout).toMatch(/client whole.*\nchecked as a counter: [1-9].*; linearizable/);
+    expect(stdout.match(/UNPROVEN.*/g)?.sort()).toEqual([
+      "UNPROVEN: client broken failed: exit code 4",
+      'UNPROVEN: the step "never" failed: its `when` condition did not hold within 1.0 s: exit code 1',
+      'UNPROVEN: the step "slow" failed: it did not finish within 2 s',
+    ]);
+    expect(code).toBe(2);
+    await eventually(
+      "the step's child to be killed",
+      async () => !/^State:\s+[^Z]/m.test((await run("sh", ["-c", "cat /proc/$(cat pid)/status"], { cwd })).stdout),
+    );
+  }, 180_000);
+
+  it("judges a run of format 1, and neither reads nor overwrites another file", async () => {
+    const { stdout } = await experiment("judge", `${repository}packages/tools/experiments/testdata/format-1.lenj-run`);
+    expect(stdout).toMatch(/\nwrites: [1-9].*BROKEN: client forgetful: 1 lost write/s);
+    writeFileSync(`${cwd}/mine.run`, "notes");
+    expect((await runText("mine", "duration: 1s\nload: { writes: {} }")).stderr).toContain("mine.run is not a saved run");
+    expect(readFileSync(`${cwd}/mine.run`, "utf8")).toBe("notes");
+  }, 60_000);
+});
