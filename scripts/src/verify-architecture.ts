@@ -18,8 +18,8 @@ interface Package {
 
 /** Packages that only some others may use. */
 const reservedFor: Readonly<Record<string, readonly string[]>> = {
-  "@lenj/raft": ["@lenj/store", "@lenj/simulator", "@lenj/bench"],
-  "@lenj/mvcc": ["@lenj/store", "@lenj/simulator", "@lenj/bench"],
+  "@lenj/raft": ["@lenj/store", "@lenj/virtual-world", "@lenj/simulator", "@lenj/bench"],
+  "@lenj/mvcc": ["@lenj/store", "@lenj/virtual-world", "@lenj/simulator", "@lenj/bench"],
 };
 
 /** Only these files may do I/O, so that everything else runs in virtual time from a seed. `page/` runs in a browser. */
@@ -98,7 +98,6 @@ function checkManifest(pkg: Package): void {
 
 /** Within a group, the compiler rejects cycles. */
 function objectionTo(from: Package, to: Package): string | undefined {
-  if (from.name === "@lenj/virtual-lab" && to.name === "@lenj/simulator") return undefined;
   if (reservedFor[to.name]?.includes(from.name) === false) return `only ${reservedFor[to.name]?.join(", ")} may use it`;
   if (from.group === "components" && to.group === "components") return "components talk to each other only through APIs";
   return groups.indexOf(to.group) > groups.indexOf(from.group) ? `${to.group}/ is above ${from.group}/` : undefined;

@@ -13,6 +13,8 @@ import { type ClusterOptions, startMsOf } from "./options.js";
 import { VirtualPace } from "./pace.js";
 import { provideStandardClass, standardClass } from "./standard-class.js";
 
+export { relayStorage } from "./relay-storage.js";
+
 const startTimeout = "1m";
 
 /** What only Lenj's own tools set. */

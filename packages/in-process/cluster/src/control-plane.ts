@@ -35,7 +35,7 @@ import { createScheduler } from "@lenj/scheduler/assembly";
 import { Component } from "./faults/component.js";
 import { Host } from "./faults/host.js";
 import { Network } from "./faults/network.js";
-import { relayStorage } from "./simulation/relay-storage.js";
+import { relayStorage } from "./relay-storage.js";
 
 export interface ProcessPorts {
   readonly clock: Clock;

@@ -3,8 +3,7 @@
 // P1. Under virtual time, everything that can happen without time passing has happened before the next step.
 // P2. Virtual time stands still during a webhook call, which takes real time and has a real timeout.
 import type { Clock } from "@lenj/base";
-import { ManualClock } from "@lenj/base/testing";
-import { settled } from "./simulation/drivers/settled.js";
+import { EventLoop, settled } from "@lenj/virtual-world";
 
 export interface Pace {
   readonly clock: Clock;
@@ -17,11 +16,11 @@ export interface Pace {
 }
 
 export class VirtualPace implements Pace {
-  readonly clock: ManualClock;
+  readonly clock: EventLoop;
   readonly #calls = new Set<Promise<unknown>>();
 
   constructor(startMs?: number) {
-    this.clock = new ManualClock(startMs);
+    this.clock = new EventLoop(0, startMs);
   }
 
   /** P2. */

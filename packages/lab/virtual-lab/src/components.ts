@@ -6,7 +6,7 @@ import type { ApiClient } from "@lenj/client";
 import { startControllers, startScheduler } from "@lenj/cluster/control-plane";
 import { addressPlan, controllerManagerAddress, dnsAddress, nodeAddress, schedulerAddress } from "@lenj/lab/topology/addresses";
 import type { ProcessKind } from "@lenj/lab/topology/spec";
-import { certificate } from "@lenj/simulator/kernel/certificate";
+import { certificate } from "@lenj/virtual-world";
 import { APILink } from "./api/api-link.js";
 import type { APIServers } from "./api/api-servers.js";
 import type { Program, ProgramPorts } from "./kernel/lab-process.js";

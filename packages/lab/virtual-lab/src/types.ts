@@ -4,9 +4,9 @@ import type { ApiClient } from "@lenj/client";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { LabClient } from "@lenj/lab/api/lab-client";
-import type { StoreObserver } from "@lenj/simulator/store/checkers/store-observer";
 import type { VirtualNode } from "@lenj/virtual-pods/virtual-node";
 import type { VirtualPods } from "@lenj/virtual-pods/virtual-pods";
+import type { MemberObserver } from "@lenj/virtual-world/store";
 
 /** An administrator's connections. */
 export interface LabAccess {
@@ -27,7 +27,7 @@ export interface VirtualLabOptions {
   /** The source of more images, by name. */
   readonly images?: Readonly<Record<string, string>> | undefined;
   /** For tests: checks Raft's invariants. Its memory grows with the log. */
-  readonly raftChecker?: StoreObserver;
+  readonly raftChecker?: MemberObserver;
 }
 
 export interface UserAccess extends LabAccess {

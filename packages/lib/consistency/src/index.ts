@@ -9,6 +9,7 @@ import { checkSet } from "./set.js";
 export { type Anomaly, type AnomalyKind, groupBy } from "./finding.js";
 export { formatOperation, formatValue, type History, type Model, models, type Operation, parseHistory } from "./history.js";
 export type { SearchLimits };
+export { checkRegister };
 
 export interface CheckResult {
   /** In the order of their operations. Each is certain, even if the result is also inconclusive. */

@@ -1,5 +1,5 @@
 import { isUnavailable } from "@lenj/client";
-import { PretendNode } from "../deprecated.js";
+import { PretendNode } from "../deprecated/pretend-node.js";
 import { NumberedNode } from "../fake-node.js";
 import { type Cluster, type corev1, type Fault, resources, startCluster } from "../index.js";
 

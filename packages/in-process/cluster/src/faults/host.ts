@@ -1,5 +1,5 @@
 import type { Clock } from "@lenj/base";
-import { VirtualProcess } from "../simulation/process.js";
+import { VirtualProcess } from "@lenj/virtual-world";
 
 /** A node or a control plane component, with the faults that currently affect it. */
 export class Host {

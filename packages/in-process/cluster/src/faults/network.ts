@@ -3,14 +3,13 @@
 // N1. While no fault affects a link, a request is a direct call and takes no time.
 // N2. A request without a response fails after `responseTimeoutMs`. It may have been executed, or may be executed later.
 // N3. Watch events arrive in order and without a gap until the watch fails.
+import type { Timer } from "@lenj/base";
 import { type ApiClient, ApiError, type ApiRequest, InterceptedClient, unavailableError } from "@lenj/client";
-import { Call } from "../simulation/call.js";
-import { Delivery } from "../simulation/delivery.js";
-import { type Receiver, VirtualProcess } from "../simulation/process.js";
-import { tooManyRequests } from "../simulation/throttled.js";
+import { Connection, DelayWire, tooManyRequests, VirtualProcess, type Wire } from "@lenj/virtual-world";
 import type { Host } from "./host.js";
 
 const responseTimeoutMs = 30_000;
+const killedReason = "the process was killed";
 
 export interface Partition {
   readonly target: string;
@@ -21,7 +20,6 @@ export interface Partition {
 export class Network<Server> {
   /** By the other host. A paused wire holds back its messages. */
   readonly #wires = new Map<Host, { readonly up: VirtualProcess; readonly down: VirtualProcess }>();
-  readonly #connections = new Set<() => void>();
   #partitions: readonly Partition[] = [];
 
   constructor(readonly server: Host & { readonly running: Server | undefined }) {}
@@ -34,7 +32,7 @@ export class Network<Server> {
 
   /** Breaks the open requests and watches of an api-server that was killed. */
   resetConnections(): void {
-    for (const reset of [...this.#connections]) reset();
+    for (const reset of [...this.server.process.exitListeners]) reset();
   }
 
   /** A client on `host`. `clientOf` gives the direct client of a running server. When `killed` aborts, all its requests fail. */
@@ -57,27 +55,14 @@ export class Network<Server> {
       return server instanceof Error ? Promise.reject(server) : act(server);
     };
     if (!this.#isImpaired(host) || killed?.aborted === true) return serve();
-    const call = new Call<T>(this.#inbound(host), () => this.#delayMs(host), signal);
-    const timeout = host.process.after(responseTimeoutMs, () => call.abort(unavailableError("i/o timeout")));
-    call.whenOver(() => timeout.cancel());
-    call.whenOver(
-      this.#connect(
-        (error) => call.fail(error),
-        (error) => call.abort(error),
-        killed,
-      ),
-    );
-    const arrive = (): void => {
-      if (!call.isOver) this.server.process.run(() => call.answer(serve()));
-    };
-    host.process.run(() => call.send(() => this.#wiresOf(host).up.run(arrive)));
-    return call.result;
+    const { connection, close } = this.#connect(host, killed, () => this.#delayMs(host));
+    return connection.call("", undefined, serve, signal).finally(close);
   }
 
   /** Runs each action on `host` when a watch event would get there: for what a host learns from a watch that it shares with others. */
   relayTo(host: Host): (action: () => void) => void {
-    const delivery = new Delivery(this.#inbound(host), () => host.delayMs || undefined);
-    return (action) => delivery.travel(action);
+    const wire = new DelayWire(this.#inbound(host), () => host.delayMs || undefined);
+    return (action) => wire.send("", undefined, action);
   }
 
   /** Forgets a host that has been removed. */
@@ -91,43 +76,55 @@ export class Network<Server> {
     clientOf: (server: Server) => ApiClient,
     killed: AbortSignal | undefined,
   ): AsyncIterable<T> {
-    const signal = request.options?.signal;
-    const delivery = new Delivery<T>(this.#inbound(host), () => this.#delayMs(host) || undefined);
-    const hangUp = new AbortController();
-    const onAbort = (): void => delivery.abort(signal?.reason);
-    signal?.throwIfAborted();
-    signal?.addEventListener("abort", onAbort, { once: true });
-    const disconnect = this.#connect(
-      (error) => delivery.breakOff(error),
-      (error) => delivery.abort(error),
-      killed,
-    );
+    const { connection, timeout, close } = this.#connect(host, killed, () => this.#delayMs(host) || undefined);
+    const accept = (): Server | Error => this.#accept(host, killed);
+    /** The first message stands for the response's headers. */
+    async function* serve(signal: AbortSignal): AsyncIterable<T | undefined> {
+      const server = accept();
+      if (server instanceof Error) throw server;
+      const events = request.send(clientOf(server), { signal });
+      yield undefined;
+      yield* events;
+    }
     try {
-      const open = async (server: Server): Promise<void> =>
-        void delivery.forward(request.send(clientOf(server), { signal: hangUp.signal }));
-      await this.call(host, open, { signal, killed });
-      yield* delivery;
+      if (killed?.aborted === true) throw unavailableError(killedReason);
+      for await (const event of connection.stream("", undefined, serve, request.options?.signal)) {
+        if (event === undefined) timeout.cancel();
+        else yield event;
+      }
     } finally {
-      signal?.removeEventListener("abort", onAbort);
-      disconnect();
-      hangUp.abort(new Error("client hung up"));
+      close();
     }
   }
 
-  /** Registers a request or watch, to be told if either end is killed. Returns the function that removes it. */
-  #connect(onReset: (error: Error) => void, onKilled: (error: Error) => void, killed: AbortSignal | undefined): () => void {
-    const reset = (): void => onReset(unavailableError("read: connection reset by peer"));
-    const abort = (): void => onKilled(killedError());
-    this.#connections.add(reset);
-    killed?.addEventListener("abort", abort, { once: true });
-    return () => {
-      this.#connections.delete(reset);
-      killed?.removeEventListener("abort", abort);
+  /** A connection for one request. */
+  #connect(
+    host: Host,
+    killed: AbortSignal | undefined,
+    delayMs: () => number | undefined,
+  ): { connection: Connection; timeout: Timer; close: () => void } {
+    const outbound = new DelayWire(this.#wiresOf(host).up, delayMs);
+    // What has reached a paused server is executed later, even if the connection closes.
+    const upWire: Wire = {
+      send: (label, message, arrive) =>
+        host.process.run(() => connection.isOpen && outbound.send(label, message, () => this.server.process.run(arrive))),
+      clear: () => outbound.clear(),
     };
+    const wireOf = (from: VirtualProcess): Wire => (from === host.process ? upWire : new DelayWire(this.#inbound(host), delayMs));
+    const connection: Connection = new Connection(host.process, this.server.process, wireOf, unavailableError);
+    const timeout = host.process.after(responseTimeoutMs, () => connection.close("i/o timeout"));
+    const onKilled = (): void => connection.close(killedReason);
+    killed?.addEventListener("abort", onKilled);
+    const close = (): void => {
+      timeout.cancel();
+      killed?.removeEventListener("abort", onKilled);
+      connection.close("client hung up");
+    };
+    return { connection, timeout, close };
   }
 
   #accept(host: Host, killed: AbortSignal | undefined): Server | Error {
-    if (killed?.aborted === true) return killedError();
+    if (killed?.aborted === true) return unavailableError(killedReason);
     if (this.server.running === undefined) return unavailableError("connect: connection refused");
     return host.isThrottled ? new ApiError(tooManyRequests) : this.server.running;
   }
@@ -142,11 +139,10 @@ export class Network<Server> {
   }
 
   /** What the server sends passes the wire, and then waits for the host's process. */
-  #inbound(host: Host): Receiver {
+  #inbound(host: Host): DelayWire["receiver"] {
     const { loop } = host.process;
     const { down } = this.#wiresOf(host);
-    const run = (action: () => void): void => down.run(() => host.process.run(action));
-    return { loop, isAlive: true, run, after: (delayMs, action) => loop.after(delayMs, () => run(action)) };
+    return { loop, run: (action) => down.run(() => host.process.run(action)) };
   }
 
   #wiresOf(host: Host): { readonly up: VirtualProcess; readonly down: VirtualProcess } {
@@ -171,5 +167,3 @@ export class Network<Server> {
     update(down, this.server.name, host.name);
   }
 }
-
-const killedError = (): Error => unavailableError("the process was killed");

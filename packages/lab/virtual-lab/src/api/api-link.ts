@@ -5,18 +5,16 @@ import { delay } from "@lenj/base";
 import { type ApiClient, ApiError, type Discovery, unavailableError } from "@lenj/client";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import { ResourceServiceClient, type ResourceTransport } from "@lenj/client/resource-service";
-import { tooManyRequests } from "@lenj/cluster/simulation";
 import { apiserverPorts, clusterAddress } from "@lenj/lab/topology/addresses";
 import type { ResourceRef } from "@lenj/proto/lenj";
+import { Connection, latencyMs, PacketWire, tooManyRequests } from "@lenj/virtual-world";
 import type { Incarnation } from "../kernel/incarnation.js";
-import { Connection } from "../network/connection.js";
-import { latencyMs } from "../network/host-network.js";
 import type { APIServers, ServerProcess } from "./api-servers.js";
 import { serveREST } from "./exchange.js";
 import { rawTransportOf } from "./raw-transport.js";
 
 interface Session {
-  readonly connection: Connection;
+  readonly connection: Connection<Incarnation>;
   readonly target: ServerProcess;
   readonly server: APIServer;
   readonly discovery: ReturnType<typeof createInProcessDiscovery>;
@@ -106,7 +104,7 @@ export class APILink {
     const target = ready.length > 0 ? loop.pick(ready) : listening[0];
     if (target?.running === undefined || target.incarnation === undefined) return undefined;
     const { server } = target.running;
-    const connection = new Connection(network, this.from, target.incarnation, unavailableError);
+    const connection = new Connection(this.from, target.incarnation, (...ends) => new PacketWire(network, ...ends), unavailableError);
     return (this.#session = { connection, target, server, discovery: createInProcessDiscovery(server), transports: new Map() });
   }
 }

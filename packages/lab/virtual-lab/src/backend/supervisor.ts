@@ -6,10 +6,10 @@ import { LabError, unknownName } from "@lenj/lab/api/errors";
 import type { FaultTargets } from "@lenj/lab/backends/supervision/drivers/fault-handlers";
 import { EventFeed } from "@lenj/lab/events/event-feed";
 import type { Host } from "@lenj/lab/topology/spec";
+import { HostNetwork } from "@lenj/virtual-world";
 import { Incarnation } from "../kernel/incarnation.js";
 import type { LabLoop } from "../kernel/lab-loop.js";
 import { LabProcess, type ProcessDefinition, type Program, type Supervision } from "../kernel/lab-process.js";
-import { HostNetwork } from "../network/host-network.js";
 
 export class Supervisor implements FaultTargets, Supervision {
   /** Its own process, which no fault affects. */

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@lenj/base";
-import { SimulatedProcess } from "@lenj/simulator/kernel/process";
+import { SimulatedProcess } from "@lenj/virtual-world";
 import type { LabLoop } from "./lab-loop.js";
 
 /** A process from its start to its exit. */
@@ -7,7 +7,6 @@ export class Incarnation extends SimulatedProcess {
   readonly clock: Clock;
   /** "node-1" for the process "node-1/kubelet". */
   readonly host: string;
-  readonly exitListeners = new Set<() => void>();
 
   constructor(
     override readonly loop: LabLoop,
@@ -18,7 +17,7 @@ export class Incarnation extends SimulatedProcess {
     this.host = name.split("/")[0] as string;
     this.clock = {
       monotonicMs: () => loop.nowMs,
-      wallMs: () => loop.wallMs + skewMs,
+      wallMs: () => loop.wallMs() + skewMs,
       after: (delayMs, run) => this.after(delayMs, run),
       nextTurn: (run) => void this.after(0, run),
     };
@@ -34,12 +33,5 @@ export class Incarnation extends SimulatedProcess {
   override run(action: () => void): void {
     super.run(action);
     if (this.isAlive) this.loop.describe(`${this.name} ${this.isPaused ? "is paused" : "processes queued work"}`);
-  }
-
-  override terminate(): void {
-    if (!this.isAlive) return;
-    super.terminate();
-    for (const listener of [...this.exitListeners]) listener();
-    this.exitListeners.clear();
   }
 }

@@ -5,8 +5,7 @@
 import { type Clock, delay, type Random, SeededRandom } from "@lenj/base";
 import { crc32 } from "@lenj/base/crc32";
 import { queueMacrotask } from "@lenj/base/macrotask";
-import { EventLoop } from "@lenj/simulator/kernel/event-loop";
-import { startWallMs } from "@lenj/simulator/kernel/process";
+import { EventLoop } from "@lenj/virtual-world";
 import { runTurns } from "./drivers/turns.js";
 
 const finishTimeoutMs = 600_000;
@@ -23,15 +22,15 @@ export class LabLoop extends EventLoop {
 
   readonly observerClock: Clock = {
     monotonicMs: () => this.nowMs,
-    wallMs: () => this.wallMs,
+    wallMs: () => this.wallMs(),
     after: (delayMs, run) => {
       if (delayMs <= 0) queueMacrotask(() => this.#observers.runUntil(this.nowMs));
       return this.#observers.after(this.nowMs - this.#observers.nowMs + delayMs, run);
     },
   };
 
-  get wallMs(): number {
-    return startWallMs + Math.floor(this.nowMs);
+  override wallMs(): number {
+    return this.epochWallMs + Math.floor(this.nowMs);
   }
 
   get lastEvent(): string {
@@ -39,7 +38,7 @@ export class LabLoop extends EventLoop {
   }
 
   /** Names the running event. The first description counts. */
-  describe(text: string): void {
+  override describe(text: string): void {
     if (this.#description !== undefined) return;
     this.#description = text;
     for (let at = 0; at < text.length; at++) this.#mix(text.charCodeAt(at));

@@ -1,7 +1,7 @@
 // Raft messages on the lab's network. Raft repeats what is lost, so nothing is retransmitted or kept for a paused member.
-import { messageNames } from "@lenj/simulator/kernel/consensus/message-names";
-import { Network } from "@lenj/simulator/kernel/consensus/network";
-import { type HostNetwork, latencyMs, sizeOf } from "../network/host-network.js";
+
+import { type HostNetwork, latencyMs, sizeOf } from "@lenj/virtual-world";
+import { messageNames, Network } from "@lenj/virtual-world/store";
 
 type Message = Parameters<Network["send"]>[0];
 

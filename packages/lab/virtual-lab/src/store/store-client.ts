@@ -5,11 +5,10 @@ import { type EtcdClient, EtcdError, etcdErrorFromStatus } from "@lenj/etcd-clie
 import { assembleEtcdClient, type Streams, status } from "@lenj/etcd-client/assembly";
 import { CallError, type RpcCall, type RpcDuplexStream, type RpcMethod, type UnaryCaller, type UnaryCallOptions } from "@lenj/grpc";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import type { Handler } from "@lenj/simulator/store/store-member";
 import { toGrpcStatus } from "@lenj/store/core";
+import { Connection, latencyMs, PacketWire } from "@lenj/virtual-world";
+import type { Handler } from "@lenj/virtual-world/store";
 import type { Incarnation } from "../kernel/incarnation.js";
-import { Connection } from "../network/connection.js";
-import { latencyMs } from "../network/host-network.js";
 import { members, type StoreHost } from "./store-host.js";
 
 export const storeEndpoints = members.map(({ clientUrls }) => clientUrls[0]);
@@ -55,7 +54,7 @@ const labelOf = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
 const refused = (): CallError => new CallError(status.UNAVAILABLE, "No connection established: connection refused", true);
 
 class StoreChannel implements UnaryCaller {
-  #connection: Connection | undefined;
+  #connection: Connection<Incarnation> | undefined;
 
   constructor(
     readonly client: Incarnation,
@@ -118,12 +117,17 @@ class StoreChannel implements UnaryCaller {
     this.#connection?.close("Connection closed");
   }
 
-  #connect(): Connection | undefined {
+  #connect(): Connection<Incarnation> | undefined {
     if (this.#connection?.isOpen === true) return this.#connection;
     const { incarnation } = this.store.process;
     if (incarnation === undefined || !this.client.isAlive) return undefined;
     const errorOf = (reason: string): Error => new CallError(status.UNAVAILABLE, reason, false);
-    return (this.#connection = new Connection(this.store.network.hosts, this.client, incarnation, errorOf));
+    return (this.#connection = new Connection(
+      this.client,
+      incarnation,
+      (...ends) => new PacketWire(this.store.network.hosts, ...ends),
+      errorOf,
+    ));
   }
 
   async #refuse(): Promise<never> {

@@ -1,17 +1,11 @@
-// The host of one store member: its disk, and the simulator's member in a supervised process.
+// The host of one store member: its disk, and a simulated member in a supervised process.
 
 import type { StoreStatus } from "@lenj/lab/status/store-status";
 import { ordinals, storeAddress, storePorts } from "@lenj/lab/topology/addresses";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import { reportPeerDown } from "@lenj/simulator/kernel/consensus/peer-down";
-import { addVoter } from "@lenj/simulator/store/add-voter";
-import { followState } from "@lenj/simulator/store/applied-state";
-import type { StoreObserver } from "@lenj/simulator/store/checkers/store-observer";
-import { SimulatedDisk } from "@lenj/simulator/store/environment/simulated-disk";
-import type { DiskWrite } from "@lenj/simulator/store/environment/simulated-engine";
-import { noHooks } from "@lenj/simulator/store/seeded-bugs/bug-hooks";
-import { describeError, StoreMember } from "@lenj/simulator/store/store-member";
 import type { Replica } from "@lenj/store/testing";
+import type { DiskWrite, MemberObserver } from "@lenj/virtual-world/store";
+import { addVoter, describeError, followState, noHooks, reportPeerDown, SimulatedDisk, StoreMember } from "@lenj/virtual-world/store";
 import type { Supervisor } from "../backend/supervisor.js";
 import type { LabLoop } from "../kernel/lab-loop.js";
 import type { LabProcess, Program, ProgramPorts } from "../kernel/lab-process.js";
@@ -36,7 +30,7 @@ const fsyncSamplesMax = 100;
 interface StoreParts {
   readonly supervisor: Supervisor;
   readonly mirror: Mirror;
-  readonly checker: StoreObserver | undefined;
+  readonly checker: MemberObserver | undefined;
 }
 
 export function createStoreHosts(parts: StoreParts): StoreHost[] {

@@ -35,13 +35,26 @@ export class ManualClock implements Clock {
 
   /** Moves time forward by `ms`, firing every timer that falls due on the way, including ones set by fired timers. */
   advance(ms: number): void {
-    const targetMs = this.#nowMs + ms;
-    for (let next = this.#earliest(); next !== undefined && next.dueMs <= targetMs; next = this.#earliest()) {
-      this.#pop();
-      this.#nowMs = Math.max(this.#nowMs, next.dueMs);
-      next.callback?.();
-    }
-    this.#nowMs = targetMs;
+    this.runUntil(this.#nowMs + ms);
+  }
+
+  runUntil(endMs: number): void {
+    for (let run = this.takeNext(endMs); run !== undefined; run = this.takeNext(endMs)) run();
+    this.#nowMs = endMs;
+  }
+
+  /** Takes the next timer that is due by `endMs`, and moves time to it. */
+  takeNext(endMs: number): (() => void) | undefined {
+    const next = this.#earliest();
+    if (next === undefined || !(next.dueMs <= endMs)) return undefined;
+    this.#pop();
+    this.#nowMs = Math.max(this.#nowMs, next.dueMs);
+    return next.callback;
+  }
+
+  /** Moves time forward, but not past the next timer. */
+  skipTo(timeMs: number): void {
+    this.#nowMs = Math.max(this.#nowMs, Math.min(timeMs, this.#earliest()?.dueMs ?? timeMs));
   }
 
   /** Milliseconds until the next timer is due, or undefined when none is pending. */

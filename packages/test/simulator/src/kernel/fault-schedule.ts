@@ -1,5 +1,5 @@
 import type { FaultType } from "@lenj/faults";
-import type { EventLoop } from "./event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
 
 /** Faults of the shared model. A suffix selects the target or a variant; the seed selects the rest. */
 export type ModelFault<Name extends FaultType | `${FaultType}:${string}`> = Name;

@@ -1,4 +1,4 @@
-import type { EventLoop } from "../kernel/event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
 import type { Operation } from "../kernel/linearizability.js";
 import type { Cluster } from "./cluster.js";
 

@@ -1,6 +1,6 @@
 import { bootstrapLog, type ConfChange, type ConfState, type MemberID } from "@lenj/raft";
-import { Network } from "../kernel/consensus/network.js";
-import type { EventLoop } from "../kernel/event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
+import { Network } from "@lenj/virtual-world/store";
 import { Disk } from "./disk.js";
 import { Member, type MemberObserver, type RaftBugs } from "./member.js";
 import type { SimulationOptions } from "./raft-options.js";

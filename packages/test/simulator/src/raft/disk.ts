@@ -1,5 +1,5 @@
 import { type Entry, type HardState, MemoryLog, type MemoryLogState, type Ready, type Snapshot, type Term } from "@lenj/raft";
-import type { EventLoop } from "../kernel/event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
 import type { Checkpoint } from "./state-machine.js";
 
 /** One atomic write. */

@@ -8,8 +8,8 @@
 import { SeededRandom } from "@lenj/base";
 import { decodeConfChange, type Entry, type MemberID, type MemoryLog, type Message, RaftNode, type Ready } from "@lenj/raft";
 import { raftRules, type SafetyRules } from "@lenj/raft/testing";
-import type { Network } from "../kernel/consensus/network.js";
-import type { EventLoop } from "../kernel/event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
+import type { Network } from "@lenj/virtual-world/store";
 import type { Disk } from "./disk.js";
 import type { SimulationOptions } from "./raft-options.js";
 import { type Command, type CommandResult, decodeCommand, encodeCommand, KeyValueMachine } from "./state-machine.js";

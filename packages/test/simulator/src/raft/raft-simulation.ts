@@ -1,7 +1,7 @@
 import { InvariantError } from "@lenj/base";
 import { isRaftError } from "@lenj/raft";
+import { EventLoop } from "@lenj/virtual-world";
 import { RaftInvariants } from "../kernel/consensus/raft-invariants.js";
-import { EventLoop } from "../kernel/event-loop.js";
 import { checkLinearizability, type Operation } from "../kernel/linearizability.js";
 import { Violation } from "../kernel/violation.js";
 import { Client } from "./client.js";

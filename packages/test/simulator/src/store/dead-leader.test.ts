@@ -1,8 +1,7 @@
-import { reportPeerDown } from "../kernel/consensus/peer-down.js";
-import { EventLoop } from "../kernel/event-loop.js";
+import { EventLoop } from "@lenj/virtual-world";
+import { noHooks, reportPeerDown } from "@lenj/virtual-world/store";
 import { Coverage } from "./checkers/coverage.js";
 import { StoreObserver } from "./checkers/store-observer.js";
-import { noHooks } from "./seeded-bugs/bug-hooks.js";
 import { StoreCluster } from "./store-cluster.js";
 import { deriveStoreOptions } from "./store-options.js";
 import { callUnary, type Result } from "./workload/connection.js";

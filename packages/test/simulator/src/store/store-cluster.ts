@@ -1,13 +1,10 @@
 import type { ConfChange, ConfState, MemberID } from "@lenj/raft";
 import type { PeerAddress } from "@lenj/store/testing";
-import { Network } from "../kernel/consensus/network.js";
-import type { EventLoop } from "../kernel/event-loop.js";
-import { addVoter } from "./add-voter.js";
+import type { EventLoop } from "@lenj/virtual-world";
+import type { MemberHooks } from "@lenj/virtual-world/store";
+import { addVoter, Network, SimulatedDisk, StoreMember } from "@lenj/virtual-world/store";
 import type { Coverage } from "./checkers/coverage.js";
 import type { StoreObserver } from "./checkers/store-observer.js";
-import { SimulatedDisk } from "./environment/simulated-disk.js";
-import type { BugHooks } from "./seeded-bugs/bug-hooks.js";
-import { StoreMember } from "./store-member.js";
 import type { StoreOptions } from "./store-options.js";
 
 const firstURL = (id: MemberID): string => `http://member-${id}:2380`;
@@ -21,7 +18,7 @@ export class StoreCluster {
     readonly loop: EventLoop,
     readonly options: StoreOptions,
     readonly observer: StoreObserver,
-    readonly hooks: BugHooks,
+    readonly hooks: MemberHooks,
     readonly coverage: Coverage,
   ) {
     this.network = new Network(loop, options, (message) => this.member(message.to)?.receive(message) ?? false);

@@ -1,26 +1,21 @@
 import { SeededRandom } from "@lenj/base";
 import type { ReplicaConfig } from "@lenj/store/testing";
+import type { MemberOptions } from "@lenj/virtual-world/store";
 import type { CommonFault } from "../kernel/consensus/common-faults.js";
 import type { RunOptions } from "../kernel/consensus/run-options.js";
 import type { ModelFault } from "../kernel/fault-schedule.js";
 
 /** A run of whole stores, fully described. Everything but the seed is drawn from the seed ("swarm"). */
-export interface StoreOptions extends RunOptions {
+export interface StoreOptions extends MemberOptions, RunOptions {
   readonly writers: number;
   readonly watchers: number;
   readonly lessees: number;
   /** Clocks run between 1 - skew and 1 + skew. */
   readonly clockSkew: number;
-  readonly snapshotCount: number;
-  readonly catchUpEntries: number;
   readonly compactEveryMs: number;
-  readonly leaseCheckpointEverySeconds: number;
-  /** Between comparisons of the members' data; 0: never. */
-  readonly corruptCheckMs: number;
   readonly faults: readonly StoreFault[];
   /** Not drawn from the seed: the settings with which a lab saves CPU while it is idle. */
   readonly replica?: Partial<ReplicaConfig>;
-  readonly batchIntervalMs?: number;
 }
 
 export type StoreFault =
@@ -53,10 +48,6 @@ const allFaults: readonly StoreFault[] = [
   "loss",
   "partition:long",
 ];
-
-/** Raft time of every simulated member: upstream's defaults. */
-export const heartbeatMs = 100;
-export const electionTicks = 10;
 
 /** The options that `seed` stands for. */
 export function deriveStoreOptions(seed: number): StoreOptions {

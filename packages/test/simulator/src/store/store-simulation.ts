@@ -1,5 +1,6 @@
 import type { PeerCounts } from "@lenj/store/testing";
-import { EventLoop } from "../kernel/event-loop.js";
+import { EventLoop } from "@lenj/virtual-world";
+import { type MemberHooks, noHooks } from "@lenj/virtual-world/store";
 import { checkLinearizability } from "../kernel/linearizability.js";
 import { Violation } from "../kernel/violation.js";
 import { Coverage } from "./checkers/coverage.js";
@@ -7,7 +8,6 @@ import { checkHistory } from "./checkers/history-check.js";
 import { LeaseRules } from "./checkers/lease-rules.js";
 import { StoreObserver } from "./checkers/store-observer.js";
 import { StoreNemesis } from "./faults/store-nemesis.js";
-import { type BugHooks, noHooks } from "./seeded-bugs/bug-hooks.js";
 import { StoreCluster } from "./store-cluster.js";
 import type { StoreOptions } from "./store-options.js";
 import { Ballast } from "./workload/ballast.js";
@@ -50,7 +50,7 @@ const checkEveryMs = 500;
  */
 export async function runStoreSimulation(
   options: StoreOptions,
-  settings: { readonly hooks?: BugHooks; readonly onTrace?: (line: string) => void } = {},
+  settings: { readonly hooks?: MemberHooks; readonly onTrace?: (line: string) => void } = {},
 ): Promise<StoreResult> {
   const run = new StoreRun(options, settings.hooks ?? noHooks);
   run.loop.onTrace = settings.onTrace;
@@ -77,7 +77,7 @@ class StoreRun {
 
   constructor(
     readonly options: StoreOptions,
-    hooks: BugHooks,
+    hooks: MemberHooks,
   ) {
     this.loop = new EventLoop(options.seed);
     this.cluster = new StoreCluster(this.loop, options, this.observer, hooks, this.coverage);

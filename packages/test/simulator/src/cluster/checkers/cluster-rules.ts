@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KubeObject } from "@lenj/client";
 import type { appsv1, corev1, policyv1 } from "@lenj/proto/k8s";
-import { startWallMs } from "../../kernel/process.js";
+import { startWallMs } from "@lenj/virtual-world";
 import { idOf, type Ledger, promptMs } from "../environment/ledger.js";
 import { appKinds } from "../workload/manifests.js";
 import { operatorName } from "../workload/operator.js";

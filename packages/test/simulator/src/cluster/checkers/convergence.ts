@@ -1,7 +1,7 @@
 // Whether everything is as its owners want it, told from what the store holds.
 import type { KubeObject } from "@lenj/client";
 import type { appsv1, batchv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
-import { startWallMs } from "../../kernel/process.js";
+import { startWallMs } from "@lenj/virtual-world";
 import type { ClusterSimulationOptions } from "../cluster-options.js";
 import type { Environment } from "../environment/environment.js";
 import { idOf, type Ledger, storyOf } from "../environment/ledger.js";

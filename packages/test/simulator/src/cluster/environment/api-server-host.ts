@@ -1,17 +1,14 @@
-// An api-server over its link to the store, and the connections that clients have to it.
-//
-// AH1. Every connection to a process that dies breaks.
+// An api-server over its link to the store.
 import type { APIServer } from "@lenj/apiserver/assembly";
 import { createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import { clientFor, startAPIServer } from "@lenj/cluster/control-plane";
-import type { SkewedClock } from "../../kernel/process.js";
+import type { SkewedClock } from "@lenj/virtual-world";
 import type { Environment, Server, ServerSide } from "./environment.js";
 import { guardedStorage } from "./guarded-storage.js";
 import { Host } from "./host.js";
 import { StoreLink } from "./store-link.js";
 
 export class APIServerHost extends Host implements Server {
-  readonly #connections = new Set<() => void>();
   readonly #clients = new Map<string, ServerSide>();
   #server: APIServer | undefined;
   link: StoreLink | undefined;
@@ -23,28 +20,8 @@ export class APIServerHost extends Host implements Server {
     super(env, `api-server-${number}`);
   }
 
-  /** `onBroken` is called once, unless the result was called before. */
-  connect(onBroken: () => void): () => void {
-    this.#connections.add(onBroken);
-    return () => this.#connections.delete(onBroken);
-  }
-
-  breakConnections(): void {
-    const broken = [...this.#connections];
-    this.#connections.clear();
-    for (const onBroken of broken) onBroken();
-  }
-
   get isServing(): boolean {
     return this.isUp && this.#server !== undefined;
-  }
-
-  /** Runs in the api-server, as soon as it can; what reaches one that died since is lost with its connection. */
-  serve(user: string, act: (side: ServerSide) => void): void {
-    this.process.run(() => {
-      if (this.#server !== undefined) act(this.#sideOf(this.#server, user));
-      else this.breakConnections();
-    });
   }
 
   protected boot(clock: SkewedClock): void {
@@ -66,10 +43,10 @@ export class APIServerHost extends Host implements Server {
   protected override onCrashed(): void {
     this.#server = undefined;
     this.#clients.clear();
-    this.breakConnections();
   }
 
-  #sideOf(server: APIServer, user: string): ServerSide {
+  sideOf(user: string): ServerSide {
+    const server = this.#server as APIServer;
     let side = this.#clients.get(user);
     if (side === undefined) {
       side = { client: clientFor(server, user), discovery: createInProcessDiscovery(server) };

@@ -2,7 +2,7 @@
 // machine's time.
 import { generateKeyPairSync } from "node:crypto";
 import type { ControllerPorts } from "@lenj/cluster/control-plane";
-import { certificate } from "../../kernel/certificate.js";
+import { certificate } from "@lenj/virtual-world";
 
 /** A request that holds its subject's name, and nothing else. */
 export const requestOf = (commonName: string): string =>

@@ -1,6 +1,6 @@
 // What happened, in order and with reasons, for whoever reads a failing seed.
 import type { LogFields, Logger } from "@lenj/base";
-import type { EventLoop } from "../../kernel/event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
 
 interface Entry {
   readonly atMs: number;

@@ -2,6 +2,8 @@
 //
 // CL1. A request without a response may have been executed.
 // CL2. Events of a watch arrive in order and without a gap until it breaks.
+
+import { delay } from "@lenj/base";
 import {
   type ApiRequest,
   type DiscoveryClient,
@@ -13,8 +15,8 @@ import {
   unavailableError,
   type WatchEvent,
 } from "@lenj/client";
-import { Call, Delivery } from "@lenj/cluster/simulation";
-import type { SimulatedProcess } from "../../kernel/process.js";
+import { type SimulatedProcess, SkewedClock } from "@lenj/virtual-world";
+import { Dialer } from "./dialer.js";
 import { digestOf } from "./digest.js";
 import type { Environment, Server, ServerSide } from "./environment.js";
 import { listPodMetrics, podMetrics } from "./pod-metrics.js";
@@ -34,7 +36,7 @@ const breakMessage = "read: connection reset by peer";
 
 export class ClientLink extends InterceptedClient implements Pick<DiscoveryClient, "discover"> {
   #server: Server | undefined;
-  readonly #watches = new Set<() => void>();
+  readonly #dialer: Dialer;
 
   constructor(
     readonly env: Environment,
@@ -43,6 +45,7 @@ export class ClientLink extends InterceptedClient implements Pick<DiscoveryClien
     readonly faults: LinkFaults,
   ) {
     super({ unary: (request) => this.#unary(request), watch: (request) => this.#watch(request), close: () => Promise.resolve() });
+    this.#dialer = new Dialer(process, unavailableError);
   }
 
   discover(): ReturnType<DiscoveryClient["discover"]> {
@@ -64,35 +67,19 @@ export class ClientLink extends InterceptedClient implements Pick<DiscoveryClien
     const signal = request.options?.signal;
     signal?.throwIfAborted();
     const server = this.#connect();
-    const delivery = new Delivery<WatchEvent<T>>(this.process, () => this.#delayMs() + this.#lagMs(request.resource.resource));
-    const hangUp = new AbortController();
-    const serving = server.process;
-    const end = (): void => void this.env.loop.after(this.#delayMs(), () => serving.run(() => hangUp.abort(new Error("client hung up"))));
-    const breakOff = (): void => {
-      delivery.breakOff(unavailableError(breakMessage));
-      end();
-    };
-    const disconnect = server.connect(breakOff);
-    this.#watches.add(breakOff);
-    const onAbort = (): void => delivery.breakOff(signal?.reason);
-    signal?.addEventListener("abort", onAbort, { once: true });
-    this.env.loop.after(this.#delayMs(), () =>
-      server.serve(this.user, ({ client }) => void delivery.forward(request.send(client, { signal: hangUp.signal }))),
+    const delays = [() => this.#delayMs(), () => this.#lagMs(request.resource.resource)] as const;
+    yield* this.#dialer.stream(
+      server.process,
+      delays,
+      (hangUp) => request.send(server.sideOf(this.user).client, { signal: hangUp }),
+      signal,
     );
-    try {
-      yield* delivery;
-    } finally {
-      signal?.removeEventListener("abort", onAbort);
-      this.#watches.delete(breakOff);
-      disconnect();
-      end();
-    }
   }
 
   /** The next call may go to another server. */
   breakWatches(): void {
     this.#server = undefined;
-    for (const breakOff of [...this.#watches]) breakOff();
+    this.#dialer.breakStreams();
   }
 
   #lagMs(resource: string): number {
@@ -114,33 +101,24 @@ export class ClientLink extends InterceptedClient implements Pick<DiscoveryClien
     return this.#server;
   }
 
-  #call<T>(signal: AbortSignal | undefined, act: (side: ServerSide) => Promise<T>): Promise<T> {
+  async #call<T>(signal: AbortSignal | undefined, act: (side: ServerSide) => Promise<T>): Promise<T> {
     const { loop, networkFaults } = this.env;
-    const call = new Call<T>(this.process, () => this.#delayMs(), signal);
     let server: Server;
     try {
       server = this.#connect();
     } catch (error) {
-      call.fail(error);
-      return call.result;
+      await delay(new SkewedClock(this.process, 1, 0), this.#delayMs(), signal);
+      throw error;
     }
-    const disconnect = server.connect(() => call.fail(unavailableError(breakMessage)));
-    call.whenOver(disconnect);
-    const isLost = loop.chance(networkFaults.lostCallPerMille);
-    const isAnswerLost = loop.chance(networkFaults.lostAnswerPerMille);
-    call.send(() => {
-      if (isLost) call.fail(unavailableError(breakMessage));
-      else
-        server.serve(this.user, (side) => {
-          loop.actor = this.user;
-          const work = act(side);
-          if (isAnswerLost) {
-            const forget = (): void => call.fail(unavailableError(breakMessage));
-            work.then(forget, forget);
-          } else call.answer(work);
-        });
-    });
-    return call.result;
+    const serve = async (): Promise<T> => {
+      if (loop.chance(networkFaults.lostCallPerMille)) throw unavailableError(breakMessage);
+      loop.actor = this.user;
+      const work = act(server.sideOf(this.user));
+      if (!loop.chance(networkFaults.lostAnswerPerMille)) return await work;
+      await Promise.allSettled([work]);
+      throw unavailableError(breakMessage);
+    };
+    return await this.#dialer.call(server.process, () => this.#delayMs(), serve, signal);
   }
 
   #write<T>(request: ApiRequest<Promise<T>>, act: (side: ServerSide) => Promise<T>): Promise<T> {

@@ -1,7 +1,7 @@
 // A process that works on what the api-servers have: controllers, scheduler, kubelet.
 
 import type { ControllerPorts } from "@lenj/cluster/control-plane";
-import type { SkewedClock } from "../../kernel/process.js";
+import type { SkewedClock } from "@lenj/virtual-world";
 import { ClientLink, type LinkFaults, noLinkFaults } from "./client-link.js";
 import type { Environment } from "./environment.js";
 import { Host } from "./host.js";
@@ -41,10 +41,5 @@ export class ComponentHost extends Host {
       this.keep(program);
       void program.failed?.then(end);
     }, end);
-  }
-
-  protected override onCrashed(): void {
-    // Its connections close with it.
-    this.link?.breakWatches();
   }
 }

@@ -2,8 +2,8 @@
 import type { ObjectStorage } from "@lenj/apiserver/core";
 import { SeededRandom } from "@lenj/base";
 import type { ApiClient, DiscoveryClient, GroupVersionResource, KubeObject, ObjectKey } from "@lenj/client";
-import { EventLoop } from "../../kernel/event-loop.js";
-import type { SimulatedProcess } from "../../kernel/process.js";
+import type { SimulatedProcess } from "@lenj/virtual-world";
+import { EventLoop } from "@lenj/virtual-world";
 import type { Violation } from "../../kernel/violation.js";
 import type { ClusterSimulationOptions } from "../cluster-options.js";
 import { Chronicle } from "./chronicle.js";
@@ -38,8 +38,8 @@ export interface ServerSide {
 export interface Server {
   readonly isServing: boolean;
   readonly process: SimulatedProcess;
-  connect(onBroken: () => void): () => void;
-  serve(user: string, act: (side: ServerSide) => void): void;
+  /** Only while it is serving. */
+  sideOf(user: string): ServerSide;
 }
 
 /** Seeds a bug between a process and what it talks to, where it has the same effect as inside the process. */

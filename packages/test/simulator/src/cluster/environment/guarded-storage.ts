@@ -3,7 +3,7 @@
 import { type ObjectStorage, StorageError } from "@lenj/apiserver/core";
 import { GuardedWriter } from "@lenj/apiserver/testing";
 import type { Clock } from "@lenj/base";
-import { relayStorage } from "@lenj/cluster/simulation";
+import { relayStorage } from "@lenj/cluster/assembly";
 import { type EtcdClient, EtcdError, isEtcdError } from "@lenj/etcd-client";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { StoreLink } from "./store-link.js";

@@ -1,7 +1,7 @@
 // A host with one process, which is started again whenever it ended.
 //
 // H1. At most one incarnation lives; what an earlier one left under way never comes to an end.
-import { SimulatedProcess, SkewedClock } from "../../kernel/process.js";
+import { SimulatedProcess, SkewedClock } from "@lenj/virtual-world";
 import type { Environment } from "./environment.js";
 
 /** As an init system does it. */

@@ -1,7 +1,7 @@
 // What a metrics server says, one that is always right: an app's work, shared by the pods that are ready for it.
 import type { GroupVersionResource, KubeObject, ListResult, SelectOptions } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { startWallMs } from "../../kernel/process.js";
+import { startWallMs } from "@lenj/virtual-world";
 import { isActive, isReady } from "../checkers/facts.js";
 import { busyMilliCPU } from "../workload/manifests.js";
 import type { Environment } from "./environment.js";

@@ -7,7 +7,7 @@ import { MemoryStorage } from "@lenj/apiserver/testing";
 import type { Timer } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import type { EventLoop } from "../../kernel/event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
 import type { Ledger } from "./ledger.js";
 
 type WriteOptions = Parameters<ObjectStorage["create"]>[2];

@@ -3,8 +3,8 @@
 // SL1. A refused call did nothing; of one whose answer is lost nobody can say.
 // SL2. Changes reach the api-server in order and without a gap, however late.
 import { type ObjectStorage, StorageError } from "@lenj/apiserver/core";
-import { Call, Delivery } from "@lenj/cluster/simulation";
-import type { SimulatedProcess } from "../../kernel/process.js";
+import { SimulatedProcess } from "@lenj/virtual-world";
+import { Dialer } from "./dialer.js";
 import type { RecordedStore } from "./recorded-store.js";
 
 type Message = ReturnType<ObjectStorage["watch"]> extends AsyncIterable<infer M> ? M : never;
@@ -22,14 +22,19 @@ export interface StoreFaults {
 export const noStoreFaults = (): StoreFaults => ({ refusedPerMille: 0, lostPerMille: 0, slowMs: 0, watchLagMs: 0 });
 
 export class StoreLink implements ObjectStorage {
-  readonly #watches = new Set<Delivery<Message>>();
+  readonly #dialer: Dialer;
+  /** The store never fails by itself. */
+  readonly #server: SimulatedProcess;
 
   constructor(
     readonly store: RecordedStore,
     readonly process: SimulatedProcess,
     readonly faults: StoreFaults,
     readonly callMs: () => number,
-  ) {}
+  ) {
+    this.#dialer = new Dialer(process, (reason) => new StorageError("COMPACTED", reason));
+    this.#server = new SimulatedProcess(process.loop);
+  }
 
   get(...args: Parameters<ObjectStorage["get"]>): ReturnType<ObjectStorage["get"]> {
     return this.ask(args[1]?.signal, () => this.store.get(args[0]));
@@ -50,20 +55,9 @@ export class StoreLink implements ObjectStorage {
     return this.ask(args[2]?.signal, () => this.store.delete(args[0], args[1]), true);
   }
 
-  async *watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<Message> {
-    const delivery = new Delivery<Message>(this.process, () => this.callMs() + this.faults.watchLagMs);
-    const hangUp = new AbortController();
-    const onAbort = (): void => delivery.breakOff(signal.reason);
-    signal.addEventListener("abort", onAbort, { once: true });
-    this.#watches.add(delivery);
-    void delivery.forward(this.store.watch(prefix, afterRevision, hangUp.signal));
-    try {
-      yield* delivery;
-    } finally {
-      signal.removeEventListener("abort", onAbort);
-      this.#watches.delete(delivery);
-      hangUp.abort(new Error("watch closed"));
-    }
+  watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<Message> {
+    const serve = (hangUp: AbortSignal): AsyncIterable<Message> => this.store.watch(prefix, afterRevision, hangUp);
+    return this.#dialer.stream(this.#server, [this.callMs, () => this.faults.watchLagMs], serve, signal);
   }
 
   requestProgress(): void {
@@ -71,26 +65,22 @@ export class StoreLink implements ObjectStorage {
     loop.after(this.callMs(), () => this.store.requestProgress());
   }
 
-  breakWatches(error: unknown): void {
-    for (const delivery of this.#watches) delivery.breakOff(error);
+  /** Ends the watches as a compaction does. */
+  breakWatches(): void {
+    this.#dialer.breakStreams("etcdserver: mvcc: required revision has been compacted");
   }
 
   /** Runs `act` at the store, with the faults of the moment. */
   ask<T>(signal: AbortSignal | undefined, act: () => Promise<T>, isWrite = false): Promise<T> {
-    const { process, faults, callMs } = this;
-    const { loop } = process;
-    const call = new Call<T>(process, callMs, signal);
-    call.send(() => {
-      if (loop.chance(faults.refusedPerMille)) {
-        call.fail(new StorageError("UNAVAILABLE", "etcdserver: no leader"));
-        return;
-      }
+    const { faults } = this;
+    const { loop } = this.process;
+    const serve = async (): Promise<T> => {
+      if (loop.chance(faults.refusedPerMille)) throw new StorageError("UNAVAILABLE", "etcdserver: no leader");
       const work = act();
-      if (isWrite && loop.chance(faults.lostPerMille)) {
-        const forget = (): void => call.fail(new StorageError("UNAVAILABLE", "etcdserver: request timed out"));
-        work.then(forget, forget);
-      } else call.answer(work);
-    }, faults.slowMs);
-    return call.result;
+      if (!isWrite || !loop.chance(faults.lostPerMille)) return await work;
+      await Promise.allSettled([work]);
+      throw new StorageError("UNAVAILABLE", "etcdserver: request timed out");
+    };
+    return this.#dialer.call(this.#server, () => this.callMs() + faults.slowMs / 2, serve, signal);
   }
 }

@@ -1,4 +1,3 @@
-import { StorageError } from "@lenj/apiserver/core";
 import type { corev1 } from "@lenj/proto/k8s";
 import { FaultSchedule } from "../../kernel/fault-schedule.js";
 import { isActive } from "../checkers/facts.js";
@@ -181,7 +180,7 @@ export class ClusterNemesis {
         const server = loop.pick(servers);
         env.chronicle.note(faultSource, `the store is compacted, and ${server.name} has to list again`);
         env.store.compact(env.store.revision);
-        server.link?.breakWatches(new StorageError("COMPACTED", "etcdserver: mvcc: required revision has been compacted"));
+        server.link?.breakWatches();
         break;
       }
     }

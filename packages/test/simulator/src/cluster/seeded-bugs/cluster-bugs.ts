@@ -1,9 +1,9 @@
 // Bugs that clusters had, each as near to the original as can be. Numbers are those of Kubernetes' issues.
 
 import { type ApiClient, ApiError, isUnavailable, type KubeObject, type WatchEvent } from "@lenj/client";
-import { relayStorage } from "@lenj/cluster/simulation";
+import { relayStorage } from "@lenj/cluster/assembly";
 import type { corev1 } from "@lenj/proto/k8s";
-import { startWallMs } from "../../kernel/process.js";
+import { startWallMs } from "@lenj/virtual-world";
 import type { Environment } from "../environment/environment.js";
 import { idOf } from "../environment/ledger.js";
 import { type ClusterBug, controllers, inClientOf, restarts } from "./cluster-bug.js";

@@ -1,7 +1,7 @@
 // Unsound ways for an api-server to retry a write whose response was lost. They take the place of its GuardedWriter.
 
 import { type ObjectStorage, StorageError } from "@lenj/apiserver/core";
-import { relayStorage } from "@lenj/cluster/simulation";
+import { relayStorage } from "@lenj/cluster/assembly";
 import type { Environment } from "../environment/environment.js";
 import type { ClusterBug } from "./cluster-bug.js";
 

@@ -1,7 +1,7 @@
 // Bugs in what runs and protects pods: budgets, names, indexes, schedules, claims, quotas, autoscaling, scenarios.
 
 import type { ApiClient, KubeObject, WatchEvent } from "@lenj/client";
-import { relayStorage } from "@lenj/cluster/simulation";
+import { relayStorage } from "@lenj/cluster/assembly";
 import type { appsv1, batchv1, certificatesv1, corev1, policyv1, resourcev1 } from "@lenj/proto/k8s";
 import { podMetrics } from "../environment/pod-metrics.js";
 import { type ClusterBug, controllers, inClientOf, restarts } from "./cluster-bug.js";

@@ -1,7 +1,7 @@
 // Scenarios about certificates and tokens. Where their end is that they are gone, their past shows what was done before.
 import { type KubeObject, resources } from "@lenj/client";
 import type { certificatesv1, corev1 } from "@lenj/proto/k8s";
-import { certificate } from "../../kernel/certificate.js";
+import { certificate } from "@lenj/virtual-world";
 import { requestOf } from "../environment/authority.js";
 import type { Ledger } from "../environment/ledger.js";
 import { scenarioNamespace as namespace, type Scenario, type Thing, thing, unless } from "./scenario.js";

@@ -1,7 +1,7 @@
 // Somebody at a keyboard who asks until the api-server says that it is so.
 import { delay } from "@lenj/base";
 import { type GroupVersionResource, isAlreadyExists, isInvalid, isNotFound, type KubeObject, type ObjectKey } from "@lenj/client";
-import { SimulatedProcess, SkewedClock } from "../../kernel/process.js";
+import { SimulatedProcess, SkewedClock } from "@lenj/virtual-world";
 import { ClientLink, noLinkFaults } from "../environment/client-link.js";
 import type { Environment } from "../environment/environment.js";
 

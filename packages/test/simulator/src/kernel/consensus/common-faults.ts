@@ -1,9 +1,9 @@
 // The faults that the Raft simulation and the store simulation share.
 import type { MemberID } from "@lenj/raft";
-import type { EventLoop } from "../event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
+import type { Network } from "@lenj/virtual-world/store";
+import { reportPeerDown } from "@lenj/virtual-world/store";
 import type { FaultSchedule, ModelFault } from "../fault-schedule.js";
-import type { Network } from "./network.js";
-import { reportPeerDown } from "./peer-down.js";
 
 export type CommonFault =
   | ModelFault<"kill" | "kill:all" | "pause" | "partition" | "partition:one-way" | "partition:leader" | "io-fault:slow" | "loss">

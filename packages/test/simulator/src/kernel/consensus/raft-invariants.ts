@@ -8,20 +8,9 @@
 // Commit Monotonic, Term Monotonic: within an incarnation; the term also across restarts as far as it was promised to others.
 // Source: Raft paper, figure 3.
 
-import type { Entry, MemberID, Message, RaftNode, RaftStorage, Ready } from "@lenj/raft";
+import type { Entry, MemberID, Message, Ready } from "@lenj/raft";
+import type { ObservedMember } from "@lenj/virtual-world/store";
 import { Violation } from "../violation.js";
-
-/** What a checked member shows of itself. */
-export interface ObservedMember {
-  readonly id: MemberID;
-  readonly isUp: boolean;
-  readonly node: Pick<RaftNode, "status"> | undefined;
-  /** Its log, as far as it is durable. */
-  readonly memory: Pick<RaftStorage, "firstIndex" | "lastIndex" | "term"> | undefined;
-  readonly applied: number;
-  /** Canonical text of the state at `applied`; undefined when it cannot be told now. */
-  describeState(): string | undefined;
-}
 
 interface MemberRecord {
   term: number;

@@ -1,4 +1,4 @@
-import type { LinkOptions } from "./network.js";
+import type { LinkOptions } from "@lenj/virtual-world/store";
 
 /** What every run has, whatever its members run. */
 export interface RunOptions extends LinkOptions {

@@ -2,7 +2,7 @@
 //
 // L1. A lease is not revoked for age before its time has passed since the last answered renewal was asked for, on the fastest clock there is.
 // L2. A renewal that says "no such lease" is right about that: it is revoked, or its time has passed.
-import type { EventLoop } from "../../kernel/event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
 import { Violation } from "../../kernel/violation.js";
 
 interface Held {

@@ -1,15 +1,17 @@
 // Ties together what happens in the cluster and what clients see.
 //
 // O1. Nothing here throws into the store: what is wrong is kept, and the run ends after the event that showed it.
+
 import { InvariantError } from "@lenj/base";
 import { isRaftError, type Message, type Ready } from "@lenj/raft";
 import { type Command, decodeCommandHeader, isStoreError } from "@lenj/store/core";
-import { type ObservedMember, RaftInvariants } from "../../kernel/consensus/raft-invariants.js";
+import type { MemberObserver, ObservedMember } from "@lenj/virtual-world/store";
+import { RaftInvariants } from "../../kernel/consensus/raft-invariants.js";
 import { Violation } from "../../kernel/violation.js";
 import type { ClientOperation } from "./client-operation.js";
 import type { LeaseRules } from "./lease-rules.js";
 
-export class StoreObserver {
+export class StoreObserver implements MemberObserver {
   readonly invariants = new RaftInvariants<ObservedMember>();
   readonly #byRequest = new WeakMap<object, ClientOperation>();
   readonly #byEntry = new Map<string, ClientOperation>();
@@ -25,6 +27,10 @@ export class StoreObserver {
     // It came up through an event: in a real process, nothing would have caught it.
     else if (isStoreError(error)) this.violation = new Violation("Uncaught", error.message);
     else throw error;
+  }
+
+  onUnexpectedFailure({ id }: ObservedMember, reason: string): void {
+    this.report(new Violation("Recovery", `member ${id} failed: ${reason}`));
   }
 
   /** The operation that an entry of the log stands for, when a client asked for it. */

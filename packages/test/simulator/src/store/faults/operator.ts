@@ -4,8 +4,8 @@
 // O2. A machine is taken away for good once the cluster says that its member is removed.
 // O3. Alarms outlive the member that they were raised for, as in etcd: who removes it disarms them, too.
 import { etcdserverpb } from "@lenj/proto/etcd";
+import type { StoreMember } from "@lenj/virtual-world/store";
 import type { StoreCluster } from "../store-cluster.js";
-import type { StoreMember } from "../store-member.js";
 import { callUnary } from "../workload/connection.js";
 
 const { AlarmRequest_AlarmAction: AlarmAction, AlarmType } = etcdserverpb;

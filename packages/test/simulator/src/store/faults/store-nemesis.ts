@@ -2,10 +2,11 @@
 //
 // N1. Only what a store promises to survive: a majority's durable data stays whole. So one member at a time may be damaged, and it is
 //     mended or replaced before the next; membership goes through the store's own service, one change at a time.
+
+import type { StoreMember } from "@lenj/virtual-world/store";
 import { CommonFaults } from "../../kernel/consensus/common-faults.js";
 import { FaultSchedule } from "../../kernel/fault-schedule.js";
 import type { StoreCluster } from "../store-cluster.js";
-import type { StoreMember } from "../store-member.js";
 import type { StoreFault } from "../store-options.js";
 import { type Ballast, ballastText } from "../workload/ballast.js";
 import { Operator } from "./operator.js";

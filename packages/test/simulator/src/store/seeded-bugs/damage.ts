@@ -1,8 +1,9 @@
 // Bugs of finding damage to a state, and of replacing it.
 import type { Replica } from "@lenj/store/testing";
+import { noHooks } from "@lenj/virtual-world/store";
 import type { StoreOptions } from "../store-options.js";
-import { leaveOutRows, noHooks } from "./bug-hooks.js";
 import type { StoreBug } from "./historic.js";
+import { leaveOutRows } from "./leave-out-rows.js";
 
 /** Damage comes often here, and to members that are otherwise well enough to be compared. */
 export const damageOptions: Partial<StoreOptions> = {

@@ -3,24 +3,25 @@
 // Source: the track record in etcd's tests/robustness/README.md.
 import { encodeRevision, type Watcher, type WatchHub } from "@lenj/mvcc";
 import type { DataFolder, LevelDatabase, WriteOperation } from "@lenj/store/testing";
+import { type MemberHooks, noHooks } from "@lenj/virtual-world/store";
 import type { SeededBug } from "../../kernel/simulation.js";
 import type { StoreOptions } from "../store-options.js";
-import { type BugHooks, leaveOutRows, noHooks } from "./bug-hooks.js";
+import { leaveOutRows } from "./leave-out-rows.js";
 
 export interface StoreBug extends SeededBug {
   /** Overrides the options of a seed, for a bug that random options seldom trigger. */
   readonly options?: Partial<StoreOptions>;
   /** Called once for each run. */
-  readonly hooks: () => BugHooks;
+  readonly hooks: () => MemberHooks;
 }
 
-const onOpened = (apply: BugHooks["onOpened"]): BugHooks => ({ ...noHooks, onOpened: apply });
+const onOpened = (apply: MemberHooks["onOpened"]): MemberHooks => ({ ...noHooks, onOpened: apply });
 
 /** Writes to one database go through `change`, which gets what is to be written and how to write it. */
 const onWrite = (
   name: "state" | "log",
   change: (operations: readonly WriteOperation[], write: (some: readonly WriteOperation[]) => Promise<void>) => Promise<void>,
-): BugHooks => ({
+): MemberHooks => ({
   ...noHooks,
   folder: (folder) => ({
     ...folder,
@@ -40,14 +41,14 @@ const isScheduledCompaction = (key: Uint8Array): boolean => Buffer.from(key).toS
 /** Every so many writes, so that a run is not over at its first restart. */
 const everyFewWrites = 3;
 
-function appliedIndexFirst(): BugHooks {
+function appliedIndexFirst(): MemberHooks {
   return onWrite("state", async (operations, write) => {
     await write(operations.filter(isAppliedRow));
     await write(operations.filter((operation) => !isAppliedRow(operation)));
   });
 }
 
-function appliedIndexLeftOut(): BugHooks {
+function appliedIndexLeftOut(): MemberHooks {
   let writes = 0;
   return onWrite("state", (operations, write) => {
     writes += 1;
@@ -55,7 +56,7 @@ function appliedIndexLeftOut(): BugHooks {
   });
 }
 
-function answersBeforeDurable(): BugHooks {
+function answersBeforeDurable(): MemberHooks {
   return onWrite("log", (operations, write) => {
     write(operations).catch(() => {});
     return Promise.resolve();
@@ -63,7 +64,7 @@ function answersBeforeDurable(): BugHooks {
 }
 
 /** A state that arrived whole is opened without some table. */
-function restoredWithout(prefix: string): BugHooks {
+function restoredWithout(prefix: string): MemberHooks {
   const skipRows = (database: LevelDatabase): LevelDatabase => {
     const rows = database.rows.bind(database);
     database.rows = async function* (gte, lt, view) {
@@ -243,7 +244,7 @@ export const historicBugs: readonly StoreBug[] = [
     },
     hooks: () => ({
       ...noHooks,
-      takesLateSnapshots: true,
+      appliedIndex: () => -1,
       folder: (folder) => ({ ...folder, dropIncoming: () => folder.installIncoming() }),
     }),
   },

@@ -1,6 +1,7 @@
 // Bugs of a state's way from one member to another.
+
+import { noHooks } from "@lenj/virtual-world/store";
 import type { StoreOptions } from "../store-options.js";
-import { noHooks } from "./bug-hooks.js";
 import type { StoreBug } from "./historic.js";
 
 /** States travel often here, and on links that break. */

@@ -1,8 +1,8 @@
 import type { RpcCall, RpcDuplexStream } from "@lenj/grpc";
 import { isMvccError } from "@lenj/mvcc";
 import { isStoreError } from "@lenj/store/core";
-import type { EventLoop } from "../../kernel/event-loop.js";
-import type { StoreMember } from "../store-member.js";
+import type { EventLoop } from "@lenj/virtual-world";
+import type { StoreMember } from "@lenj/virtual-world/store";
 
 export type Result = { readonly value: unknown } | { readonly error: string };
 /** Calls one method of a member. `settle` runs at most once; never when the member dies meanwhile. NOT_SENT: nobody was there. */

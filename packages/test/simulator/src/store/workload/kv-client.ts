@@ -1,11 +1,11 @@
 // A client of the key-value service: one call at a time, at a random member, and a record of what it was told.
 import { etcdserverpb } from "@lenj/proto/etcd";
+import type { StoreMember } from "@lenj/virtual-world/store";
 import type { Operation } from "../../kernel/linearizability.js";
 import { Violation } from "../../kernel/violation.js";
 import type { Answer, ClientOperation, Request } from "../checkers/client-operation.js";
 import { describePair, text } from "../checkers/reference-store.js";
 import { pairOf } from "../checkers/watch-record.js";
-import type { StoreMember } from "../store-member.js";
 import { callUnary, type Result } from "./connection.js";
 import { drawRequest, type RegisterUse } from "./requests.js";
 import type { Session } from "./session.js";

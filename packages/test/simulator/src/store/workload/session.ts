@@ -1,4 +1,4 @@
-import type { EventLoop } from "../../kernel/event-loop.js";
+import type { EventLoop } from "@lenj/virtual-world";
 import type { StoreObserver } from "../checkers/store-observer.js";
 import type { StoreCluster } from "../store-cluster.js";
 

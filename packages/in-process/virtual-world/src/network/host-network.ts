@@ -1,8 +1,6 @@
 // The links between hosts, with their faults and traffic counters.
 import type { LinkQuality } from "@lenj/faults";
-import type { LabStatus } from "@lenj/lab/api/control";
-import type { HostFlow } from "@lenj/lab/backends/namespaces/network/host-flows";
-import type { LabLoop } from "../kernel/lab-loop.js";
+import type { EventLoop } from "../event-loop.js";
 
 export const latencyMs = 1;
 /** Linux's minimum retransmission timeout. */
@@ -13,14 +11,14 @@ const headerBytes = 100;
 const queueMsMax = 400;
 
 export class HostNetwork {
-  cuts: LabStatus["cuts"] = [];
+  cuts: readonly (readonly [string, string, "one-way"?])[] = [];
   readonly links = new Map<string, LinkQuality>();
   readonly #busyUntilMs = new Map<string, number>();
   readonly #sentBytes = new Map<string, Map<string, number>>();
 
-  constructor(readonly loop: LabLoop) {}
+  constructor(readonly loop: EventLoop) {}
 
-  get flows(): HostFlow[] {
+  get flows(): { readonly from: string; readonly to: string; readonly bytes: number }[] {
     return [...this.#sentBytes].flatMap(([from, sent]) => [...sent].map(([to, bytes]) => ({ from, to, bytes })));
   }
 

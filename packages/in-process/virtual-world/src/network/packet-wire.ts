@@ -1,13 +1,19 @@
-// One direction of a TCP connection.
+// One direction of a TCP connection over a HostNetwork.
 //
 // W1. Messages arrive in order and at most once. A lost one is retransmitted, and delays those behind it.
 // W2. If the oldest message cannot be delivered for `stallTimeoutMs`, the connection times out. That also bounds the queue.
 import type { Timer } from "@lenj/base";
-import type { Incarnation } from "../kernel/incarnation.js";
-import { type HostNetwork, retransmitMs } from "./host-network.js";
+import type { VirtualProcess } from "../process.js";
+import { reset, type Wire } from "./connection.js";
+import { type HostNetwork, retransmitMs, sizeOf } from "./host-network.js";
 
 const stallTimeoutMs = 30_000;
 const retransmitMsMax = 1_600;
+
+export interface HostProcess extends VirtualProcess {
+  readonly name: string;
+  readonly host: string;
+}
 
 interface Segment {
   readonly label: string;
@@ -18,26 +24,25 @@ interface Segment {
   dueMs?: number | undefined;
 }
 
-export class Wire {
+export class PacketWire implements Wire {
   readonly #queue: Segment[] = [];
   #timer: Timer | undefined;
   #backoffMs = retransmitMs;
 
   constructor(
     readonly network: HostNetwork,
-    readonly from: Incarnation,
-    readonly to: Incarnation,
+    readonly from: HostProcess,
+    readonly to: HostProcess,
     readonly onTimeout: () => void,
   ) {}
 
-  send(label: string, bytes: number, arrive: () => void): void {
-    const segment = { label, bytes, arrive, sentMs: this.network.loop.nowMs };
+  send(label: string, message: unknown, arrive: () => void): void {
+    const segment = { label, bytes: message === reset ? 0 : sizeOf(message), arrive, sentMs: this.network.loop.nowMs };
     this.#transmit(segment);
     this.#queue.push(segment);
     this.#schedule();
   }
 
-  /** Drops what has not arrived. */
   clear(): void {
     this.#queue.length = 0;
     this.#timer?.cancel();

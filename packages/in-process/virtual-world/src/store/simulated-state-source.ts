@@ -3,10 +3,10 @@
 // C1. Chunks come in order, or not at all once the call is broken. Either end hears of that, though perhaps late.
 import type { FetchStateRequest, SnapshotChunk } from "@lenj/proto/raft";
 import type { PeerAddress, StateSource } from "@lenj/store/testing";
-import type { Network } from "../../kernel/consensus/network.js";
-import type { SimulatedProcess } from "../../kernel/process.js";
+import type { SimulatedProcess } from "../skewed-clock.js";
 import { Inbox } from "./inbox.js";
 import type { Peer } from "./peer.js";
+import type { Network } from "./raft-network.js";
 
 const chunkLossPerMille = 50;
 /** Share of refills that break because one of the two ends dies. */

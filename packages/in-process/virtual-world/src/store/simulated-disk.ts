@@ -11,7 +11,7 @@ import {
   type StorageEngine,
   type WriteOperation,
 } from "@lenj/store/testing";
-import type { EventLoop } from "../../kernel/event-loop.js";
+import type { EventLoop } from "../event-loop.js";
 import { type DiskWrite, type EngineHost, type Rows, SimulatedEngine, store } from "./simulated-engine.js";
 
 export type DatabaseName = "state" | "log";

@@ -22,21 +22,13 @@ import {
   type ServiceContext,
   StateReceiver,
 } from "@lenj/store/testing";
-import { SimulatedProcess, SkewedClock } from "../kernel/process.js";
-import { Violation } from "../kernel/violation.js";
-import { digestState } from "./checkers/state-digest.js";
-import type { Peer } from "./environment/peer.js";
-import type { SimulatedDisk } from "./environment/simulated-disk.js";
-import { SimulatedStateSource } from "./environment/simulated-state-source.js";
-import {
-  closeStore,
-  clusterID,
-  type MemberServices,
-  maxRequestBytes,
-  type OpenedStore,
-  observeReplica,
-  openStore,
-} from "./opened-store.js";
+import { SimulatedProcess, SkewedClock } from "../skewed-clock.js";
+import type { MemberServices } from "./member-ports.js";
+import { closeStore, clusterID, maxRequestBytes, type OpenedStore, observeReplica, openStore } from "./opened-store.js";
+import type { Peer } from "./peer.js";
+import type { SimulatedDisk } from "./simulated-disk.js";
+import { SimulatedStateSource } from "./simulated-state-source.js";
+import { digestState } from "./state-digest.js";
 
 const restartAfterFailureMs = 500;
 const txnOpsMax = 128;
@@ -260,7 +252,7 @@ export class StoreMember implements Peer {
       partials: hooks.partials(this.disk.partials(process), this.disk),
       // What it waits for ends with the process.
       signal: new AbortController().signal,
-      appliedIndex: () => (hooks.takesLateSnapshots ? -1 : this.applied),
+      appliedIndex: () => hooks.appliedIndex(this.applied),
       isOutOfService: () => this.#service?.isOut !== false,
       replaceState: () => this.#replaceState(),
     });
@@ -384,7 +376,7 @@ export class StoreMember implements Peer {
     } else if (this.disk.isLogDamaged && isStoreError(error, "DATA_DAMAGED")) {
       this.isLost = true;
     } else {
-      this.services.observer?.report(new Violation("Recovery", `member ${this.id} failed: ${describeError(error)}`));
+      this.services.observer?.onUnexpectedFailure(this, describeError(error));
     }
   }
 }

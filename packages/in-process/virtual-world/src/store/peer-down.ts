@@ -1,5 +1,5 @@
 import type { MemberID } from "@lenj/raft";
-import type { Network } from "./network.js";
+import type { Network } from "./raft-network.js";
 
 export interface Listener {
   readonly id: MemberID;

@@ -3,22 +3,25 @@
 // D1. What arrives while the receiver is stopped waits for it, in order; what arrives after its death reaches nobody.
 // D2. After breakOff() nothing arrives any more but the error that it gave.
 import { BoundedQueue } from "@lenj/base";
-import type { Receiver } from "./process.js";
+import { DelayWire } from "@lenj/virtual-world";
+import type { Receiver } from "./call.js";
 
 /** Far more than a simulation sends; a receiver this far behind is a bug. */
 const undeliveredMax = 1_000_000;
 
+/** @deprecated Use `Connection` of @lenj/virtual-world. */
 export class Delivery<T> {
   readonly #inbox = new BoundedQueue<T>(undeliveredMax);
-  readonly #underWay: (() => void)[] = [];
-  #lastDueMs = 0;
+  readonly #wire: DelayWire;
   #isBroken = false;
 
   constructor(
     readonly receiver: Receiver,
     /** Undefined: the message needs no timer, unless an earlier one is still on its way. */
     readonly delayMs: () => number | undefined,
-  ) {}
+  ) {
+    this.#wire = new DelayWire(receiver, delayMs);
+  }
 
   /** Whether anybody will ever take what is sent. */
   get isOpen(): boolean {
@@ -41,7 +44,7 @@ export class Delivery<T> {
   breakOff(error: unknown): void {
     if (this.#isBroken) return;
     this.#isBroken = true;
-    this.#underWay.length = 0;
+    this.#wire.clear();
     this.receiver.run(() => this.#inbox.fail(error));
   }
 
@@ -70,18 +73,6 @@ export class Delivery<T> {
 
   /** Runs `arrive` in the receiver after the delay, and after everything that was sent before. */
   travel(arrive: () => void): void {
-    if (!this.isOpen) return;
-    const { loop } = this.receiver;
-    const delayMs = this.delayMs();
-    this.#underWay.push(arrive);
-    // The queue decides the order, not the timers: after a pause they fire late and close together.
-    const deliver = (): void => this.receiver.run(() => this.#underWay.shift()?.());
-    if (delayMs === undefined && this.#underWay.length === 1) return deliver();
-    this.#lastDueMs = Math.max(this.#lastDueMs, loop.nowMs + (delayMs ?? 0));
-    loop.after(this.#lastDueMs - loop.nowMs, () => {
-      // A reaction to a message is attributed to its receiver.
-      loop.actor = undefined;
-      deliver();
-    });
+    if (this.isOpen) this.#wire.send("", undefined, arrive);
   }
 }

@@ -11,9 +11,9 @@ import {
   type PromotionForwarder,
   StateSender,
 } from "@lenj/store/testing";
-import type { Network } from "../../kernel/consensus/network.js";
-import type { SimulatedProcess } from "../../kernel/process.js";
+import type { SimulatedProcess } from "../skewed-clock.js";
 import type { Peer } from "./peer.js";
+import type { Network } from "./raft-network.js";
 import { SimulatedStateChannel } from "./simulated-state-channel.js";
 
 /** A call to a peer is given up after this long. */

@@ -7,15 +7,13 @@ export interface Scheduler {
   actor?: string | undefined;
 }
 
-/** Where messages arrive. */
-export type Receiver = Pick<VirtualProcess, "loop" | "isAlive" | "run" | "after">;
-
 /**
  * One incarnation of a process. Its timers and messages wait while it is paused (SIGSTOP), and are dropped when it terminates.
  *
  * P1. Its code runs only through `run`; after terminate() none of it runs.
  */
 export class VirtualProcess<Loop extends Scheduler = Scheduler> {
+  readonly exitListeners = new Set<() => void>();
   #isAlive = true;
   #waiting: (() => void)[] | undefined;
 
@@ -70,7 +68,10 @@ export class VirtualProcess<Loop extends Scheduler = Scheduler> {
   }
 
   terminate(): void {
+    if (!this.#isAlive) return;
     this.#isAlive = false;
     this.#waiting = undefined;
+    for (const listener of [...this.exitListeners]) listener();
+    this.exitListeners.clear();
   }
 }

@@ -1,11 +1,8 @@
 import type { Clock, Timer } from "@lenj/base";
-import { VirtualProcess } from "@lenj/cluster/simulation";
 import type { EventLoop } from "./event-loop.js";
+import { VirtualProcess } from "./process.js";
 
 export class SimulatedProcess extends VirtualProcess<EventLoop> {}
-
-/** What a wall clock shows when a run begins. */
-export const startWallMs = Date.UTC(2026, 0, 1);
 
 /** A process's clocks: they run fast or slow by `rate`, and the monotonic one begins anywhere. */
 export class SkewedClock implements Clock {
@@ -24,7 +21,7 @@ export class SkewedClock implements Clock {
   }
 
   wallMs(): number {
-    return startWallMs + this.process.loop.nowMs * this.rate;
+    return this.process.loop.epochWallMs + this.process.loop.nowMs * this.rate;
   }
 
   after(delayMs: number, callback: () => void): Timer {

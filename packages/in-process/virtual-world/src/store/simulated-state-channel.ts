@@ -4,10 +4,10 @@
 // C2. Who did not break it hears of that late, or never: the receiver may still wait for the rest when the sender begins anew.
 import type { SnapshotChunk, SnapshotReply } from "@lenj/proto/raft";
 import type { StateChannel } from "@lenj/store/testing";
-import type { Network } from "../../kernel/consensus/network.js";
-import type { SimulatedProcess } from "../../kernel/process.js";
+import type { SimulatedProcess } from "../skewed-clock.js";
 import { Inbox } from "./inbox.js";
 import type { Peer } from "./peer.js";
+import type { Network } from "./raft-network.js";
 
 /** Share of states that take so long that the receiver may have moved on meanwhile. */
 const slowStatesPerMille = 200;

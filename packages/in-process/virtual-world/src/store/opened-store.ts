@@ -1,51 +1,21 @@
-// What a simulated member has open: the store's own code over the simulator's disk and links, opened and closed as a whole.
+// What a simulated member has open: the store's own code over a simulated disk and links, opened and closed as a whole.
 //
 // Not:   the process that it runs in (StoreMember).
 // S1. Data is opened by the store's own code, also after a whole state arrived; nothing is carried over in memory.
 // S2. Observers hear of what leaves the replica at the moment it leaves; they report violations and never throw into the store.
-import { type Logger, SeededRandom } from "@lenj/base";
+import { SeededRandom } from "@lenj/base";
 import type { ConfChange, Ready } from "@lenj/raft";
-import {
-  LeaseKeeper,
-  MembershipChanges,
-  type OpenedData,
-  openData,
-  type PeerAddress,
-  type PeerCounts,
-  Replica,
-  type ReplicaConfig,
-} from "@lenj/store/testing";
-import type { Network } from "../kernel/consensus/network.js";
-import type { ObservedMember } from "../kernel/consensus/raft-invariants.js";
-import type { SimulatedProcess, SkewedClock } from "../kernel/process.js";
-import type { StoreObserver } from "./checkers/store-observer.js";
-import type { Peer } from "./environment/peer.js";
-import type { SimulatedDisk } from "./environment/simulated-disk.js";
-import { SimulatedTransport } from "./environment/simulated-transport.js";
-import type { BugHooks } from "./seeded-bugs/bug-hooks.js";
-import { electionTicks, heartbeatMs, type StoreOptions } from "./store-options.js";
+import { LeaseKeeper, MembershipChanges, type OpenedData, openData, type PeerCounts, Replica } from "@lenj/store/testing";
+import type { SimulatedProcess, SkewedClock } from "../skewed-clock.js";
+import type { MemberServices, ObservedMember } from "./member-ports.js";
+import type { SimulatedDisk } from "./simulated-disk.js";
+import { SimulatedTransport } from "./simulated-transport.js";
 
+/** Raft's timing: upstream's defaults. */
+export const heartbeatMs = 100;
+export const electionTicks = 10;
 export const clusterID = 0xc105n;
 export const maxRequestBytes = 1_572_864;
-
-export interface MemberServices {
-  readonly network: Network;
-  readonly options: Pick<
-    StoreOptions,
-    "snapshotCount" | "catchUpEntries" | "leaseCheckpointEverySeconds" | "corruptCheckMs" | "batchIntervalMs"
-  >;
-  /** In place of the simulator's settings. */
-  readonly replica?: Partial<ReplicaConfig>;
-  readonly observer: StoreObserver | undefined;
-  /** Takes over from the member when its process has failed. */
-  readonly onFailed?: (error: unknown) => void;
-  readonly hooks: BugHooks;
-  readonly logger: Logger;
-  readonly peerAt: (url: string) => Peer | undefined;
-  readonly peer: (id: bigint) => Peer | undefined;
-  /** The members that an operator would name to one that joins. */
-  readonly known: () => readonly PeerAddress[];
-}
 
 /** The member that opens the store. */
 interface Owner extends ObservedMember {

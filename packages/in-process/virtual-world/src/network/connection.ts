@@ -3,41 +3,50 @@
 // C1. A call without a response may have been executed.
 // C2. When one process exits, the other learns of it over the network: behind a partition, only by a timeout.
 import { BoundedQueue } from "@lenj/base";
-import type { Incarnation } from "../kernel/incarnation.js";
-import { type HostNetwork, sizeOf } from "./host-network.js";
-import { Wire } from "./wire.js";
+import type { VirtualProcess } from "../process.js";
 
 /** A stream whose reader is further behind is reset. */
 const unreadMax = 100_000;
 const resetByPeer = "read: connection reset by peer";
 
-export class Connection {
+/** The message of a packet without data. */
+export const reset = Symbol("reset");
+
+/** One direction of a connection. Messages arrive in order. */
+export interface Wire {
+  /** Runs `arrive` in the receiver. `label` and `message` serve only traces and traffic counters. */
+  send(label: string, message: unknown, arrive: () => void): void;
+  /** Drops what has not arrived. */
+  clear(): void;
+}
+
+export class Connection<Process extends VirtualProcess = VirtualProcess> {
   /** As the client sees it. */
   isOpen = true;
   readonly #up: Wire;
   readonly #down: Wire;
   readonly #clientCalls = new Set<(error: unknown) => void>();
   readonly #serverCalls = new Set<AbortController>();
-  readonly #onClientExit = (): void => this.#up.send("TCP reset", 0, () => this.close(resetByPeer));
-  readonly #onServerExit = (): void => this.#down.send("TCP reset", 0, () => this.close(resetByPeer));
+  /** Closes the connection when everything that the client has sent has arrived. */
+  readonly hangUp = (): void => this.#up.send("TCP reset", reset, () => this.close());
+  readonly #onServerExit = (): void => this.#down.send("TCP reset", reset, () => this.close());
 
   constructor(
-    network: HostNetwork,
-    readonly client: Incarnation,
-    readonly server: Incarnation,
+    readonly client: Process,
+    readonly server: Process,
+    wireOf: (from: Process, to: Process, onTimeout: () => void) => Wire,
     /** The error of the calls on a connection that broke. */
     readonly errorOf: (reason: string) => Error,
   ) {
     const onTimeout = (): void => this.close("i/o timeout");
-    this.#up = new Wire(network, client, server, onTimeout);
-    this.#down = new Wire(network, server, client, onTimeout);
-    client.exitListeners.add(this.#onClientExit);
+    this.#up = wireOf(client, server, onTimeout);
+    this.#down = wireOf(server, client, onTimeout);
+    client.exitListeners.add(this.hangUp);
     server.exitListeners.add(this.#onServerExit);
   }
 
-  /** `message` only counts as traffic. */
   send(label: string, message: unknown, arrive: () => void): void {
-    if (this.isOpen && this.client.isAlive) this.#up.send(label, sizeOf(message), arrive);
+    if (this.isOpen && this.client.isAlive) this.#up.send(label, message, arrive);
   }
 
   /** Runs `serve` in the server. Its signal aborts when the client cancels. */
@@ -60,7 +69,11 @@ export class Connection {
     };
     const forward = async (cancelled: AbortSignal): Promise<void> => {
       for await (const message of serve(cancelled))
-        this.#reply(label, message, () => inbox.offer(message) || cancel(this.errorOf(resetByPeer)));
+        this.#reply(label, message, () => {
+          // A reaction to a message is attributed to its receiver.
+          this.client.loop.actor = undefined;
+          if (!inbox.offer(message)) cancel(this.errorOf(resetByPeer));
+        });
     };
     const cancel = this.#start(label, request, forward, { resolve: () => inbox.close(), reject, signal });
     try {
@@ -71,20 +84,21 @@ export class Connection {
     }
   }
 
-  close(reason: string): void {
+  close(reason: string = resetByPeer): void {
     if (!this.isOpen) return;
     this.isOpen = false;
     this.#up.clear();
     this.#down.clear();
-    this.client.exitListeners.delete(this.#onClientExit);
+    this.client.exitListeners.delete(this.hangUp);
     this.server.exitListeners.delete(this.#onServerExit);
+    if (this.#clientCalls.size + this.#serverCalls.size === 0) return;
     const error = this.errorOf(reason);
     for (const fail of [...this.#clientCalls]) this.client.run(() => fail(error));
     for (const call of [...this.#serverCalls]) this.server.run(() => call.abort(error));
   }
 
   #reply(label: string, message: unknown, arrive: () => void): void {
-    if (this.isOpen && this.server.isAlive) this.#down.send(`response to ${label}`, sizeOf(message), arrive);
+    if (this.isOpen && this.server.isAlive) this.#down.send(`response to ${label}`, message, arrive);
   }
 
   /** Returns the function that cancels the call. */
@@ -107,6 +121,7 @@ export class Connection {
     this.#clientCalls.add(cancel);
     const respond = async (): Promise<void> => {
       this.#serverCalls.add(call);
+      if (!this.isOpen) call.abort(this.errorOf(resetByPeer));
       try {
         const response = await serve(call.signal);
         this.#reply(label, response, () => end() && resolve(response));

@@ -1,9 +1,9 @@
 import { resources } from "@lenj/client";
 import { problemsOf } from "@lenj/lab/status/problems";
-import { StoreObserver } from "@lenj/simulator/store/checkers/store-observer";
-import { advance, applyWeb, createConfigMap, eventsOf, leaderOf, podsOf, rolledOut, until } from "./testing/lab-helpers.js";
-import type { VirtualLab } from "./types.js";
-import { startVirtualLab } from "./virtual-lab.js";
+import { advance, applyWeb, createConfigMap, eventsOf, leaderOf, podsOf, rolledOut, until } from "@lenj/virtual-lab/testing/lab-helpers";
+import type { VirtualLab } from "@lenj/virtual-lab/types";
+import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
+import { StoreObserver } from "./checkers/store-observer.js";
 
 jest.setTimeout(120_000);
 const raftChecker = new StoreObserver();

@@ -1,8 +1,11 @@
 // One request between two processes: it travels, is served, and its response travels back.
 //
 // C1. The result settles only in the caller's process, and at most once. A caller that died or gave up never sees the response.
-import type { Receiver } from "./process.js";
+import type { VirtualProcess } from "@lenj/virtual-world";
 
+export type Receiver = Pick<VirtualProcess, "loop" | "isAlive" | "run" | "after">;
+
+/** @deprecated Use `Connection` of @lenj/virtual-world. */
 export class Call<T> {
   readonly result: Promise<T>;
   #resolve!: (value: T) => void;

@@ -1,0 +1,10 @@
+export { certificate } from "./certificate.js";
+export { settled } from "./drivers/settled.js";
+export { EventLoop, startWallMs } from "./event-loop.js";
+export { Connection, type Wire } from "./network/connection.js";
+export { DelayWire } from "./network/delay-wire.js";
+export { HostNetwork, latencyMs, sizeOf } from "./network/host-network.js";
+export { PacketWire } from "./network/packet-wire.js";
+export { tooManyRequests } from "./network/throttled.js";
+export { VirtualProcess } from "./process.js";
+export { SimulatedProcess, SkewedClock } from "./skewed-clock.js";
