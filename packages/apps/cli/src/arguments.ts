@@ -1,8 +1,16 @@
 // Parsers for the arguments and options of `lenj`. Each throws InvalidArgumentError with what it expects.
-import { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "@lenj/lab/text/units";
-import type { HostPort, NodeMount } from "@lenj/lab/topology/config";
-import { nodesMax } from "@lenj/lab/topology/nodes";
-import { type PublishedPort, publishedPortOf } from "@lenj/lab/topology/published-port";
+
+import {
+  type HostPort,
+  type NodeMount,
+  nodesMax,
+  type PublishedPort,
+  publishedPortOf,
+  readBitsPerSecond,
+  readBytes,
+  readCPUs,
+  readDurationMs,
+} from "@lenj/lab";
 import * as shared from "@lenj/lab-commands/parsers";
 import { newGroupProblem, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import { InvalidArgumentError } from "commander";

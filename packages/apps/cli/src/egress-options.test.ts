@@ -1,4 +1,4 @@
-import type { LabConfig } from "@lenj/lab/topology/config";
+import type { LabConfig } from "@lenj/lab";
 import { type EgressHost, parseEgressVariable, planEgress } from "./egress-options.js";
 
 const user: EgressHost = { isRoot: false };

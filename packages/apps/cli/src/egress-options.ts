@@ -1,5 +1,5 @@
 // Decides whether one start of a lab has egress: from the flag, the lab's setting, LENJ_EGRESS and the host. Pure.
-import type { LabConfig } from "@lenj/lab/topology/config";
+import type { LabConfig } from "@lenj/lab";
 
 export type EgressConfig = Pick<LabConfig, "egress" | "hasOutside" | "usesSlirp">;
 type Setting = NonNullable<LabConfig["egress"]>;

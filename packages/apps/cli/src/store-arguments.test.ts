@@ -1,4 +1,4 @@
-import type { LabPaths } from "@lenj/lab/topology/config";
+import type { LabPaths } from "@lenj/lab";
 import { endpointArguments, needsEndpoints } from "./store-arguments.js";
 
 const paths = { pki: "/lab/pki" } as LabPaths;

@@ -1,5 +1,5 @@
 // Which store commands need a running member, and the flags that connect them to a lab's replicas. Pure.
-import type { LabPaths } from "@lenj/lab/topology/config";
+import type { LabPaths } from "@lenj/lab";
 
 /** Whether these arguments of `lenj store` need a running cluster but name none. */
 export function needsEndpoints(args: readonly string[]): boolean {

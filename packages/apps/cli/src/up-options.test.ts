@@ -1,4 +1,4 @@
-import type { LabConfig } from "@lenj/lab/topology/config";
+import type { LabConfig } from "@lenj/lab";
 import { parseGroups, parseMounts, parsePublished, parseTimeMs } from "./arguments.js";
 import {
   checkUnchanged,

@@ -1,11 +1,25 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
-import { plural } from "@lenj/lab/text/plural";
-import { runsEtcd } from "@lenj/lab/topology/component-settings";
-import type { Components, ContainerRuntime, HostPort, LabConfig, NodeMount } from "@lenj/lab/topology/config";
-import { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "@lenj/lab/topology/group-nodes";
-import { formatHostPort } from "@lenj/lab/topology/host-access";
-import { type ClockOptions, describeClock, isOtherClock, planClock } from "@lenj/lab/topology/lab-clock";
-import { formatPublishedPort, type PublishedPort } from "@lenj/lab/topology/published-port";
+
+import {
+  type ClockOptions,
+  type Components,
+  type ContainerRuntime,
+  describeClock,
+  formatHostPort,
+  formatPublishedPort,
+  type HostCapacity,
+  type HostPort,
+  isOtherClock,
+  keptNodes,
+  type LabConfig,
+  type NodeMount,
+  type PublishedPort,
+  planClock,
+  plural,
+  realGroupsOf,
+  realGroupsProblem,
+  runsEtcd,
+} from "@lenj/lab";
 import { groupLabel, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import type { IPFamily } from "./arguments.js";
 import { type EgressHost, hasEgress, planEgress } from "./egress-options.js";

@@ -1,7 +1,6 @@
 // Starts a lab's processes in order, so that none has to back off while it waits for another.
 import { delay } from "@lenj/base";
-import { ensureObject } from "@lenj/lab/backends/drivers/ensure-object";
-import { clusterObjects } from "@lenj/lab/topology/cluster-objects";
+import { clusterObjects, ensureObject } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import { APILink } from "./api/api-link.js";
 import type { APIServers } from "./api/api-servers.js";

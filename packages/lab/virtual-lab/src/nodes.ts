@@ -1,6 +1,5 @@
 // The lab's nodes and the network of their pods.
-import { LabError } from "@lenj/lab/api/errors";
-import { dnsAddress, nodeAddress, ordinals } from "@lenj/lab/topology/addresses";
+import { dnsAddress, LabError, nodeAddress, ordinals } from "@lenj/lab";
 import type { VirtualNode } from "@lenj/virtual-pods/virtual-node";
 import { VirtualPods } from "@lenj/virtual-pods/virtual-pods";
 import type { Supervisor } from "./backend/supervisor.js";

@@ -3,7 +3,7 @@ import type { Clock } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import type { EtcdClient } from "@lenj/etcd-client";
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab";
 import type { VirtualNode } from "@lenj/virtual-pods/virtual-node";
 import type { VirtualPods } from "@lenj/virtual-pods/virtual-pods";
 import type { MemberObserver } from "@lenj/virtual-world/store";

@@ -1,9 +1,7 @@
 import { resources } from "@lenj/client";
 import type { ExecRequest } from "@lenj/client/raw/transport";
-import type { LabClient } from "@lenj/lab/api/lab-client";
-import { contract, type Probe } from "@lenj/lab/backends/testing/contract";
-import type { LabConfig, LabPaths } from "@lenj/lab/topology/config";
-import { planTopology } from "@lenj/lab/topology/topology";
+import { type LabClient, type LabConfig, type LabPaths, planTopology } from "@lenj/lab";
+import { contract, type Probe } from "@lenj/lab/testing";
 import type { coordinationv1 } from "@lenj/proto/k8s";
 import { controllerConfig } from "./components.js";
 import { advance, applyWeb, createConfigMap, eventsOf, podsOf, post, rolledOut, send, until } from "./testing/lab-helpers.js";

@@ -1,6 +1,5 @@
 // Assembles a virtual lab.
-import { LabError } from "@lenj/lab/api/errors";
-import { LabService } from "@lenj/lab/api/lab-service";
+import { LabError, LabService } from "@lenj/lab";
 import { APILink } from "./api/api-link.js";
 import { APIServers } from "./api/api-servers.js";
 import { administrator } from "./api/exchange.js";

@@ -2,12 +2,10 @@
 
 import assert from "node:assert/strict";
 import { eventually } from "@lenj/base/testing";
-import { connectLab } from "@lenj/lab/api/drivers/connect";
-import { ContainerEngine } from "@lenj/lab/backends/compose/drivers/engine";
-import { nameOf } from "@lenj/lab/backends/compose/status";
-import { type ContractCase, contract, type Probe } from "@lenj/lab/backends/testing/contract";
-import { run, tryRun } from "@lenj/lab/host/drivers/run";
-import { readLab } from "@lenj/lab/state/drivers/lab-state";
+import { nameOf } from "@lenj/lab";
+import { ContainerEngine } from "@lenj/lab/backends";
+import { connectLab, readLab, run, tryRun } from "@lenj/lab/drivers";
+import { type ContractCase, contract, type Probe } from "@lenj/lab/testing";
 
 const [state = "", pattern = ""] = process.argv.slice(2);
 const stored = readLab(state);

@@ -10,7 +10,7 @@ import { resetUnit } from "@lenj/course/lifecycle";
 import { patienceMs, type Terminal } from "@lenj/course/runner";
 import { testUnit } from "@lenj/course/test-unit";
 import type { UnitFile } from "@lenj/course/unit";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { readOwnLab } from "@lenj/lab/drivers";
 import { describeLab, Lab, repository, run } from "./lab.js";
 
 /** These depend most on what the playground simulates: disks, the kernel's rules and processes. */

@@ -1,12 +1,9 @@
 // The lab API of a namespaces lab: the contract of every backend, who may call it, and the commands that are its clients.
 import { readFileSync } from "node:fs";
 import { Client, credentials, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
-import { connectLab } from "@lenj/lab/api/drivers/connect";
-import type { LabClient } from "@lenj/lab/api/lab-client";
-import { contract, type Probe } from "@lenj/lab/backends/testing/contract";
-import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
-import { readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
-import { storeAddress, storePorts } from "@lenj/lab/topology/addresses";
+import { type LabClient, storeAddress, storePorts } from "@lenj/lab";
+import { connectLab, descendantsOf, readLab, readLabPid } from "@lenj/lab/drivers";
+import { contract, type Probe } from "@lenj/lab/testing";
 import { LabServiceService as methods } from "@lenj/proto/lab";
 import { describeLab, eventually, Lab, run } from "./lab.js";
 

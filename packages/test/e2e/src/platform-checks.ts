@@ -9,7 +9,7 @@ import { createRequire } from "node:module";
 import { type AddressInfo, connect } from "node:net";
 import { join, resolve } from "node:path";
 import { inspect } from "node:util";
-import { listenLocally } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
+import { listenLocally } from "@lenj/lab/backends";
 import { eventually, run } from "./lab.js";
 import { ProcessLab, processLabCases } from "./process-lab.js";
 

@@ -1,10 +1,8 @@
 // Faults on pods, typed as in docs/how-to/faults.md and observed from inside the pods with a static busybox.
 import { readFileSync } from "node:fs";
-import { connectLab } from "@lenj/lab/api/drivers/connect";
-import type { LabClient } from "@lenj/lab/api/lab-client";
-import { attempt } from "@lenj/lab/backends/pods/drivers/processes";
-import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
-import { readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
+import type { LabClient } from "@lenj/lab";
+import { attempt } from "@lenj/lab/backends";
+import { connectLab, descendantsOf, readLab, readLabPid } from "@lenj/lab/drivers";
 import type { corev1 } from "@lenj/proto/k8s";
 import { describeLab, eventually, Lab, run } from "./lab.js";
 import { Reader } from "./reader.js";

@@ -3,8 +3,8 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync,
 import { createServer } from "node:net";
 import { findProgram } from "@lenj/base/programs";
 import { freePort } from "@lenj/base/testing";
-import { labPaths, readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
-import { errorsIn } from "@lenj/lab/status/log-errors";
+import { errorsIn } from "@lenj/lab";
+import { labPaths, readLab, readLabPid } from "@lenj/lab/drivers";
 import { runFirstPod } from "./first-pod.js";
 import { describeLab, directoryForLab, eventually, Lab, lenjProgram, run } from "./lab.js";
 

@@ -1,6 +1,6 @@
 // What `lenj learn` needs from the CLI or the playground.
 import type { Clock, Random } from "@lenj/base";
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab";
 import type { Command } from "@lenj/shell/process";
 import type { CourseFiles } from "./unit.js";
 

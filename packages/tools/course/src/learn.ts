@@ -1,6 +1,5 @@
 // `lenj learn`, for the CLI and the playground.
-import { suggest } from "@lenj/lab/text/suggest";
-import { readDurationMs } from "@lenj/lab/text/units";
+import { readDurationMs, suggest } from "@lenj/lab";
 import { resolvePath } from "@lenj/shell/files";
 import type { Command, Process } from "@lenj/shell/process";
 import { listUnitFiles, listUnits } from "./catalog.js";

@@ -3,7 +3,7 @@
 // L1. The progress is stored before the first change and erased after the last, so an interrupted start or reset can be reset again.
 // L2. A reset deletes only objects with the unit's label, and clears only faults that are newer than the start.
 import type { KubeObject } from "@lenj/client";
-import type { ActiveFault } from "@lenj/lab/api/control";
+import type { ActiveFault } from "@lenj/lab";
 import { parseUnit } from "./file/parse-unit.js";
 import type { LearnHost } from "./host.js";
 import { observeNodes, restoreNodes } from "./nodes.js";

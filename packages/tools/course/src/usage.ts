@@ -1,5 +1,5 @@
 // The command line of `lenj learn`. The CLI derives its help and completion from this table.
-import { suggest } from "@lenj/lab/text/suggest";
+import { suggest } from "@lenj/lab";
 
 interface Subcommand {
   /** "<required>" or "[optional]". */

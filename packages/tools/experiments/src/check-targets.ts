@@ -1,9 +1,6 @@
 // Checks before a run that the lab supports the experiment's faults and load, and has every target that it names.
 import { parametersOf, scopeOf } from "@lenj/faults";
-import type { LabStatus } from "@lenj/lab/api/control";
-import { LabError } from "@lenj/lab/api/errors";
-import type { Capabilities, LabClient } from "@lenj/lab/api/lab-client";
-import { suggest } from "@lenj/lab/text/suggest";
+import { type Capabilities, type LabClient, LabError, type LabStatus, suggest } from "@lenj/lab";
 import type { Experiment, FaultEntry } from "./experiment.js";
 import type { FieldPath, FileProblem } from "./file/file-problems.js";
 

@@ -1,8 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { SeededRandom } from "@lenj/base";
 import { faultTypes } from "@lenj/faults";
-import type { LabStatus } from "@lenj/lab/api/control";
-import { LabError } from "@lenj/lab/api/errors";
+import { LabError, type LabStatus } from "@lenj/lab";
 import { checkTargets, type LabFacts, rehearseFaults } from "./check-targets.js";
 import type { Experiment } from "./experiment.js";
 import { refuseProblems } from "./file/file-problems.js";

@@ -2,7 +2,7 @@
 import type { Random } from "@lenj/base";
 import { scheduleOffsets } from "@lenj/chaos-mesh";
 import { isLasting, scopeOf } from "@lenj/faults";
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import type { Experiment, ScheduledFault } from "./experiment.js";
 import type { FieldPath } from "./file/file-problems.js";
 

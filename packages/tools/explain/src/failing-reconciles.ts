@@ -1,6 +1,6 @@
 // Adds the reconciles that keep failing to a chain of causes. Pure.
 import { type KubeObject, objectName, resources } from "@lenj/client";
-import { describeFailingReconcile } from "@lenj/lab/status/failing-reconciles";
+import { describeFailingReconcile } from "@lenj/lab";
 import type { Cause } from "./cause.js";
 import type { ClusterView } from "./view.js";
 

@@ -1,6 +1,6 @@
 // Why an Ingress does not serve. Pure.
 import { resources } from "@lenj/client";
-import { suggest } from "@lenj/lab/text/suggest";
+import { suggest } from "@lenj/lab";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { type Cause, warningCauses } from "./cause.js";
 import { whyService } from "./service.js";

@@ -4,7 +4,7 @@ import { type Clock, startDeadline } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject, qualifiedResource, resources } from "@lenj/client";
 import { getRaw, readDiscovery } from "@lenj/client/raw/read";
 import { type RawTransport, readBody } from "@lenj/client/raw/transport";
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import { type Cause, type OutputSource, outputSourcesOf } from "./cause.js";
 import { explain, parseAbout } from "./index.js";
 import { ClusterView, viewed } from "./view.js";

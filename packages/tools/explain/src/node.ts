@@ -1,6 +1,6 @@
 // Why a node is not Ready or takes no pods. Pure.
 import { resources } from "@lenj/client";
-import { problemsOf } from "@lenj/lab/status/problems";
+import { problemsOf } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type Cause, conditionCauses, warningCauses } from "./cause.js";
 import type { ClusterView } from "./view.js";

@@ -1,6 +1,6 @@
 // Why an HTTPRoute, a GRPCRoute or a Gateway does not serve. It reads the status that any Gateway controller writes. Pure.
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
-import { suggest } from "@lenj/lab/text/suggest";
+import { suggest } from "@lenj/lab";
 import type { metav1 } from "@lenj/proto/k8s";
 import { type Cause, conditionCause } from "./cause.js";
 import { backendCause, distinctBackends } from "./ingress.js";

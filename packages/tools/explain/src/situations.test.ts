@@ -1,6 +1,6 @@
 // Broken situations in which `lenj why` and `lenj place` must name the cause, and never report that all is well.
 import { SeededRandom } from "@lenj/base";
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import { formatCause, outputSourcesOf } from "./cause.js";
 import { explain } from "./index.js";
 import { findLine } from "./log-line.js";

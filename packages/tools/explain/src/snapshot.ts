@@ -4,7 +4,7 @@ import { applyMergePatch, isJSONObject, type JSONObject, parseAPIVersion } from 
 import { createSchemaRegistry, decode, type SchemaRegistry } from "@lenj/apimachinery/schema";
 import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import { type KubeObject, objectName, qualifiedResource } from "@lenj/client";
-import { suggest } from "@lenj/lab/text/suggest";
+import { suggest } from "@lenj/lab";
 import { loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { ClusterView } from "./view.js";
 

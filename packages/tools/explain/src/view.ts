@@ -3,7 +3,7 @@
 import { compareStrings } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import { qualifiedResource, resources } from "@lenj/client";
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 
 const deviceResource = (resource: string): GroupVersionResource => ({ group: "resource.k8s.io", version: "v1", resource });

@@ -1,5 +1,5 @@
 // What a command needs from the program that runs it.
-import type { Change, LabClient } from "@lenj/lab/api/lab-client";
+import type { Change, LabClient } from "@lenj/lab";
 
 export interface Output {
   stdout(text: string): void;

@@ -11,7 +11,7 @@ import {
   qualifyTarget,
   scopesOf,
 } from "@lenj/faults";
-import { readParameter } from "@lenj/lab/api/fault-text";
+import { readParameter } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
 import { injectFault, injectInto } from "./inject.js";
 import { parseCommand, parseMilliseconds, parseWholeNumber } from "./parsers.js";

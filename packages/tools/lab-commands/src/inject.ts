@@ -1,7 +1,6 @@
 // Injects a fault into a target by name, or into each pod of a selection.
 import { type Fault, type PodSelection, parsePodTarget, qualifyTarget, scopeOf, toFault, withDuration } from "@lenj/faults";
-import type { Change, LabClient } from "@lenj/lab/api/lab-client";
-import { defined } from "@lenj/lab/api/messages";
+import { type Change, defined, type LabClient } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
 
 export interface TargetOptions extends PodSelection {

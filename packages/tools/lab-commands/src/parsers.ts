@@ -1,5 +1,5 @@
 // Parsers for arguments and options. Each throws an Error that says what it expects.
-import { readDurationMs } from "@lenj/lab/text/units";
+import { readDurationMs } from "@lenj/lab";
 
 /** Longer timers overflow. */
 const durationMsMax = 24 * 86_400_000;

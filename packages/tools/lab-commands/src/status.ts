@@ -1,9 +1,14 @@
 // `lenj status`: what runs, who leads, which nodes are Ready.
-import type { LabStatus, ProcessStatus } from "@lenj/lab/api/control";
-import { describeLink } from "@lenj/lab/backends/netem/link-plan";
-import { formatFailingReconciles } from "@lenj/lab/status/failing-reconciles";
-import { dryRunPendingText } from "@lenj/lab/status/pod-obstacles";
-import { findProblems, hasLostQuorum, isReady } from "@lenj/lab/status/problems";
+import {
+  describeLink,
+  dryRunPendingText,
+  findProblems,
+  formatFailingReconciles,
+  hasLostQuorum,
+  isReady,
+  type LabStatus,
+  type ProcessStatus,
+} from "@lenj/lab";
 import type { LabContext } from "./context.js";
 import { formatTable } from "./table.js";
 

@@ -1,7 +1,8 @@
 // Serves the shell completion scripts with the names of commands, flags, processes, hosts and snapshots.
-import { listSnapshots } from "@lenj/lab/snapshots/drivers/snapshots";
-import { readLab } from "@lenj/lab/state/drivers/lab-state";
-import { planTopology } from "@lenj/lab/topology/topology";
+
+import { planTopology } from "@lenj/lab";
+import { listSnapshots } from "@lenj/lab/backends";
+import { readLab } from "@lenj/lab/drivers";
 import { type CommandShape, complete } from "@lenj/lab-commands/completion";
 import type { Command } from "commander";
 import type { ProgramContext } from "../commands/context.js";

@@ -1,7 +1,6 @@
 // `lenj dashboard`: serves the dashboard until Ctrl-C.
 import { withDashboard } from "@lenj/dashboard/drivers/dashboard";
-import { connectLab } from "@lenj/lab/api/drivers/connect";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { connectLab, readOwnLab } from "@lenj/lab/drivers";
 
 export async function dashboard({ state, port = 0 }: { readonly state: string; readonly port?: number }): Promise<void> {
   const stored = readOwnLab(state);

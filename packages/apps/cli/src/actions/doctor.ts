@@ -1,7 +1,7 @@
 // `lenj doctor`: what this host supports, and how to add what it lacks.
 import { resolve } from "node:path";
-import { diagnose, diagnoseDocker, isBlocking } from "@lenj/lab/host/diagnosis";
-import { probeDocker, probeEgress, probeHost } from "@lenj/lab/host/drivers/probes";
+import { diagnose, diagnoseDocker, isBlocking } from "@lenj/lab";
+import { probeDocker, probeEgress, probeHost } from "@lenj/lab/drivers";
 
 /** Resolves with the exit code. */
 export async function doctor({ state }: { readonly state: string }): Promise<number> {

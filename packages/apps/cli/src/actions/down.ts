@@ -1,10 +1,18 @@
 // `lenj down`: stops the lab and leaves only its state directory, which --purge deletes too.
 import { existsSync } from "node:fs";
-import { discardUnsyncedLayers } from "@lenj/lab/snapshots/drivers/node-images";
-import { forgetLab } from "@lenj/lab/state/drivers/known-labs";
-import { findLabToStop, labPaths, readLabPid } from "@lenj/lab/state/drivers/lab-state";
-import { describeRemains, namesIn, purgeStateDirectory, removeOwnTree, unfinishedFork } from "@lenj/lab/state/drivers/state-directory";
-import { recordStoreFiles } from "@lenj/lab/state/drivers/store-files";
+import { discardUnsyncedLayers } from "@lenj/lab/backends";
+import {
+  describeRemains,
+  findLabToStop,
+  forgetLab,
+  labPaths,
+  namesIn,
+  purgeStateDirectory,
+  readLabPid,
+  recordStoreFiles,
+  removeOwnTree,
+  unfinishedFork,
+} from "@lenj/lab/drivers";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf } from "../up-options.js";
 import { unmergeLab } from "./kubeconfig.js";

@@ -1,6 +1,7 @@
 // `lenj env`: environment variables that point other tools at the lab.
-import { kubeconfigVariableOf, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { quoteForShell } from "@lenj/lab/text/shell";
+
+import { quoteForShell } from "@lenj/lab";
+import { kubeconfigVariableOf, readOwnLab } from "@lenj/lab/drivers";
 
 /** Lines for `eval "$(lenj env)"`, or on Windows for PowerShell's `lenj env | Invoke-Expression`. */
 export function formatEnvironment(options: { state: string }): string {

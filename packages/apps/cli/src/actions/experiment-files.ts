@@ -8,8 +8,8 @@ import { formatText, type Outcome } from "@lenj/experiments/report/report";
 import { historyBytesMax, summarize } from "@lenj/experiments/verdict/clients";
 import { abridge } from "@lenj/experiments/verdict/findings";
 import type { Verdict } from "@lenj/experiments/verdict/judge";
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
-import { plural } from "@lenj/lab/text/plural";
+import { plural } from "@lenj/lab";
+import { readUserText } from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
 
 export const exitCodes: Readonly<Record<Verdict["result"], number>> = { PASSED: 0, FAILED: 1, INCONCLUSIVE: 2 };

@@ -9,8 +9,8 @@ import { judgeRun, readRun, type SavedRun } from "@lenj/experiments/drivers/save
 import { hasLoadOrSteps } from "@lenj/experiments/file/parse-experiment";
 import { formatMoment } from "@lenj/experiments/report/report";
 import { minimize, removableFaults, withFaults } from "@lenj/experiments/shrink";
-import { tryRun } from "@lenj/lab/host/drivers/run";
-import { plural } from "@lenj/lab/text/plural";
+import { plural } from "@lenj/lab";
+import { tryRun } from "@lenj/lab/drivers";
 import { interruptibly, recordRun } from "./experiment.js";
 import { exitCodes, say } from "./experiment-files.js";
 

@@ -7,9 +7,8 @@ import { checkReportFile } from "@lenj/experiments/drivers/report-files";
 import { checkRunFile, judgeRun, keepRun, type SavedRun, writeRun } from "@lenj/experiments/drivers/saved-run";
 import { formatEntry } from "@lenj/experiments/report/report";
 import { checkLab, runExperiment } from "@lenj/experiments/run/run-experiment";
-import type { BackendName } from "@lenj/lab/api/control";
-import { connectLab } from "@lenj/lab/api/drivers/connect";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import type { BackendName } from "@lenj/lab";
+import { connectLab, readOwnLab } from "@lenj/lab/drivers";
 import { backendOf } from "../up-options.js";
 import { exitCodes, reportOutcome, say } from "./experiment-files.js";
 

@@ -4,8 +4,7 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isUp } from "@lenj/lab/api/drivers/connect";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { isUp, readOwnLab } from "@lenj/lab/drivers";
 
 const self = process.argv.slice(1, 2);
 const stopSignals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;

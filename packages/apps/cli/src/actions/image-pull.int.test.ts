@@ -7,13 +7,9 @@ import { fileURLToPath } from "node:url";
 import { PullRequestQueue, serveRegistry } from "@lenj/images";
 import { loginFor, pullImage } from "@lenj/images/pull";
 import { ImageStore } from "@lenj/images/store";
-import { serveLab } from "@lenj/lab/api/drivers/lab-server";
-import type { LabService } from "@lenj/lab/api/lab-service";
-import { pullHandlers } from "@lenj/lab/backends/namespaces/drivers/helper-service";
-import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
-import { run } from "@lenj/lab/host/drivers/run";
-import { labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
-import type { LabConfig } from "@lenj/lab/topology/config";
+import type { LabConfig, LabService } from "@lenj/lab";
+import { pullHandlers, startMachineHelper } from "@lenj/lab/backends";
+import { labIdentity, labPaths, run, serveLab, writeLab } from "@lenj/lab/drivers";
 import { makeCertificates, TestRegistry } from "@lenj/runtime/testing";
 
 const configOf = (state: string): LabConfig => ({

@@ -2,7 +2,7 @@
 import { SystemClock } from "@lenj/base";
 import { PushedImages } from "@lenj/images/pushed";
 import { ImageStore, normalizeImageName } from "@lenj/images/store";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { readOwnLab } from "@lenj/lab/drivers";
 import { withPatience } from "../commands/context.js";
 
 const print = (names: readonly string[]): void => void process.stdout.write(names.map((name) => `${name}\n`).join(""));

@@ -2,18 +2,35 @@
 import { hostname } from "node:os";
 import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
-import { isUp } from "@lenj/lab/api/drivers/connect";
-import { LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-channel";
-import { isRoot, removeNamespaces, startNamespaces } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { parseToken } from "@lenj/lab/remote-hosts/discovery";
-import { createLink } from "@lenj/lab/remote-hosts/drivers/controller";
-import { discoverLab } from "@lenj/lab/remote-hosts/drivers/discover";
-import { addressTowards, becomeNode, type Enrolment, remainNode, requestLink, writeIdentity } from "@lenj/lab/remote-hosts/drivers/enrol";
-import { linkDevice } from "@lenj/lab/remote-hosts/link";
-import { rememberLab } from "@lenj/lab/state/drivers/known-labs";
-import { findLab, type Lab, labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
-import { checkNewStateDirectory, createStateDirectory } from "@lenj/lab/state/drivers/state-directory";
-import type { LabConfig, Member } from "@lenj/lab/topology/config";
+import type { LabConfig, Member } from "@lenj/lab";
+import {
+  addressTowards,
+  becomeNode,
+  createLink,
+  discoverLab,
+  type Enrolment,
+  isRoot,
+  linkDevice,
+  parseToken,
+  remainNode,
+  removeNamespaces,
+  requestLink,
+  startNamespaces,
+  writeIdentity,
+} from "@lenj/lab/backends";
+import {
+  checkNewStateDirectory,
+  createStateDirectory,
+  findLab,
+  isUp,
+  type Lab,
+  LabChannel,
+  labIdentity,
+  labPaths,
+  rememberLab,
+  supervisorMethods,
+  writeLab,
+} from "@lenj/lab/drivers";
 import { checkHost } from "../drivers/check-host.js";
 import { followStart, type Progress, startProgress } from "../drivers/follow-start.js";
 

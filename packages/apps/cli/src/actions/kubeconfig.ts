@@ -4,9 +4,7 @@ import { closeSync, existsSync, openSync, readFileSync, statSync } from "node:fs
 import { homedir } from "node:os";
 import { delimiter, dirname, resolve } from "node:path";
 import { followLinks, isDamaged, makeDirectory, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
-import { contextNameOf } from "@lenj/lab/state/drivers/known-labs";
-import { type Lab, readLab, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { contextNameOf, type Lab, readLab, readOwnLab, readUserText } from "@lenj/lab/drivers";
 import { currentContext, hasForeignEntry, mergeKubeconfig, namespaceOf, unmergeKubeconfig, withNamespace } from "../kubeconfig-merge.js";
 
 /** The record of a merge, kept in the lab's state directory so that the merge can be undone. */

@@ -1,7 +1,5 @@
 // `lenj kubectl`: runs kubectl with the lab's kubeconfig, or with the user's if its current context selects a namespace of this lab.
-import { checkOwnPort } from "@lenj/lab/api/drivers/connect";
-import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
-import { kubeconfigVariableOf, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { checkOwnPort, kubeconfigVariableOf, readOwnLab, resolveKubectl } from "@lenj/lab/drivers";
 import { hasUsersNamespace } from "../drivers/current-namespace.js";
 import { runInForeground } from "../drivers/foreground.js";
 

@@ -4,8 +4,7 @@ import { writeDurably } from "@lenj/base/durable";
 import { createLabHost } from "@lenj/course/drivers/lab-host";
 import { learn } from "@lenj/course/learn";
 import type { Invocation } from "@lenj/course/usage";
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
-import { findLab, labPaths, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { findLab, labPaths, readOwnLab, readUserText } from "@lenj/lab/drivers";
 import { useNamespace } from "./kubeconfig.js";
 
 /** Resolves with the exit code. */

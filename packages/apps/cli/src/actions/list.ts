@@ -1,8 +1,7 @@
 // `lenj list`: the user's labs.
 
-import { knownLabs, nameOfState } from "@lenj/lab/state/drivers/known-labs";
-import { type Lab, readLab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
-import { plural } from "@lenj/lab/text/plural";
+import { plural } from "@lenj/lab";
+import { knownLabs, type Lab, nameOfState, readLab, readLabPid } from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
 
 export function list(): void {

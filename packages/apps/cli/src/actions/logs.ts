@@ -2,12 +2,9 @@
 
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { fabricProcesses } from "@lenj/lab/backends/namespaces/drivers/supervisor";
-import { planProcessTopology } from "@lenj/lab/backends/process/topology";
-import { logFileOf } from "@lenj/lab/backends/supervision/drivers/lab-supervisor";
-import { eventFileOf } from "@lenj/lab/events/drivers/event-log";
-import { readLab, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
-import { planTopology } from "@lenj/lab/topology/topology";
+import { planProcessTopology, planTopology } from "@lenj/lab";
+import { fabricProcesses, logFileOf } from "@lenj/lab/backends";
+import { eventFileOf, readLab, refuseContainers } from "@lenj/lab/drivers";
 import { parseTail } from "@lenj/lab-commands/parsers";
 import { tailFile } from "../drivers/tail-file.js";
 

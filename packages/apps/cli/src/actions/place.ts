@@ -1,5 +1,5 @@
 // `lenj place`: where the scheduler would put pods, on a snapshot of any cluster.
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { readUserText } from "@lenj/lab/drivers";
 import type { Output } from "@lenj/lab-commands/context";
 import { showPlacement } from "@lenj/lab-commands/place";
 

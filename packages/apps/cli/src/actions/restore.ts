@@ -1,7 +1,7 @@
 // `lenj restore`: restarts the lab from an etcd backup.
 import { resolve } from "node:path";
-import { restoreBackup } from "@lenj/lab/snapshots/drivers/restore-backup";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
+import { restoreBackup } from "@lenj/lab/backends";
+import { readOwnLab } from "@lenj/lab/drivers";
 import { hasEgress } from "../egress-options.js";
 import { down } from "./down.js";
 import { readSwitches, up } from "./up.js";

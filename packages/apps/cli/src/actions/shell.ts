@@ -1,8 +1,7 @@
 // `lenj shell`: a shell or a command in all namespaces of a node.
-import { readStatus } from "@lenj/lab/api/drivers/connect";
-import { insideNode } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { systemPath } from "@lenj/lab/host/drivers/run";
-import { readLab, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
+
+import { insideNode } from "@lenj/lab/backends";
+import { readLab, readStatus, refuseContainers, systemPath } from "@lenj/lab/drivers";
 import { runInForeground } from "../drivers/foreground.js";
 
 const interactive = ["sh", "-c", "command -v bash > /dev/null && exec bash; exec sh"];

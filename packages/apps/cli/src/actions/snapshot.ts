@@ -4,23 +4,20 @@ import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { readStatus, withLab } from "@lenj/lab/api/drivers/connect";
-import { rewindContainers } from "@lenj/lab/backends/compose/drivers/snapshots";
-import { descendantsOf } from "@lenj/lab/host/drivers/process-tree";
-import { run } from "@lenj/lab/host/drivers/run";
-import { forkState } from "@lenj/lab/snapshots/drivers/fork";
-import { hasLostLayers } from "@lenj/lab/snapshots/drivers/node-images";
-import { rewindState } from "@lenj/lab/snapshots/drivers/rewind";
+import { withAccessOf } from "@lenj/lab";
 import {
   checkSnapshotFiles,
+  forkState,
+  hasLostLayers,
   listSnapshots,
   readFacts,
   removeSnapshot,
+  rewindContainers,
+  rewindState,
   saveSnapshot,
   snapshotDirectory,
-} from "@lenj/lab/snapshots/drivers/snapshots";
-import { type Lab, labIdentity, labPaths, readLabPid, readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { withAccessOf } from "@lenj/lab/topology/host-access";
+} from "@lenj/lab/backends";
+import { descendantsOf, type Lab, labIdentity, labPaths, readLabPid, readOwnLab, readStatus, run, withLab } from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
 import { startProgress } from "../drivers/follow-start.js";

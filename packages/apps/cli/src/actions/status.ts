@@ -1,7 +1,7 @@
 // `lenj status`: what runs, who leads, which nodes are Ready.
-import { connectLab, withHostPids } from "@lenj/lab/api/drivers/connect";
-import { readLab } from "@lenj/lab/state/drivers/lab-state";
-import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
+
+import { readStatusWithReconciles } from "@lenj/lab";
+import { connectLab, readLab, withHostPids } from "@lenj/lab/drivers";
 import { type StatusOptions, showStatus } from "@lenj/lab-commands/status";
 import type { ProgramContext } from "../commands/context.js";
 

@@ -1,12 +1,9 @@
 // `lenj store`: the store's own commands. Those that need a running member use the lab's replicas unless --endpoints is given.
 
 import { existsSync } from "node:fs";
-import { readStatus } from "@lenj/lab/api/drivers/connect";
-import { insideNetwork } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { agentEnvironment } from "@lenj/lab/backends/process/drivers/agent-protocol";
-import { ownProgram } from "@lenj/lab/host/drivers/own-programs";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { ordinals, storeAddress, storePorts } from "@lenj/lab/topology/addresses";
+import { ordinals, storeAddress, storePorts } from "@lenj/lab";
+import { agentEnvironment, insideNetwork } from "@lenj/lab/backends";
+import { ownProgram, readOwnLab, readStatus } from "@lenj/lab/drivers";
 import { runInForeground } from "../drivers/foreground.js";
 import { endpointArguments, needsEndpoints } from "../store-arguments.js";
 

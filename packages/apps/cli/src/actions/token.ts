@@ -6,14 +6,20 @@ import { networkInterfaces } from "node:os";
 import { delay, SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, isNotFound, loadKubeconfig, resources } from "@lenj/client";
 import { kubeletVersion } from "@lenj/kubelet/identity";
-import { readStatus } from "@lenj/lab/api/drivers/connect";
-import { ensureObject } from "@lenj/lab/backends/drivers/ensure-object";
-import { isRoot } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { clusterInfoKey, formatToken, hashOfAuthority, isSigned } from "@lenj/lab/remote-hosts/discovery";
-import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
-import { clusterInfo, joinRules, tokenSecret } from "@lenj/lab/remote-hosts/join-objects";
-import { type Lab, readOwnLab, refuseContainers, writeLab } from "@lenj/lab/state/drivers/lab-state";
-import type { LabConfig } from "@lenj/lab/topology/config";
+import type { LabConfig } from "@lenj/lab";
+import { ensureObject } from "@lenj/lab";
+import {
+  clusterInfo,
+  clusterInfoKey,
+  formatToken,
+  hashOfAuthority,
+  isRoot,
+  isSigned,
+  joinRules,
+  startJoinHelper,
+  tokenSecret,
+} from "@lenj/lab/backends";
+import { type Lab, readOwnLab, readStatus, refuseContainers, writeLab } from "@lenj/lab/drivers";
 import type { corev1 } from "@lenj/proto/k8s";
 
 const signedMsMax = 30_000;

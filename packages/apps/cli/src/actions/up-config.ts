@@ -2,7 +2,7 @@
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { findProgram } from "@lenj/base/programs";
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { readUserText } from "@lenj/lab/drivers";
 import type { Command } from "commander";
 import { formerNames } from "../deprecated.js";
 import { mapPaths, readComponents, resolveValues } from "../lab-file/components.js";

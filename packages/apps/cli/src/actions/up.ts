@@ -4,16 +4,18 @@ import { isDeepStrictEqual } from "node:util";
 import { SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
-import { isRoot } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { probeControllers } from "@lenj/lab/backends/namespaces/nodes/drivers/cgroups";
-import { findLab, kubeconfigVariableOf, type Lab, labPaths, readLabPid, writeLab } from "@lenj/lab/state/drivers/lab-state";
-import { findRepairedLab } from "@lenj/lab/state/drivers/repair-state";
-import { checkNewStateDirectory } from "@lenj/lab/state/drivers/state-directory";
-import { quoteIfNeeded } from "@lenj/lab/text/shell";
-import type { Components } from "@lenj/lab/topology/config";
-import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
-import type { ProcessSpec } from "@lenj/lab/topology/spec";
-import { planTopology } from "@lenj/lab/topology/topology";
+import { type Components, type ProcessSpec, planTopology, quoteIfNeeded, realGroupsOf } from "@lenj/lab";
+import { isRoot, probeControllers } from "@lenj/lab/backends";
+import {
+  checkNewStateDirectory,
+  findLab,
+  findRepairedLab,
+  kubeconfigVariableOf,
+  type Lab,
+  labPaths,
+  readLabPid,
+  writeLab,
+} from "@lenj/lab/drivers";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
 import { findChangedPullVariables } from "../drivers/pull-variables.js";
 import { parseEgressVariable, parseOffVariable } from "../egress-options.js";
@@ -124,13 +126,13 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
 /** Throws Error if a lab with these settings could not start, because files that they name are gone or wrong. */
 export async function checkSettingFiles(config: PlannedConfig, state: string): Promise<void> {
   await withCheckedComponents(config, state);
-  if (config.mounts !== undefined) (await import("@lenj/lab/backends/namespaces/nodes/drivers/node-mounts")).checkMounts(config);
+  if (config.mounts !== undefined) (await import("@lenj/lab/backends")).checkMounts(config);
 }
 
 async function withCheckedComponents(config: PlannedConfig, state: string): Promise<PlannedConfig> {
   if (config.components === undefined) return config;
   const { checkComponents, checkEvictionFlags, describeIgnoredFlags } = await import("../lab-file/drivers/check-components.js");
-  const { describeReplacedWiring } = await import("@lenj/lab/topology/replaced-wiring");
+  const { describeReplacedWiring } = await import("@lenj/lab");
   const plan = (components: Components): readonly ProcessSpec[] =>
     planTopology({ ...config, components, id: "", ports: { apiserver: 0, grpc: 0, stores: [] } }, labPaths(state)).processes;
   const components = checkComponents(config.components, plan(config.components));

@@ -4,11 +4,9 @@ import { SystemClock, silentLogger } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { parseAbout } from "@lenj/explain";
 import { NodeTransport } from "@lenj/kubectl/drivers/node-transport";
-import { withLab } from "@lenj/lab/api/drivers/connect";
-import { logFileOf } from "@lenj/lab/backends/supervision/drivers/lab-supervisor";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
-import { hasLostQuorum, problemsOf } from "@lenj/lab/status/problems";
+import { hasLostQuorum, problemsOf, readStatusWithReconciles } from "@lenj/lab";
+import { logFileOf } from "@lenj/lab/backends";
+import { readOwnLab, withLab } from "@lenj/lab/drivers";
 import { formatWhy } from "@lenj/lab-commands/why";
 
 const timeoutMs = 60_000;

@@ -1,7 +1,6 @@
 // The fault commands of earlier releases. They keep working, but are left out of help.
 import { type FaultType, faultsOf, parametersOf } from "@lenj/faults";
-import { unknownName } from "@lenj/lab/api/errors";
-import { describeLink } from "@lenj/lab/backends/netem/link-plan";
+import { describeLink, unknownName } from "@lenj/lab";
 import { injectAll } from "@lenj/lab-commands/inject";
 import type { Command } from "commander";
 import { parseBits, parseBytes, parseCount, parseMilliseconds, parsePercent, parseSkew } from "../arguments.js";

@@ -1,4 +1,4 @@
-import { quoteIfNeeded } from "@lenj/lab/text/shell";
+import { quoteIfNeeded } from "@lenj/lab";
 import type { Command } from "commander";
 import type { ProgramContext } from "./context.js";
 

@@ -1,5 +1,5 @@
 import type { Model } from "@lenj/consistency";
-import type { BackendName } from "@lenj/lab/api/control";
+import type { BackendName } from "@lenj/lab";
 import { type Command, Option } from "commander";
 import { collect, parseCount } from "../arguments.js";
 import type { ProgramContext } from "./context.js";

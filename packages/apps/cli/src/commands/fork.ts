@@ -1,4 +1,4 @@
-import { stateOfName } from "@lenj/lab/state/drivers/known-labs";
+import { stateOfName } from "@lenj/lab/drivers";
 import type { Command } from "commander";
 import type { ProgramContext } from "./context.js";
 

@@ -1,4 +1,4 @@
-import { describeKubectlBuilds } from "@lenj/lab/host/kubectl-builds";
+import { describeKubectlBuilds } from "@lenj/lab";
 import type { Command } from "commander";
 import type { ProgramContext } from "./context.js";
 

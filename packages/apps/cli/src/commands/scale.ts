@@ -1,4 +1,4 @@
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab";
 import type { Command } from "commander";
 import { parseNodeCount } from "../arguments.js";
 import type { ProgramContext } from "./context.js";

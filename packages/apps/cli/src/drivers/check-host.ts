@@ -1,10 +1,8 @@
 // Checks that this host can run the namespaces backend, and offers to install missing system packages.
 import { createInterface } from "node:readline";
 import { findProgram } from "@lenj/base/programs";
-import { diagnose, type HostFacts, isBlocking, summarize } from "@lenj/lab/host/diagnosis";
-import { probeHost } from "@lenj/lab/host/drivers/probes";
-import { tryRun } from "@lenj/lab/host/drivers/run";
-import { installCommand, requiredCommands } from "@lenj/lab/host/requirements";
+import { diagnose, type HostFacts, installCommand, isBlocking, requiredCommands, summarize } from "@lenj/lab";
+import { probeHost, tryRun } from "@lenj/lab/drivers";
 import type { Progress } from "./follow-start.js";
 import { runInForeground } from "./foreground.js";
 

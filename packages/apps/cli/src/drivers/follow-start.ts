@@ -1,14 +1,18 @@
 // Reports a lab's start step by step, and ends with what was observed: ready, ready with warnings, or an error.
 import { setTimeout } from "node:timers/promises";
-import type { LabStatus } from "@lenj/lab/api/control";
-import { openChannel } from "@lenj/lab/api/drivers/connect";
-import { createLabClient } from "@lenj/lab/api/drivers/grpc-lab-client";
-import { type LabChannel, supervisorMethods } from "@lenj/lab/api/drivers/lab-channel";
-import { messageOf } from "@lenj/lab/api/errors";
-import type { Lab } from "@lenj/lab/state/drivers/lab-state";
-import { readStatusWithReconciles, reconcileProblems } from "@lenj/lab/status/failing-reconciles";
-import { findProblems, isReady, needsCommand, problemsOf } from "@lenj/lab/status/problems";
-import { describeWait, StartWatch } from "@lenj/lab/status/start-problems";
+import {
+  describeWait,
+  findProblems,
+  isReady,
+  type LabStatus,
+  messageOf,
+  needsCommand,
+  problemsOf,
+  readStatusWithReconciles,
+  reconcileProblems,
+  StartWatch,
+} from "@lenj/lab";
+import { createLabClient, type Lab, type LabChannel, openChannel, supervisorMethods } from "@lenj/lab/drivers";
 
 export type Progress = (text: string) => void;
 

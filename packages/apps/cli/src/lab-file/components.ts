@@ -1,6 +1,6 @@
 // Reads the settings of components from `--component-arg`, `--component-binary` and the key `components` of a lab's file. Pure.
-import { configurableKinds, flagOf, kindOfComponent, mergeSettings } from "@lenj/lab/topology/component-settings";
-import type { ComponentSettings, Components } from "@lenj/lab/topology/config";
+
+import { type ComponentSettings, type Components, configurableKinds, flagOf, kindOfComponent, mergeSettings } from "@lenj/lab";
 import { InvalidArgumentError } from "commander";
 import { isMapping, isScalar, meaningOf } from "./yaml-values.js";
 

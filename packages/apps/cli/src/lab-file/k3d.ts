@@ -1,6 +1,5 @@
 // Converts a k3d configuration (k3d.io/v1alpha3 to v1alpha5). Pure.
-import { ordinals } from "@lenj/lab/topology/addresses";
-import { nodesMax } from "@lenj/lab/topology/nodes";
+import { nodesMax, ordinals } from "@lenj/lab";
 import { type Bind, type Conversion, consume, sourceOf } from "./conversion.js";
 import { type MountOptions, parseMountOptions } from "./mount-options.js";
 import { type Mapping, mappingOf, mappingsOf, numberOf, textOf } from "./yaml-values.js";

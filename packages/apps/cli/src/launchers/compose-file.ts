@@ -1,7 +1,6 @@
 // Adapts deploy/docker-compose.yml to the configuration of `lenj up`. Pure.
-import { gatewayPorts } from "@lenj/lab/backends/compose/status";
-import type { Lab } from "@lenj/lab/state/drivers/lab-state";
-import { apiserverPorts, nodeAddress, ordinals, storeAddress, storePorts } from "@lenj/lab/topology/addresses";
+import { apiserverPorts, gatewayPorts, nodeAddress, ordinals, storeAddress, storePorts } from "@lenj/lab";
+import type { Lab } from "@lenj/lab/drivers";
 import { parse, stringify } from "yaml";
 
 interface Service {

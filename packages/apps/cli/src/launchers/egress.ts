@@ -1,9 +1,8 @@
 // What `lenj up` says about egress and the host's ports, for a lab of the namespaces backend.
 import { setTimeout } from "node:timers/promises";
-import { observeEgress } from "@lenj/lab/backends/namespaces/network/drivers/outside";
-import { probeEgress } from "@lenj/lab/host/drivers/probes";
-import { type Lab, readLabPid } from "@lenj/lab/state/drivers/lab-state";
-import { formatHostPort, hostName } from "@lenj/lab/topology/host-access";
+import { formatHostPort, hostName } from "@lenj/lab";
+import { observeEgress } from "@lenj/lab/backends";
+import { type Lab, probeEgress, readLabPid } from "@lenj/lab/drivers";
 import type { Progress } from "../drivers/follow-start.js";
 
 const waitMsMax = 30_000;

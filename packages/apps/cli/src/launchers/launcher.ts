@@ -1,14 +1,9 @@
 // How `lenj up` and `lenj down` start and stop the labs of one backend, and the steps that launchers share.
 import type { AddressInfo, Server } from "node:net";
 import { SystemClock } from "@lenj/base";
-import { listenLocally } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { rememberLab } from "@lenj/lab/state/drivers/known-labs";
-import { type Lab, labIdentity, labPaths, writeLab } from "@lenj/lab/state/drivers/lab-state";
-import { ensureCredentials } from "@lenj/lab/state/drivers/pki";
-import { createStateDirectory } from "@lenj/lab/state/drivers/state-directory";
-import { ordinals } from "@lenj/lab/topology/addresses";
-import type { LabConfig } from "@lenj/lab/topology/config";
-import { publishedListener } from "@lenj/lab/topology/published-port";
+import { type LabConfig, ordinals, publishedListener } from "@lenj/lab";
+import { listenLocally } from "@lenj/lab/backends";
+import { createStateDirectory, ensureCredentials, type Lab, labIdentity, labPaths, rememberLab, writeLab } from "@lenj/lab/drivers";
 import { refreshKubeconfig } from "../actions/kubeconfig.js";
 import type { FollowOptions, Progress } from "../drivers/follow-start.js";
 import type { PlannedConfig, UpFlags } from "../up-options.js";

@@ -2,18 +2,19 @@
 import { setTimeout } from "node:timers/promises";
 import { ensureBuiltInImages } from "@lenj/images/build";
 import { ImageStore } from "@lenj/images/store";
-import { isUp } from "@lenj/lab/api/drivers/connect";
-import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
-import { startMachineHelper } from "@lenj/lab/backends/namespaces/drivers/host-helper";
-import { removeNamespaces, startNamespaces } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { writeResolvConf } from "@lenj/lab/backends/namespaces/network/drivers/lab-resolver";
-import { closeOutside, openOutside } from "@lenj/lab/backends/namespaces/network/drivers/outside";
-import { checkMounts } from "@lenj/lab/backends/namespaces/nodes/drivers/node-mounts";
-import { unfitFileSystemAt } from "@lenj/lab/backends/namespaces/nodes/drivers/runtime-storage";
-import { startJoinHelper } from "@lenj/lab/remote-hosts/drivers/join-helper";
-import { type Lab, readLabPid, refuseContainers } from "@lenj/lab/state/drivers/lab-state";
-import { groupByProcess } from "@lenj/lab/topology/compact";
-import { planTopology } from "@lenj/lab/topology/topology";
+import { groupByProcess, planTopology } from "@lenj/lab";
+import {
+  checkMounts,
+  closeOutside,
+  openOutside,
+  removeNamespaces,
+  startJoinHelper,
+  startMachineHelper,
+  startNamespaces,
+  unfitFileSystemAt,
+  writeResolvConf,
+} from "@lenj/lab/backends";
+import { isUp, type Lab, readLabPid, refuseContainers, requestStop } from "@lenj/lab/drivers";
 import { checkHost } from "../drivers/check-host.js";
 import { type FollowOptions, followStart, type Progress } from "../drivers/follow-start.js";
 import { reportEgress } from "./egress.js";

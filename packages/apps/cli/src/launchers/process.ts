@@ -4,15 +4,9 @@ import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { programFile } from "@lenj/base/programs";
-import { isUp } from "@lenj/lab/api/drivers/connect";
-import { requestStop } from "@lenj/lab/api/drivers/stop-lab";
-import { absentKinds, planProcessTopology } from "@lenj/lab/backends/process/topology";
-import { handOver } from "@lenj/lab/backends/supervision/drivers/hand-over";
-import { nodeArgs } from "@lenj/lab/host/drivers/own-programs";
-import { type Lab, labMark, readLabPid, writeLabPid } from "@lenj/lab/state/drivers/lab-state";
-import { groupByProcess } from "@lenj/lab/topology/compact";
-import { kindOfComponent } from "@lenj/lab/topology/component-settings";
-import { realGroupsOf } from "@lenj/lab/topology/group-nodes";
+import { absentKinds, groupByProcess, kindOfComponent, planProcessTopology, realGroupsOf } from "@lenj/lab";
+import { handOver } from "@lenj/lab/backends";
+import { isUp, type Lab, labMark, nodeArgs, readLabPid, requestStop, writeLabPid } from "@lenj/lab/drivers";
 import { followStart } from "../drivers/follow-start.js";
 import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
 

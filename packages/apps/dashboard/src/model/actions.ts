@@ -1,6 +1,6 @@
 // What one can do to a part of the lab: the command that does it, and what the dashboard's button asks for. Pure.
 import type { FaultType } from "@lenj/faults";
-import type { ActiveFault, LabStatus } from "@lenj/lab/api/control";
+import type { ActiveFault, LabStatus } from "@lenj/lab";
 
 export interface Action {
   readonly label: string;

@@ -1,5 +1,4 @@
-import type { LabStatus } from "@lenj/lab/api/control";
-import { parseFlows } from "@lenj/lab/backends/namespaces/network/host-flows";
+import { type LabStatus, parseFlows } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import { actionsOn } from "./actions.js";
 import { lifeOfPod, lifeOfWrite } from "./lives.js";

@@ -1,6 +1,6 @@
 // What the dashboard offers to somebody who has chosen nothing yet. Pure.
 
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import { type Action, faultAction } from "./actions.js";
 import type { TreeNode } from "./workloads.js";
 

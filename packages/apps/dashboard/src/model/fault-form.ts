@@ -1,6 +1,6 @@
 // From the values of the fault form to the action and its command line. Pure.
 import { type FaultType, parametersIn, scopeOf, scopesOf, type TargetScope } from "@lenj/faults";
-import type { Capabilities } from "@lenj/lab/api/lab-client";
+import type { Capabilities } from "@lenj/lab";
 import { type Action, faultAction } from "./actions.js";
 
 export function supportedScopes(type: FaultType, { faults, podFaults, serviceAccountFaults }: Capabilities): TargetScope[] {

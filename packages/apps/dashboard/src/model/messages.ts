@@ -1,5 +1,5 @@
 // The items of the `watchLab` stream.
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import type { metav1 } from "@lenj/proto/k8s";
 import type { Happening } from "./story.js";
 

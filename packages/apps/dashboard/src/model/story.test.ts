@@ -1,5 +1,5 @@
 import { describeCleared, describeFault, faultTypes, isLasting } from "@lenj/faults";
-import { exampleFault } from "@lenj/lab/backends/testing/contract";
+import { exampleFault } from "@lenj/lab/testing";
 import { formatDistance, kindOf, tellStory } from "./story.js";
 
 const record = `2026-01-01T10:00:00.000Z  lab                   starts

@@ -1,5 +1,5 @@
 // The timeline: each fault with the reactions of the component that it hit. Every other event is a line of its own. Pure.
-import { isClusterObject } from "@lenj/lab/events/cluster-events";
+import { isClusterObject } from "@lenj/lab";
 
 export interface Happening {
   readonly atMs: number;

@@ -1,5 +1,5 @@
 // Which hosts of a lab talk to each other, about what, and how much. Pure.
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import type { HostRate } from "./messages.js";
 
 export interface Wire {

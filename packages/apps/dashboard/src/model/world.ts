@@ -1,5 +1,5 @@
 // What the dashboard's page knows of the lab, kept current by the messages that it gets. No DOM here.
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import type { DashboardMessage, Look, NodeView, PodView } from "./messages.js";
 import type { Happening } from "./story.js";
 

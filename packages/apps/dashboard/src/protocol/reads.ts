@@ -1,6 +1,6 @@
 // The queries and streams. service/reads.ts implements them.
 import type { KubeObject, ServedResource } from "@lenj/client";
-import type { Capabilities } from "@lenj/lab/api/lab-client";
+import type { Capabilities } from "@lenj/lab";
 import type { DashboardMessage } from "../model/messages.js";
 import type { KindRef, ObjectRef } from "../model/object-ref.js";
 import { defineQuery, defineStream, type NoParams } from "./calls.js";

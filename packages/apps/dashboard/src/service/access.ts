@@ -3,7 +3,7 @@ import type { ApiClient } from "@lenj/client";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { SubmittedRuns } from "@lenj/experiments/submitted/runs";
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab";
 
 export interface StoreMember {
   readonly name: string;

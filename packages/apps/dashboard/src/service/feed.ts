@@ -4,9 +4,7 @@
 import { Quantity } from "@lenj/apimachinery";
 import { delay, startDeadline } from "@lenj/base";
 import { type InformerFactory, resources } from "@lenj/client";
-import { LabError } from "@lenj/lab/api/errors";
-import type { HostFlow } from "@lenj/lab/backends/namespaces/network/host-flows";
-import { problemsOf } from "@lenj/lab/status/problems";
+import { type HostFlow, LabError, problemsOf } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DashboardMessage, HostRate, NodeView, PodView } from "../model/messages.js";
 import { viewPod } from "../model/pod-view.js";

@@ -1,4 +1,4 @@
-import { type InProcessLab, startInProcessLab } from "@lenj/lab/backends/in-process/drivers/in-process-lab";
+import { type InProcessLab, startInProcessLab } from "@lenj/lab/in-process";
 import { changeLab } from "./lab-routes.js";
 
 describe("the routes that change a lab", () => {

@@ -1,7 +1,6 @@
 // The actions that change the lab. Each is also a POST route of the server.
 import { expectationOf, type Fault, type FaultType, faultTypes, parametersOf, toFault } from "@lenj/faults";
-import { readParameter } from "@lenj/lab/api/fault-text";
-import type { Change, LabClient } from "@lenj/lab/api/lab-client";
+import { type Change, type LabClient, readParameter } from "@lenj/lab";
 import type { ActionPath } from "../model/actions.js";
 
 type Query = Readonly<Record<string, string | undefined>>;

@@ -4,7 +4,7 @@ import { parseAbout } from "@lenj/explain";
 import { type Cause, conditionCause, warningCauses } from "@lenj/explain/cause";
 import { explainLive } from "@lenj/explain/live";
 import { ClusterView } from "@lenj/explain/view";
-import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
+import { readStatusWithReconciles } from "@lenj/lab";
 import { conditionsOf } from "../model/facts.js";
 import { formatKind, type ObjectRef } from "../model/object-ref.js";
 import type { Explanation } from "../protocol/reads.js";

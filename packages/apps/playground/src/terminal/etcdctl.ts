@@ -1,7 +1,7 @@
 // The everyday commands of etcdctl, with its output. They use all members of the lab's store unless --endpoints is given.
 import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { type CallOptions, type EtcdClient, prefixEnd } from "@lenj/etcd-client";
-import { ordinals, storeAddress, storePorts } from "@lenj/lab/topology/addresses";
+import { ordinals, storeAddress, storePorts } from "@lenj/lab";
 import { parseMilliseconds, parseWholeNumber } from "@lenj/lab-commands/parsers";
 import type { OptionSyntax, Runnable } from "@lenj/lab-commands/syntax";
 import { readAll } from "@lenj/shell/process";

@@ -1,7 +1,6 @@
 // What `lenj status`, `lenj why` and the log say about a controller that keeps failing, on a virtual lab.
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
-import { formatFailingReconciles, readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
-import { problemsOf } from "@lenj/lab/status/problems";
+import { formatFailingReconciles, problemsOf, readStatusWithReconciles } from "@lenj/lab";
 import { formatWhy } from "@lenj/lab-commands/why";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
 import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";

@@ -1,7 +1,6 @@
 // The commands of `lenj` that inspect a virtual lab.
 import { delay } from "@lenj/base";
-import { formatEvent } from "@lenj/lab/events/event-feed";
-import { readStatusWithReconciles } from "@lenj/lab/status/failing-reconciles";
+import { formatEvent, readStatusWithReconciles } from "@lenj/lab";
 import type { LabContext } from "@lenj/lab-commands/context";
 import { eventsSyntax, logsSyntax, placeSyntax, statusSyntax, whySyntax } from "@lenj/lab-commands/inspection";
 import { aboutOf, parseTail } from "@lenj/lab-commands/parsers";

@@ -1,6 +1,6 @@
 // `lenj` for a virtual lab.
 import { decodeBase64, encodeBase64 } from "@lenj/base/bytes";
-import { unknownName } from "@lenj/lab/api/errors";
+import { unknownName } from "@lenj/lab";
 import { faultCommands } from "@lenj/lab-commands/faults";
 import { standardCommands } from "@lenj/shell/commands";
 import { resolvePath } from "@lenj/shell/files";

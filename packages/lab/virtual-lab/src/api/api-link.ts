@@ -5,7 +5,7 @@ import { delay } from "@lenj/base";
 import { type ApiClient, ApiError, type Discovery, unavailableError } from "@lenj/client";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import { ResourceServiceClient, type ResourceTransport } from "@lenj/client/resource-service";
-import { apiserverPorts, clusterAddress } from "@lenj/lab/topology/addresses";
+import { apiserverPorts, clusterAddress } from "@lenj/lab";
 import type { ResourceRef } from "@lenj/proto/lenj";
 import { Connection, latencyMs, PacketWire, tooManyRequests } from "@lenj/virtual-world";
 import type { Incarnation } from "../kernel/incarnation.js";

@@ -7,7 +7,7 @@ import { type Clock, delay } from "@lenj/base";
 import { startAPIServer } from "@lenj/cluster/control-plane";
 import { HealthChecks } from "@lenj/component-base";
 import type { ApiFaultRule } from "@lenj/faults";
-import { apiserverAddress, ordinals } from "@lenj/lab/topology/addresses";
+import { apiserverAddress, ordinals } from "@lenj/lab";
 import { loadDescriptions } from "@lenj/proto/k8s-schema";
 import type { Supervisor } from "../backend/supervisor.js";
 import type { LabProcess, Program, ProgramPorts } from "../kernel/lab-process.js";

@@ -3,7 +3,7 @@ import { newBadRequest, newInternalError, newServiceUnavailable } from "@lenj/ap
 import type { APIServerSettings, Relay, RelayOptions, RelayTarget } from "@lenj/apiserver/assembly";
 import { encodeUTF8 } from "@lenj/base/bytes";
 import { type ExecRequest, readBody } from "@lenj/client/raw/transport";
-import { messageOf } from "@lenj/lab/api/errors";
+import { messageOf } from "@lenj/lab";
 import type { VirtualNode } from "@lenj/virtual-pods/virtual-node";
 import type { Nodes } from "../nodes.js";
 import type { Exchange, FramedExchange } from "./exchange.js";

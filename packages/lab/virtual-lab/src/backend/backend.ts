@@ -2,11 +2,7 @@
 
 import { startDeadline } from "@lenj/base";
 import { intercept } from "@lenj/client";
-import { LabError } from "@lenj/lab/api/errors";
-import type { LabBackend } from "@lenj/lab/backends/backend";
-import { deleteObject } from "@lenj/lab/backends/drivers/delete-object";
-import { describeHeal } from "@lenj/lab/backends/network-faults";
-import { type SelectablePods, selectPods } from "@lenj/lab/backends/pods/drivers/select-pods";
+import { deleteObject, describeHeal, type LabBackend, LabError, type SelectablePods, selectPods } from "@lenj/lab";
 import { APILink } from "../api/api-link.js";
 import type { APIServers } from "../api/api-servers.js";
 import { administrator } from "../api/exchange.js";

@@ -12,9 +12,14 @@ import {
   ruleOf,
   settingOf,
 } from "@lenj/faults";
-import { LabError } from "@lenj/lab/api/errors";
-import type { FaultHandler, FaultHandlers, ObjectFaultHandler, ObjectFaultHandlers } from "@lenj/lab/backends/backend";
-import { commonFaultHandlers } from "@lenj/lab/backends/supervision/drivers/fault-handlers";
+import {
+  commonFaultHandlers,
+  type FaultHandler,
+  type FaultHandlers,
+  LabError,
+  type ObjectFaultHandler,
+  type ObjectFaultHandlers,
+} from "@lenj/lab";
 import { podFaultTypes, type VirtualPods } from "@lenj/virtual-pods/virtual-pods";
 import type { APIServers } from "../api/api-servers.js";
 import type { Mirror } from "../store/mirror.js";

@@ -1,9 +1,7 @@
 // Records how the cluster reacts to faults, as a real lab does: new leaders, nodes that are not Ready, rollouts and evictions.
 
 import { delay } from "@lenj/base";
-import type { LabService } from "@lenj/lab/api/lab-service";
-import { changeOf, toldReasons } from "@lenj/lab/events/cluster-events";
-import { changesBetween } from "@lenj/lab/events/status-changes";
+import { changeOf, changesBetween, type LabService, toldReasons } from "@lenj/lab";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import { decodeObject, keyRoot, type Mirror } from "../store/mirror.js";
 import type { Supervisor } from "./supervisor.js";

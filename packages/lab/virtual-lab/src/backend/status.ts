@@ -1,6 +1,5 @@
 // The status of a virtual lab. Reading it sends no message and changes nothing.
-import type { ProcessStatus } from "@lenj/lab/api/control";
-import type { BackendStatus } from "@lenj/lab/backends/backend";
+import type { BackendStatus, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { APIServers } from "../api/api-servers.js";
 import type { Mirror } from "../store/mirror.js";

@@ -2,10 +2,8 @@
 //
 // Owns:  every process; killAll() kills them.
 import type { LinkQuality } from "@lenj/faults";
-import { LabError, unknownName } from "@lenj/lab/api/errors";
-import type { FaultTargets } from "@lenj/lab/backends/supervision/drivers/fault-handlers";
-import { EventFeed } from "@lenj/lab/events/event-feed";
-import type { Host } from "@lenj/lab/topology/spec";
+import type { FaultTargets } from "@lenj/lab";
+import { EventFeed, type Host, LabError, unknownName } from "@lenj/lab";
 import { HostNetwork } from "@lenj/virtual-world";
 import { Incarnation } from "../kernel/incarnation.js";
 import type { LabLoop } from "../kernel/lab-loop.js";

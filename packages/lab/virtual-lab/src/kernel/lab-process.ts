@@ -3,9 +3,7 @@
 // P1. At most one incarnation is alive. One that has exited runs no timer and sends no message.
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
 import type { JournalPage } from "@lenj/base/journal";
-import { messageOf } from "@lenj/lab/api/errors";
-import { applyExit, applyStart, newRecord, type ProcessRecord } from "@lenj/lab/backends/namespaces/process-state";
-import type { ProcessKind } from "@lenj/lab/topology/spec";
+import { applyExit, applyStart, messageOf, newRecord, type ProcessKind, type ProcessRecord } from "@lenj/lab";
 import { Incarnation } from "./incarnation.js";
 import type { LabLoop } from "./lab-loop.js";
 import { ProcessLog } from "./process-log.js";

@@ -1,11 +1,19 @@
 // The host of one store member: its disk, and a simulated member in a supervised process.
 
-import type { StoreStatus } from "@lenj/lab/status/store-status";
-import { ordinals, storeAddress, storePorts } from "@lenj/lab/topology/addresses";
+import { ordinals, type StoreStatus, storeAddress, storePorts } from "@lenj/lab";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { Replica } from "@lenj/store/testing";
-import type { DiskWrite, MemberObserver } from "@lenj/virtual-world/store";
-import { addVoter, describeError, followState, noHooks, reportPeerDown, SimulatedDisk, StoreMember } from "@lenj/virtual-world/store";
+import {
+  addVoter,
+  type DiskWrite,
+  describeError,
+  followState,
+  type MemberObserver,
+  noHooks,
+  reportPeerDown,
+  SimulatedDisk,
+  StoreMember,
+} from "@lenj/virtual-world/store";
 import type { Supervisor } from "../backend/supervisor.js";
 import type { LabLoop } from "../kernel/lab-loop.js";
 import type { LabProcess, Program, ProgramPorts } from "../kernel/lab-process.js";

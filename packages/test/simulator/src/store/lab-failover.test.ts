@@ -1,5 +1,5 @@
 import { resources } from "@lenj/client";
-import { problemsOf } from "@lenj/lab/status/problems";
+import { problemsOf } from "@lenj/lab";
 import { advance, applyWeb, createConfigMap, eventsOf, leaderOf, podsOf, rolledOut, until } from "@lenj/virtual-lab/testing/lab-helpers";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
 import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";

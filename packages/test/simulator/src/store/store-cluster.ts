@@ -1,8 +1,7 @@
 import type { ConfChange, ConfState, MemberID } from "@lenj/raft";
 import type { PeerAddress } from "@lenj/store/testing";
 import type { EventLoop } from "@lenj/virtual-world";
-import type { MemberHooks } from "@lenj/virtual-world/store";
-import { addVoter, Network, SimulatedDisk, StoreMember } from "@lenj/virtual-world/store";
+import { addVoter, type MemberHooks, Network, SimulatedDisk, StoreMember } from "@lenj/virtual-world/store";
 import type { Coverage } from "./checkers/coverage.js";
 import type { StoreObserver } from "./checkers/store-observer.js";
 import type { StoreOptions } from "./store-options.js";

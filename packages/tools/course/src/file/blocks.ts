@@ -1,5 +1,5 @@
 // Splits Markdown into prose, commands, files and <details> elements. Every heading begins a new block of prose.
-import { suggest } from "@lenj/lab/text/suggest";
+import { suggest } from "@lenj/lab";
 import type { Block, Details, UnitFile } from "../unit.js";
 
 const scriptFlags = ["retry", "fails", "host"];

@@ -1,5 +1,5 @@
 // From the text of a file to a lesson or an incident.
-import { suggest } from "@lenj/lab/text/suggest";
+import { suggest } from "@lenj/lab";
 import type { Block, Details, Task, Unit, UnitFile } from "../unit.js";
 import { splitBlocks, UnitError } from "./blocks.js";
 import { readChecks } from "./read-checks.js";

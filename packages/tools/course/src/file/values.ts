@@ -2,7 +2,7 @@
 import { isJSONObject } from "@lenj/apimachinery";
 import { SeededRandom } from "@lenj/base";
 import { FieldReader } from "@lenj/experiments/file/field-reader";
-import { suggest } from "@lenj/lab/text/suggest";
+import { suggest } from "@lenj/lab";
 import type { Details, UnitFile } from "../unit.js";
 import { UnitError } from "./blocks.js";
 import { readYAMLSection } from "./yaml-section.js";

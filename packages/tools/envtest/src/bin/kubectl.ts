@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { homedir } from "node:os";
 import { delimiter, resolve } from "node:path";
 import { lenjPath } from "@lenj/base/installation";
-import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
+import { resolveKubectl } from "@lenj/lab/drivers";
 
 const ownFolder = resolve(lenjPath("packages/envtest/assets"));
 // Whoever put this folder on the PATH would find this very command.

@@ -4,8 +4,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
-import { connectInside } from "@lenj/lab/api/drivers/tunnels";
-import type { ServiceProxy } from "@lenj/lab/api/lab-client";
+import type { ServiceProxy } from "@lenj/lab";
+import { connectInside } from "@lenj/lab/drivers";
 import type { Check } from "../experiment.js";
 import type { Network, RunPorts } from "../run/ports.js";
 import { type HTTPRequest, type HTTPResponse, isLoopback } from "../run/requests.js";

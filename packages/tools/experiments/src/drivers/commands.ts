@@ -3,7 +3,7 @@
 // C1. A command on the host has its own process group, which is killed when the command's signal aborts.
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { delimiter, dirname } from "node:path";
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab";
 import type { Command } from "../experiment.js";
 import { execArguments } from "../run/exec.js";
 

@@ -6,9 +6,8 @@ import { pathToFileURL } from "node:url";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, loadKubeconfig } from "@lenj/client";
-import type { LabClient } from "@lenj/lab/api/lab-client";
-import { resolveKubectl } from "@lenj/lab/host/drivers/kubectl-binary";
-import type { Lab } from "@lenj/lab/state/drivers/lab-state";
+import type { LabClient } from "@lenj/lab";
+import { type Lab, resolveKubectl } from "@lenj/lab/drivers";
 import type { RunPorts } from "../run/ports.js";
 import type { Tools } from "./commands.js";
 
@@ -58,7 +57,7 @@ export async function openLabEnvironment(stored: Lab, lab: LabClient): Promise<E
 }
 
 export async function startInProcessEnvironment(seed: number): Promise<Environment> {
-  const { startInProcessLab } = await import("@lenj/lab/backends/in-process/drivers/in-process-lab");
+  const { startInProcessLab } = await import("@lenj/lab/in-process");
   const { lab, cluster, close } = await startInProcessLab({ nodes: inProcessNodes, seed });
   let directory: string | undefined;
   const temporary = (): string => (directory ??= mkdtempSync(`${tmpdir()}/lenj-experiment-`));

@@ -1,7 +1,7 @@
 // Reads an experiment and the files that it names.
 import { readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { readUserText } from "@lenj/lab/drivers";
 import type { Experiment } from "../experiment.js";
 import { type ExperimentFile, type FieldPath, type FileProblem, refuseProblems } from "../file/file-problems.js";
 import { experimentBytesMax, parseExperiment } from "../file/parse-experiment.js";

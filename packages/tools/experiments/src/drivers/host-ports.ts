@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
-import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
+import { discoverResources } from "@lenj/lab/drivers";
 import type { RunPorts } from "../run/ports.js";
 import { HistoryClient } from "./client-load.js";
 import { ClusterNetwork } from "./cluster-network.js";

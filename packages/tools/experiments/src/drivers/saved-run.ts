@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, readFileSync, rmSync, statSync, writ
 import { dirname } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { makeDirectory, publishFile } from "@lenj/base/durable";
-import { isSavedRun, namesIn } from "@lenj/lab/state/drivers/state-directory";
+import { isSavedRun, namesIn } from "@lenj/lab/drivers";
 import type { Expectations } from "../experiment.js";
 import type { ExperimentRecord, History } from "../record.js";
 import type { Outcome } from "../report/report.js";

@@ -1,8 +1,7 @@
 // Reads the fields of an experiment file and collects every problem. A key without a value counts as absent. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
 import { typedTextOf } from "@lenj/apimachinery/yaml";
-import { suggest } from "@lenj/lab/text/suggest";
-import { readBitsPerSecond, readBytes, readDurationMs } from "@lenj/lab/text/units";
+import { readBitsPerSecond, readBytes, readDurationMs, suggest } from "@lenj/lab";
 import { type FieldPath, type FileProblem, formatPath } from "./file-problems.js";
 
 const durationMsMax = 24 * 3_600_000;

@@ -1,7 +1,7 @@
 // From the text of an experiment's file to what it asks for. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
 import { parseUserFile, type YAMLDocument } from "@lenj/apimachinery/yaml";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import type { Bounds, Experiment, FaultEntry, RandomFaults } from "../experiment.js";
 import { FieldReader } from "./field-reader.js";
 import { ExperimentError, type ExperimentFile, type FileProblem, refuseProblems } from "./file-problems.js";

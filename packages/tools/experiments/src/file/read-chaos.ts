@@ -2,7 +2,7 @@
 import { isJSONObject } from "@lenj/apimachinery";
 import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import { formatProblem, readChaos, sampleFaults } from "@lenj/chaos-mesh";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import type { FaultEntry } from "../experiment.js";
 import type { FieldReader } from "./field-reader.js";
 import type { ExperimentFile } from "./file-problems.js";

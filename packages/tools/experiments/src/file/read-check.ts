@@ -1,6 +1,6 @@
 // Reads a check: the body of a probe, of `when` and of `until`. Pure.
 import { parseLabelSelector } from "@lenj/apimachinery";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import { compileCondition, compileSeriesSelector } from "../conditions.js";
 import type { Check, CheckType } from "../experiment.js";
 import type { FieldReader } from "./field-reader.js";

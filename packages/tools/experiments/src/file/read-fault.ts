@@ -18,8 +18,7 @@ import {
   type Unit,
   withDuration,
 } from "@lenj/faults";
-import { readParameter } from "@lenj/lab/api/fault-text";
-import { defined } from "@lenj/lab/api/messages";
+import { defined, readParameter } from "@lenj/lab";
 import type { FaultEntry } from "../experiment.js";
 import type { FieldReader } from "./field-reader.js";
 import type { ExperimentFile } from "./file-problems.js";

@@ -1,6 +1,6 @@
 // Reads what an experiment measures (requests, writes, clients and probes) and the bounds on it. Pure.
 import { models } from "@lenj/consistency";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import {
   type Bounds,
   type ClientLoad,

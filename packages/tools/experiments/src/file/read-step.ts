@@ -1,5 +1,5 @@
 // Reads the user's steps, and when a step or fault begins. Pure.
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import type { Action, Command, Trigger } from "../experiment.js";
 import type { FieldReader } from "./field-reader.js";
 import { readCheck } from "./read-check.js";

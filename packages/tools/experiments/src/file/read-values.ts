@@ -2,7 +2,7 @@
 import { isJSONObject, parseLabelSelector } from "@lenj/apimachinery";
 import { typedTextOf } from "@lenj/apimachinery/yaml";
 import { type PodSelection, pickCount } from "@lenj/faults";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import type { Command } from "../experiment.js";
 import type { FieldReader } from "./field-reader.js";
 

@@ -1,5 +1,5 @@
 // An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
-import { plural } from "@lenj/lab/text/plural";
+import { plural } from "@lenj/lab";
 import type { Experiment } from "../experiment.js";
 import type { ExperimentRecord, TimelineEntry } from "../record.js";
 import type { ClientFigures } from "../verdict/clients.js";

@@ -1,5 +1,5 @@
 // Performs the user's steps with kubectl, so that each does what it would do when typed.
-import type { LabSession } from "@lenj/lab/api/lab-client";
+import type { LabSession } from "@lenj/lab";
 import type { Action } from "../experiment.js";
 import { applyManifests } from "./manifests.js";
 import type { RunPorts } from "./ports.js";

@@ -1,6 +1,6 @@
 // Performs the checks of probes and conditions.
 import type { ServedResource } from "@lenj/client";
-import { suggest } from "@lenj/lab/text/suggest";
+import { suggest } from "@lenj/lab";
 import { compileCondition, compileSeriesSelector, parseSampleValue } from "../conditions.js";
 import type { Check } from "../experiment.js";
 import type { RunPorts } from "./ports.js";

@@ -1,5 +1,5 @@
 import { parsePodTarget } from "@lenj/faults";
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab";
 import type { Command } from "../experiment.js";
 
 /** The arguments of kubectl that run a command in a pod. Only a selection of pods needs `lab`. */

@@ -4,7 +4,7 @@
 
 import type { Clock } from "@lenj/base";
 import { resources } from "@lenj/client";
-import type { LabSession } from "@lenj/lab/api/lab-client";
+import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
 import type { ExperimentRecord, Progress } from "../record.js";

@@ -2,7 +2,7 @@
 
 import { parseAPIVersion } from "@lenj/apimachinery";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
-import type { LabSession } from "@lenj/lab/api/lab-client";
+import type { LabSession } from "@lenj/lab";
 import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
 import { retry, withDeadline } from "./waiting.js";

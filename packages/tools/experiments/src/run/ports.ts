@@ -1,7 +1,7 @@
 // What a run needs from outside. drivers/host-ports.ts provides it for the command line, and submitted/ports.ts for the dashboard.
 import type { Clock } from "@lenj/base";
 import type { ApiClient, ServedResource } from "@lenj/client";
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab";
 import type { Check, ClientLoad, Command } from "../experiment.js";
 import type { ClientRecord } from "../record.js";
 import type { HTTPRequest, HTTPResponse } from "./requests.js";

@@ -3,8 +3,7 @@
 // Owns:  the load, and two sessions with the lab: one for the faults and one for the objects that the run creates.
 // X1. No fault and no object outlives its session, and a session does not outlive this process.
 import { allowListeners } from "@lenj/base/listeners";
-import { lastingProblems } from "@lenj/lab/status/lasting-problems";
-import { problemsOf } from "@lenj/lab/status/problems";
+import { lastingProblems, problemsOf } from "@lenj/lab";
 import { checkTargets, readLabFacts, rehearseFaults } from "../check-targets.js";
 import type { Experiment } from "../experiment.js";
 import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";

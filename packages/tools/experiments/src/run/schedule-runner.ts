@@ -1,7 +1,7 @@
 // Starts an experiment's faults and steps at their times or on their conditions. The lab times and undoes the faults.
 import { delay, SeededRandom } from "@lenj/base";
 import { type Fault, faultDescriptors, isLasting } from "@lenj/faults";
-import type { LabSession } from "@lenj/lab/api/lab-client";
+import type { LabSession } from "@lenj/lab";
 import type { Check, Experiment, Step, Trigger } from "../experiment.js";
 import type { FaultRecord, Progress, Span, TimelineEntry } from "../record.js";
 import { type PlannedFault, planEndMs, planFaults } from "../schedule.js";

@@ -1,10 +1,7 @@
 // What the lab itself did during a run, for the timeline, and what the pods logged.
 
 import { delay } from "@lenj/base";
-import type { LabStatus } from "@lenj/lab/api/control";
-import type { LabClient } from "@lenj/lab/api/lab-client";
-import { isClusterObject } from "@lenj/lab/events/cluster-events";
-import { changesBetween } from "@lenj/lab/events/status-changes";
+import { changesBetween, isClusterObject, type LabClient, type LabStatus } from "@lenj/lab";
 import type { TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
 import { pollMs, withDeadline } from "./waiting.js";

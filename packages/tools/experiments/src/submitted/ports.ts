@@ -5,7 +5,7 @@ import { readError } from "@lenj/client/raw/response-error";
 import { type RawTransport, readBody } from "@lenj/client/raw/transport";
 import { type GroupDiscoveryList, parseDiscovery } from "@lenj/client/resource-service";
 import { createKubectl } from "@lenj/kubectl/kubectl";
-import type { LabClient } from "@lenj/lab/api/lab-client";
+import type { LabClient } from "@lenj/lab";
 import { MemoryFiles, resolvePath } from "@lenj/shell/files";
 import { inputOf } from "@lenj/shell/process";
 import { execArguments } from "../run/exec.js";

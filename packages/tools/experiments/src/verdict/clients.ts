@@ -9,7 +9,7 @@ import {
   type Operation,
   parseHistory,
 } from "@lenj/consistency";
-import { plural } from "@lenj/lab/text/plural";
+import { plural } from "@lenj/lab";
 import type { Bounds } from "../experiment.js";
 import type { ClientRecord, Series } from "../record.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow } from "./findings.js";

@@ -5,7 +5,7 @@ import { compileCondition } from "@lenj/experiments/conditions";
 import { FieldReader } from "@lenj/experiments/file/field-reader";
 import { type FileProblem, refuseProblems } from "@lenj/experiments/file/file-problems";
 import { readNamespace } from "@lenj/experiments/file/read-values";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import { type Check, CheckError, type Invariant, type PodScript } from "../check.js";
 import type { Sources } from "./read-objects.js";
 import { readSetup } from "./read-setup.js";

@@ -1,7 +1,7 @@
 // Reads `setup`, `serviceAccount` and `webhooks`, and adapts an operator's manifests to an operator that runs outside the cluster. Pure.
 import type { KubeObject } from "@lenj/client";
 import type { FieldReader } from "@lenj/experiments/file/field-reader";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import type { appsv1 } from "@lenj/proto/k8s";
 import type { Check, ObjectName, Step } from "../check.js";
 import {

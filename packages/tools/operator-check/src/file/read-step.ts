@@ -4,7 +4,7 @@ import type { KubeObject } from "@lenj/client";
 import { compileCondition } from "@lenj/experiments/conditions";
 import type { FieldReader } from "@lenj/experiments/file/field-reader";
 import { readArgv, readNamespace, readReference } from "@lenj/experiments/file/read-values";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import type { Step, Target } from "../check.js";
 import { targetOf } from "../testbed/objects.js";
 import { readObjects, type Sources } from "./read-objects.js";

@@ -1,5 +1,5 @@
 // What every form of report says: a campaign's result with remedies, replay commands and the verdict. Pure.
-import { quoteIfNeeded } from "@lenj/lab/text/shell";
+import { quoteIfNeeded } from "@lenj/lab";
 import type { CampaignResult, Finding, PlanResult } from "../result.js";
 import { type BaselineEntry, isFixed } from "./baseline.js";
 import { remedyOf } from "./remedies.js";

@@ -2,8 +2,7 @@
 import { parseAPIVersion } from "@lenj/apimachinery";
 import { type ApiClient, isNotFound, type KubeObject, type ObjectKey, type ServedResource } from "@lenj/client";
 import { compileCondition } from "@lenj/experiments/conditions";
-import { defined } from "@lenj/lab/api/messages";
-import { suggest } from "@lenj/lab/text/suggest";
+import { defined, suggest } from "@lenj/lab";
 import type { Step, Target } from "../check.js";
 import { targetOf } from "./objects.js";
 

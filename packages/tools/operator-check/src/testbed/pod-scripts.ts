@@ -1,7 +1,7 @@
 // What fake pods do, from the `pods` of a check file. For each setting, the first script that selects the pod and has it wins. Pure.
 import { parseLabelSelector } from "@lenj/apimachinery";
 import type { ClusterOptions, corev1 } from "@lenj/cluster";
-import { defined } from "@lenj/lab/api/messages";
+import { defined } from "@lenj/lab";
 import type { PodScript } from "../check.js";
 
 /** Fixed, so that pods start in the same order in every run. */

@@ -2,7 +2,7 @@
 //
 // Owns: the subscriptions that last as long as the page.
 import type { ServedResource } from "@lenj/client";
-import type { Capabilities } from "@lenj/lab/api/lab-client";
+import type { Capabilities } from "@lenj/lab";
 import { batch, computed, type Signal, signal } from "@preact/signals";
 import { type Finding, findingsOf } from "../../model/health.js";
 import type { DashboardMessage, Look, NodeView, PodView } from "../../model/messages.js";

@@ -1,5 +1,5 @@
 // The cards of the processes that are not on a node.
-import type { ProcessStatus } from "@lenj/lab/api/control";
+import type { ProcessStatus } from "@lenj/lab";
 import { useRef } from "preact/hooks";
 import { useCluster } from "../app/hooks.js";
 import { Card } from "./card.js";

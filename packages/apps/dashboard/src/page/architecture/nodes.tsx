@@ -1,5 +1,5 @@
 // The cards of the nodes, with their pods and processes.
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import { useComputed } from "@preact/signals";
 import { groupBy, nodeStatusOf } from "../../model/world.js";
 import { useCluster } from "../app/hooks.js";

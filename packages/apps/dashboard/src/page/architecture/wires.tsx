@@ -1,5 +1,5 @@
 // The connections between hosts, drawn behind the cards. More measured traffic gives more dots.
-import type { LabStatus } from "@lenj/lab/api/control";
+import type { LabStatus } from "@lenj/lab";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { formatRate, rateOf, type Wire, wiresOf } from "../../model/wires.js";
 import { useCluster } from "../app/hooks.js";

@@ -1,5 +1,5 @@
 // The Raft view: the members now, and their elections.
-import type { ProcessStatus } from "@lenj/lab/api/control";
+import type { ProcessStatus } from "@lenj/lab";
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { faultAction } from "../../model/actions.js";

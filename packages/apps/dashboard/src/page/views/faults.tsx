@@ -11,7 +11,7 @@ import {
   serviceAccountTarget,
   type TargetScope,
 } from "@lenj/faults";
-import type { Capabilities } from "@lenj/lab/api/lab-client";
+import type { Capabilities } from "@lenj/lab";
 import { useState } from "preact/hooks";
 import { clearAction } from "../../model/actions.js";
 import { formAction, kebabCase, supportedScopes } from "../../model/fault-form.js";

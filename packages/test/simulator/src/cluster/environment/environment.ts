@@ -2,8 +2,7 @@
 import type { ObjectStorage } from "@lenj/apiserver/core";
 import { SeededRandom } from "@lenj/base";
 import type { ApiClient, DiscoveryClient, GroupVersionResource, KubeObject, ObjectKey } from "@lenj/client";
-import type { SimulatedProcess } from "@lenj/virtual-world";
-import { EventLoop } from "@lenj/virtual-world";
+import { EventLoop, type SimulatedProcess } from "@lenj/virtual-world";
 import type { Violation } from "../../kernel/violation.js";
 import type { ClusterSimulationOptions } from "../cluster-options.js";
 import { Chronicle } from "./chronicle.js";

@@ -1,8 +1,7 @@
 // The faults that the Raft simulation and the store simulation share.
 import type { MemberID } from "@lenj/raft";
 import type { EventLoop } from "@lenj/virtual-world";
-import type { Network } from "@lenj/virtual-world/store";
-import { reportPeerDown } from "@lenj/virtual-world/store";
+import { type Network, reportPeerDown } from "@lenj/virtual-world/store";
 import type { FaultSchedule, ModelFault } from "../fault-schedule.js";
 
 export type CommonFault =

@@ -1,5 +1,5 @@
 import { dirname, resolve } from "node:path";
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { readUserText } from "@lenj/lab/drivers";
 import type { Check } from "../../check.js";
 import { parseCheck } from "../parse-check.js";
 import { openSources } from "./sources.js";

@@ -7,7 +7,7 @@ import { kubernetesVersion } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import type { KubeObject } from "@lenj/client";
 import { readManifests } from "@lenj/client/manifests";
-import { readUserText } from "@lenj/lab/host/drivers/user-file";
+import { readUserText } from "@lenj/lab/drivers";
 import { inNamespace } from "../../testbed/objects.js";
 import type { Chart, Sources } from "../read-objects.js";
 

@@ -15,11 +15,8 @@ import {
 } from "@lenj/client";
 import { deleteWithSession } from "@lenj/experiments/run/manifests";
 import { retry } from "@lenj/experiments/run/waiting";
-import { connectLab } from "@lenj/lab/api/drivers/connect";
-import type { LabClient } from "@lenj/lab/api/lab-client";
-import { discoverResources } from "@lenj/lab/host/drivers/served-resources";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { apiserverPorts, clusterAddress } from "@lenj/lab/topology/addresses";
+import { apiserverPorts, clusterAddress, type LabClient } from "@lenj/lab";
+import { connectLab, discoverResources, readOwnLab } from "@lenj/lab/drivers";
 import type { Check } from "../../check.js";
 import { Administrator, fieldManager, ignoreNotFound } from "../administrator.js";
 import { crdsOf, groupOf, nameOf, ofKind, targetOf } from "../objects.js";

@@ -1,8 +1,8 @@
 // A running lab as the testbed. The operator runs on the lab's network, where it reaches pods, Services and the cluster's DNS.
 import { type KubeObject, resources } from "@lenj/client";
-import { insideNetwork } from "@lenj/lab/backends/namespaces/drivers/lab-namespaces";
-import { readOwnLab } from "@lenj/lab/state/drivers/lab-state";
-import { addressPlan } from "@lenj/lab/topology/addresses";
+import { addressPlan } from "@lenj/lab";
+import { insideNetwork } from "@lenj/lab/backends";
+import { readOwnLab } from "@lenj/lab/drivers";
 import type { authenticationv1 } from "@lenj/proto/k8s";
 import { type Check, CheckError } from "../../check.js";
 import type { Testbed, TestbedOptions, Upstream } from "../../testbed.js";

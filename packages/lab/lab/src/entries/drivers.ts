@@ -1,0 +1,44 @@
+// What a command needs on the host to find a lab and to talk to it.
+export { checkOwnPort, connectLab, isUp, openChannel, readStatus, withHostPids, withLab } from "../api/drivers/connect.js";
+export { createLabClient } from "../api/drivers/grpc-lab-client.js";
+export { LabChannel, supervisorMethods } from "../api/drivers/lab-channel.js";
+export { serveLab } from "../api/drivers/lab-server.js";
+export { requestStop } from "../api/drivers/stop-lab.js";
+export { connectInside } from "../api/drivers/tunnels.js";
+export { eventFileOf } from "../events/drivers/event-log.js";
+export { resolveKubectl } from "../host/drivers/kubectl-binary.js";
+export { nodeArgs, ownProgram } from "../host/drivers/own-programs.js";
+export { probeDocker, probeEgress, probeHost } from "../host/drivers/probes.js";
+export { descendantsOf } from "../host/drivers/process-tree.js";
+export { run, systemPath, tryRun } from "../host/drivers/run.js";
+export { discoverResources } from "../host/drivers/served-resources.js";
+export { readUserText } from "../host/drivers/user-file.js";
+export { contextNameOf, forgetLab, knownLabs, nameOfState, rememberLab, stateOfName } from "../state/drivers/known-labs.js";
+export {
+  findLab,
+  findLabToStop,
+  kubeconfigVariableOf,
+  type Lab,
+  labIdentity,
+  labMark,
+  labPaths,
+  readLab,
+  readLabPid,
+  readOwnLab,
+  refuseContainers,
+  writeLab,
+  writeLabPid,
+} from "../state/drivers/lab-state.js";
+export { ensureCredentials } from "../state/drivers/pki.js";
+export { findRepairedLab } from "../state/drivers/repair-state.js";
+export {
+  checkNewStateDirectory,
+  createStateDirectory,
+  describeRemains,
+  isSavedRun,
+  namesIn,
+  purgeStateDirectory,
+  removeOwnTree,
+  unfinishedFork,
+} from "../state/drivers/state-directory.js";
+export { recordStoreFiles } from "../state/drivers/store-files.js";
