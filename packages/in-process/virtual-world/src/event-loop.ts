@@ -1,6 +1,5 @@
-import { SeededRandom, type Timer } from "@lenj/base";
+import { ManualClock, SeededRandom, type Timer } from "@lenj/base";
 import { createHash } from "@lenj/base/hash";
-import { ManualClock } from "@lenj/base/testing";
 import { settled } from "./drivers/settled.js";
 
 /** What a wall clock shows when a run begins, unless the run says otherwise. */

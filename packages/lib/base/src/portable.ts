@@ -19,5 +19,6 @@ export { type Random, SeededRandom } from "./random/random.js";
 export { type Clock, delay, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
 export { parseDurationNs } from "./time/duration.js";
 export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWall } from "./time/fast-clock.js";
+export { ManualClock } from "./time/manual-clock.js";
 export { nextTurn } from "./time/next-turn.js";
 export { RunningClock } from "./time/running-clock.js";

@@ -21,12 +21,13 @@ const lists: Readonly<Record<string, Setting["list"]>> = {
 const flagsOnly = ["--config", "--component-arg", "--component-binary", "--reset-components"];
 const fileBytesMax = 64 * 1024;
 
-/** Parses each key like the flag of the same name. */
-export function readUpConfig(file: string, command: Command): UpFlags {
+/** The keys of a lab's file: each is parsed like the flag of the same name. */
+export function settingsOf(command: Command): Setting[] {
   const options = command.options.filter(({ long, negate, hidden }) => !flagsOnly.includes(long ?? "") && !negate && !hidden);
   const settings = options.map(
     (option): Setting => ({
       name: option.name(),
+      help: `${option.flags.match(/<.*/) ?? ""} ${command.createHelp().optionDescription(option)}`.trim(),
       formerName: formerNames[option.name()],
       isSwitch: option.isBoolean(),
       list: lists[option.name()],
@@ -34,13 +35,17 @@ export function readUpConfig(file: string, command: Command): UpFlags {
     }),
   );
   const read = (given: unknown): unknown => resolveValues(readComponents(given), takesText);
-  settings.push({ name: "components", isSwitch: false, parse: read, read });
+  const help = "by component or process: `args`, a mapping of its flags to their values, and `binary`, a path that replaces it";
+  return [...settings, { name: "components", help, isSwitch: false, parse: read, read }];
+}
+
+export function readUpConfig(file: string, command: Command): UpFlags {
   const text = readUserText(file, fileBytesMax);
   const foreign = convertForeignFile(file, text, { isRoot: process.getuid?.() === 0, hasFlag }, process.env);
   if (foreign !== undefined && foreign.ignored.length > 0)
     process.stderr.write(`Warning: Lenj ignores these ${foreign.tool} settings in ${file}:\n  ${foreign.ignored.join("\n  ")}\n`);
-  const values = readSettings(file, foreign === undefined ? text : JSON.stringify(foreign.options), settings);
-  const attributeOf = (name: string): string => options.find((option) => option.name() === name)?.attributeName() ?? name;
+  const values = readSettings(file, foreign === undefined ? text : JSON.stringify(foreign.options), settingsOf(command));
+  const attributeOf = (name: string): string => command.options.find((option) => option.long === `--${name}`)?.attributeName() ?? name;
   const flags: UpFlags = Object.fromEntries([...values].map(([name, value]) => [attributeOf(name), value]));
   // kind resolves paths against the working directory.
   return withAbsolutePaths(flags, foreign === undefined ? dirname(file) : ".");

@@ -11,7 +11,7 @@ const files = () => import("../actions/experiment-files.js");
 export function addExperiment(program: Command, context: ProgramContext): void {
   const experiment = program.command("experiment").description("run chaos experiments: faults, load and expectations from a file");
   addRun(experiment, context);
-  addFileCommands(experiment);
+  addFileCommands(experiment, program);
   addSavedRunCommands(experiment, context);
 }
 
@@ -40,7 +40,7 @@ function addRun(experiment: Command, context: ProgramContext): void {
     });
 }
 
-function addFileCommands(experiment: Command): void {
+function addFileCommands(experiment: Command, program: Command): void {
   experiment
     .command("validate")
     .description("check experiment files without a lab")
@@ -51,10 +51,7 @@ function addFileCommands(experiment: Command): void {
   experiment
     .command("schema")
     .description("print the JSON Schema of experiment files, for editors")
-    .action(async () => {
-      const { experimentSchema } = await import("@lenj/experiments/file/schema");
-      process.stdout.write(`${JSON.stringify(experimentSchema, null, 2)}\n`);
-    });
+    .action(async () => (await import("../actions/schema.js")).printSchema("experiment", program));
   experiment
     .command("check-history")
     .description("check a recorded history of operations for linearizability; exit codes as for `run`")

@@ -27,6 +27,7 @@ import { addPlayground } from "./playground.js";
 import { addRestore } from "./restore.js";
 import { addRewind } from "./rewind.js";
 import { addScale } from "./scale.js";
+import { addSchema } from "./schema.js";
 import { addShell } from "./shell.js";
 import { addSnapshot } from "./snapshot.js";
 import { addStatus } from "./status.js";
@@ -41,7 +42,7 @@ const groups: Readonly<Record<string, readonly ((program: Command, context: Prog
   "Fault injection:": [addFaults, addExperiment, addCheckOperator],
   "Snapshots:": [addSnapshot, addRewind, addFork, addRestore],
   "Cluster access:": [addKubectl, addKubeconfig, addEnv, addShell, addImage, addStore],
-  "Other:": [addLearn, addPlayground, addExamples, addEnvtest, addFixture, addCompletion],
+  "Other:": [addLearn, addPlayground, addExamples, addSchema, addEnvtest, addFixture, addCompletion],
 };
 
 export function createProgram(): Command {

@@ -1,5 +1,5 @@
 import { Doorbell, Notifier } from "../index.js";
-import { ManualClock } from "../testing/manual-clock.js";
+import { ManualClock } from "../time/manual-clock.js";
 
 const { signal } = new AbortController();
 

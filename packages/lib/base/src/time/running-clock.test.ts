@@ -1,4 +1,4 @@
-import { ManualClock } from "../testing/manual-clock.js";
+import { ManualClock } from "./manual-clock.js";
 import { RunningClock } from "./running-clock.js";
 
 /** `stall` lets time pass without running timers, as a blocked event loop does. */

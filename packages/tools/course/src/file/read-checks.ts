@@ -1,50 +1,104 @@
 // The entries of a Check section.
-import { FieldReader } from "@lenj/experiments/file/field-reader";
+import { FieldReader, integer, matching, parsable, readOneOf, shape, text } from "@lenj/experiments/file/format/index";
 import { compileCondition, workloadConditions } from "../conditions.js";
 import type { Check, Details, UnitFile } from "../unit.js";
 import { readYAMLSection } from "./yaml-section.js";
 
 const checksMax = 50;
-const replicasMax = 10_000;
+
+const words = (value: string): string[] => value.trim().split(/\s+/);
+const kinds = Object.keys(workloadConditions);
+const output = matching("a string with some text to match", /[^\s\u2026]/).required("Lines that it must print.", "");
+const as = text.required("The user.", "");
+
+const types = {
+  workload: shape(
+    {
+      fields: {
+        workload: matching(`KIND/NAME with one of ${kinds.join(", ")}`, new RegExp(`^(${kinds.join("|")})/[a-z\\d.-]+$`)).required(
+          "Passes if it is rolled out, and all its replicas are available. A `pod` must be Ready, a `job` complete, and a `cronjob` must have succeeded. An incident needs at least one such check.",
+          "",
+        ),
+        replicas: integer(1, 10_000).or(1, "The fewest replicas that pass."),
+      },
+    },
+    ({ workload, replicas }) => ({ type: "workload", object: workload, replicas }),
+  ),
+  get: shape(
+    {
+      fields: {
+        get: text.required("Passes if `kubectl get` finds something with these arguments, such as `pods -l app=web`.", ""),
+        expect: parsable((source) => compileCondition(source, ["object", "objects"])).optional(
+          "CEL that must be true for each `object`. `objects` is the whole list, without objects that are being deleted.",
+        ),
+      },
+    },
+    ({ get, expect = "true" }) => ({ type: "get", args: words(get), expression: expect }),
+  ),
+  absent: shape(
+    { fields: { absent: matching("KIND/NAME", /^[\w.]+\/\S/).required("Passes if the object does not exist.", "") } },
+    ({ absent }) => ({
+      type: "absent",
+      args: words(absent),
+    }),
+  ),
+  lab: shape(
+    {
+      fields: {
+        lab: parsable((source) => compileCondition(source, ["lab"])).required(
+          "CEL that must be true for `lab`, which has the `processes`, `nodes` and `faults` of `lenj status -o json`.",
+          "",
+        ),
+      },
+    },
+    ({ lab }) => ({ type: "lab", expression: lab }),
+  ),
+  can: shape(
+    { fields: { can: text.required("Passes if `kubectl auth can-i` allows this, such as `list pods`.", ""), as } },
+    ({ can, as }) => ({
+      type: "access",
+      args: words(can),
+      user: as,
+      isAllowed: true,
+    }),
+  ),
+  cannot: shape({ fields: { cannot: text.required("Passes if `kubectl auth can-i` denies this.", ""), as } }, ({ cannot, as }) => ({
+    type: "access",
+    args: words(cannot),
+    user: as,
+    isAllowed: false,
+  })),
+  exec: shape(
+    {
+      fields: {
+        exec: text.required("A pod, such as `client` or `deployment/web -c app`.", ""),
+        command: text.required("A script that must succeed in it.", ""),
+        output,
+      },
+    },
+    ({ exec, ...rest }) => ({ type: "exec", args: words(exec), ...rest }),
+  ),
+  logs: shape({ fields: { logs: text.required("What to read the log of, such as `job/report`.", ""), output } }, ({ logs, output }) => ({
+    type: "logs",
+    args: words(logs),
+    output,
+  })),
+};
+
+export const lessonCheckFormat = shape(
+  {
+    title: "Lesson check",
+    oneOf: types,
+    fields: { message: text.required("Students see it while the check fails, so describe the goal and not the cause.", "") },
+  },
+  ({ message }, reader) => ({ ...readOneOf(reader, types, undefined), message }) as Check,
+);
 
 export function readChecks(file: UnitFile, section: Details): Check[] {
   return readYAMLSection(file, section, "check", (root, problems) => {
     const reader = new FieldReader(root, [], problems);
-    const checks = reader.mappings("check", checksMax, readCheck);
+    const checks = reader.mappings("check", checksMax, (one) => lessonCheckFormat.read(one));
     if (checks.length === 0 && problems.length === 0) reader.report(["check"], "needs at least one entry");
-    return checks.filter((check) => check !== undefined);
+    return checks;
   });
-}
-
-function readCheck(reader: FieldReader): Check | undefined {
-  const text = (name: string): string => reader.required(name, reader.text(name)) ?? "";
-  const words = (value = ""): string[] => value.trim().split(/\s+/);
-  const output = (): string =>
-    reader.required("output", reader.matching("output", "a string with some text to match", /[^\s\u2026]/)) ?? "";
-  const message = text("message");
-  const type = reader.kind(["workload", "get", "absent", "lab", "can", "cannot", "exec", "logs"]);
-  switch (type) {
-    case "workload": {
-      const kinds = Object.keys(workloadConditions);
-      const object = reader.matching(type, `KIND/NAME with one of ${kinds.join(", ")}`, new RegExp(`^(${kinds.join("|")})/[a-z\\d.-]+$`));
-      return { type, message, object: object ?? "", replicas: reader.count("replicas", 1, replicasMax) ?? 1 };
-    }
-    case "get": {
-      const expression = reader.parsable("expect", (source) => compileCondition(source, ["object", "objects"]));
-      return { type, message, args: words(text(type)), expression: expression ?? "true" };
-    }
-    case "absent":
-      return { type, message, args: words(reader.matching(type, "KIND/NAME", /^[\w.]+\/\S/)) };
-    case "lab":
-      return { type, message, expression: reader.parsable(type, (source) => compileCondition(source, ["lab"])) ?? "" };
-    case "can":
-    case "cannot":
-      return { type: "access", message, args: words(text(type)), user: text("as"), isAllowed: type === "can" };
-    case "exec":
-      return { type, message, args: words(text(type)), command: text("command"), output: output() };
-    case "logs":
-      return { type, message, args: words(text(type)), output: output() };
-    default:
-      return undefined;
-  }
 }

@@ -1,7 +1,7 @@
 // The values that a seed chooses, and their substitution for {{name}}.
 import { isJSONObject } from "@lenj/apimachinery";
 import { SeededRandom } from "@lenj/base";
-import { FieldReader } from "@lenj/experiments/file/field-reader";
+import { FieldReader } from "@lenj/experiments/file/format/field-reader";
 import { suggest } from "@lenj/lab";
 import type { Details, UnitFile } from "../unit.js";
 import { UnitError } from "./blocks.js";

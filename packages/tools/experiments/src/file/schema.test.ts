@@ -2,11 +2,12 @@ import { readdirSync, readFileSync } from "node:fs";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { faultTypes, parametersIn, scopesOf } from "@lenj/faults";
 import { Ajv } from "ajv";
+import { experimentFormat } from "./experiment-format.js";
+import { jsonSchemaOf } from "./format/index.js";
 import { parseExperiment } from "./parse-experiment.js";
-import { experimentSchema } from "./schema.js";
 
 const ajv = new Ajv({ allowUnionTypes: true, allErrors: true, verbose: true });
-const validate = ajv.compile(experimentSchema);
+const validate = ajv.compile(jsonSchemaOf(experimentFormat));
 const parse = (value: unknown) => parseExperiment({ name: "x.yaml", text: JSON.stringify(value) });
 const fileWith = (text: string): unknown => parseYAML(`name: x\nduration: 9s\n${text}`).value;
 const refusalOf = (value: unknown): string => {

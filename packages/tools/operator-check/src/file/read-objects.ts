@@ -1,9 +1,8 @@
 // The objects that an entry of a check file stands for: a path, a chart with values, or an inline manifest. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
 import type { KubeObject } from "@lenj/client";
-import { FieldReader } from "@lenj/experiments/file/field-reader";
-import type { FieldPath } from "@lenj/experiments/file/file-problems";
-import { readNamespace } from "@lenj/experiments/file/read-values";
+import { namespace } from "@lenj/experiments/file/common-fields";
+import { type Field, type FieldPath, FieldReader, matching, shape, text, ValueType } from "@lenj/experiments/file/format/index";
 
 export interface Chart {
   readonly path: string;
@@ -22,13 +21,39 @@ export interface Sources {
   render(chart: Chart): KubeObject[];
 }
 
-export function readObjects(reader: FieldReader, at: FieldPath, entry: unknown, namespace: string, sources: Sources): KubeObject[] {
+const values = new ValueType({ type: ["string", "object"] }, "a path or a mapping", (value) =>
+  typeof value === "string" || isJSONObject(value) ? value : undefined,
+);
+
+const chart = shape(
+  {
+    title: "Chart",
+    fields: {
+      chart: { ...text.optional("The path of a Helm chart. It needs `helm`."), isRequired: true },
+      namespace,
+      release: matching("the name of a release", /^[a-z0-9][a-z0-9.-]*$/).optional("The release."),
+      values: values.optional("The chart's values."),
+    },
+  },
+  ({ chart: path, namespace, ...rest }, _, inherited: string): Chart | undefined =>
+    path === undefined ? undefined : { path, namespace: namespace ?? inherited, ...rest },
+);
+
+/** One entry or a list of entries for `readObjects`. */
+export const objectsField = (help: string): Field<unknown> => ({
+  ...new ValueType({}, "a file, directory or kustomization, an inline object, or a list of these", (value) => value).optional(help),
+  shape: chart,
+});
+
+export function readObjects(reader: FieldReader, at: FieldPath, entry: unknown, inherited: string, sources: Sources): KubeObject[] {
   const read = (): KubeObject[] | undefined => {
-    if (typeof entry === "string" && entry !== "") return sources.read(entry, namespace);
+    if (typeof entry === "string" && entry !== "") return sources.read(entry, inherited);
     if (!isJSONObject(entry)) throw new Error("it must be a path, a manifest, or a mapping with `chart`");
     if (entry["chart"] === undefined) return [entry as KubeObject];
-    const chart = readChart(new FieldReader(entry, [...reader.path, ...at], reader.problems), namespace);
-    return chart && sources.render(chart);
+    const nested = new FieldReader(entry, [...reader.path, ...at], reader.problems);
+    const given = chart.read(nested, inherited);
+    nested.finish();
+    return given && sources.render(given);
   };
   try {
     const objects = read();
@@ -42,15 +67,4 @@ export function readObjects(reader: FieldReader, at: FieldPath, entry: unknown, 
     reader.report(at, `is invalid: ${(error as Error).message}`);
     return [];
   }
-}
-
-function readChart(reader: FieldReader, defaultNamespace: string): Chart | undefined {
-  const path = reader.text("chart");
-  const namespace = readNamespace(reader) ?? defaultNamespace;
-  const release = reader.matching("release", "the name of a release", /^[a-z0-9][a-z0-9.-]*$/);
-  const values = reader.read("values", "a path or a mapping", (value) =>
-    typeof value === "string" || isJSONObject(value) ? value : undefined,
-  );
-  reader.finish();
-  return path === undefined ? undefined : { path, namespace, release, values };
 }

@@ -1,6 +1,6 @@
 // Reads `setup`, `serviceAccount` and `webhooks`, and adapts an operator's manifests to an operator that runs outside the cluster. Pure.
 import type { KubeObject } from "@lenj/client";
-import type { FieldReader } from "@lenj/experiments/file/field-reader";
+import { type FieldReader, integer, orMappingOf, shape, type Values, ValueType } from "@lenj/experiments/file/format/index";
 import { defined } from "@lenj/lab";
 import type { appsv1 } from "@lenj/proto/k8s";
 import type { Check, ObjectName, Step } from "../check.js";
@@ -16,7 +16,7 @@ import {
   workloadsOf,
 } from "../testbed/objects.js";
 import { backendOf, isWebhookConfiguration, mapWebhooks, type ServiceReference } from "../testbed/webhook-configs.js";
-import { readObjects, type Sources } from "./read-objects.js";
+import { objectsField, readObjects, type Sources } from "./read-objects.js";
 
 type Setup = Pick<Check, "setup" | "serviceAccount" | "webhooks" | "notes">;
 
@@ -25,6 +25,7 @@ interface Context {
   readonly steps: readonly Step[];
   /** The operator listens on `$(WEBHOOK_PORT)`. */
   readonly hasFreePort: boolean;
+  readonly sources: Sources;
 }
 
 /** Their objects serve only the operator's pod. */
@@ -33,29 +34,46 @@ const addOnGroups = ["cert-manager.io", "monitoring.coreos.com"];
 const webhookPortDefault = 9443;
 const firstKinds = ["Namespace", "CustomResourceDefinition", "ServiceAccount", "PriorityClass"];
 
-export function readSetup(reader: FieldReader, context: Context, sources: Sources): Setup {
-  const { namespace } = context;
-  const given = (reader.read("setup", "", (value) => [value].flat()) ?? [])
+const account = new ValueType({ type: ["string", "boolean"] }, "[NAMESPACE/]NAME, or false for an administrator", (value) =>
+  value === false || (typeof value === "string" && /^([a-z0-9-]+\/)?[a-z0-9.-]+$/.test(value)) ? value : undefined,
+);
+const noWebhooks = new ValueType({ const: false }, "false, or a mapping with `port`", (value) => (value === false ? value : undefined));
+const webhookPort = shape(
+  { fields: { port: integer(1, 65_535).optional("Default: `$(WEBHOOK_PORT)` if the file uses it, or else the Service's target port.") } },
+  ({ port }) => port,
+);
+
+const fields = {
+  setup: objectsField("What to install first."),
+  serviceAccount: account.optional(
+    "The operator's identity. Its Deployment is scaled to zero. Default: the one that the setup binds to a role, or else an administrator.",
+  ),
+  webhooks: orMappingOf(noWebhooks.optional("`false` leaves the setup's webhooks out."), webhookPort),
+};
+
+export const setup = shape({ fields }, (values, reader, context: Context): Setup => {
+  const { namespace, sources } = context;
+  const given = [values.setup ?? []]
+    .flat()
     .flatMap((entry, index) => readObjects(reader, ["setup", index], entry, namespace, sources))
     .map((object) => inNamespace(object, namespace));
   try {
-    return adaptSetup(reader, given, context);
+    return adaptSetup(reader, values, given, context);
   } catch (error) {
     // No api-server has validated the objects yet.
     reader.report(["setup"], `has a malformed role, binding, workload or webhook: ${(error as Error).message}`);
-    reader.allow(["serviceAccount", "webhooks"], []);
     return { setup: [], notes: [] };
   }
-}
+});
 
-function adaptSetup(reader: FieldReader, given: readonly KubeObject[], context: Context): Setup {
+function adaptSetup(reader: FieldReader, values: Values<typeof fields>, given: readonly KubeObject[], context: Context): Setup {
   const absentGroups = addOnGroups.filter((group) => !crdsOf(given).some(({ spec }) => spec?.group === group));
   const objects = given.filter((object) => !absentGroups.includes(groupOf(object)));
   const candidates = operatorAccountsOf(objects);
-  const serviceAccount = readAccount(reader, context.namespace, candidates);
+  const serviceAccount = readAccount(reader, values.serviceAccount, context.namespace, candidates);
   const accounts = (serviceAccount ? [serviceAccount] : candidates).map(formatName);
   const own = workloadsOf(objects).filter((workload) => accounts.includes(formatName(accountOf(workload))));
-  const { setup, notes, ...rest } = readWebhooks(reader, objects, own, context);
+  const { setup, notes, ...rest } = readWebhooks(values.webhooks(), objects, own, context);
   const stopped = setup.map((object: appsv1.Deployment) =>
     own.includes(object) ? { ...object, spec: { ...object.spec, replicas: 0 } } : object,
   );
@@ -68,10 +86,12 @@ function adaptSetup(reader: FieldReader, given: readonly KubeObject[], context: 
   };
 }
 
-function readAccount(reader: FieldReader, namespace: string, candidates: readonly ObjectName[]): ObjectName | undefined {
-  const given = reader.read("serviceAccount", "[NAMESPACE/]NAME, or false for an administrator", (value) =>
-    value === false || (typeof value === "string" && /^([a-z0-9-]+\/)?[a-z0-9.-]+$/.test(value)) ? value : undefined,
-  );
+function readAccount(
+  reader: FieldReader,
+  given: string | false | undefined,
+  namespace: string,
+  candidates: readonly ObjectName[],
+): ObjectName | undefined {
   if (given === false) return undefined;
   if (given !== undefined) {
     const [name = "", place] = given.split("/").reverse();
@@ -85,10 +105,12 @@ function readAccount(reader: FieldReader, namespace: string, candidates: readonl
   return candidates[0];
 }
 
-function readWebhooks(reader: FieldReader, objects: readonly KubeObject[], own: readonly KubeObject[], { hasFreePort }: Context): Setup {
-  const given = reader.isMapping("webhooks")
-    ? reader.mapping("webhooks", (nested) => nested.count("port", 1, 65_535))
-    : reader.read("webhooks", "false, or a mapping with `port`", (value) => (value === false ? value : undefined));
+function readWebhooks(
+  given: number | false | undefined,
+  objects: readonly KubeObject[],
+  own: readonly KubeObject[],
+  { hasFreePort }: Context,
+): Setup {
   const services = new Map<string, ServiceReference>();
   const notes = new Set<string>();
   const setup = objects.map((object) =>

@@ -4,16 +4,18 @@ import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import { formatProblem, readChaos, sampleFaults } from "@lenj/chaos-mesh";
 import { defined } from "@lenj/lab";
 import type { FaultEntry } from "../experiment.js";
-import type { FieldReader } from "./field-reader.js";
 import type { ExperimentFile } from "./file-problems.js";
+import { type FieldReader, ValueType } from "./format/index.js";
 
 const key = "chaos";
 const refused: FaultEntry = { key, target: "", faults: [] };
 
+export const chaosField = new ValueType({ type: ["string", "object"] }, "a Chaos Mesh resource, or the name of its file", (value) =>
+  typeof value === "string" || isJSONObject(value) ? value : undefined,
+).optional("Injects it. The lab needs no `--chaos-mesh`.");
+
 export function readChaosEntry(reader: FieldReader, namespace: string, file: ExperimentFile): FaultEntry {
-  const given = reader.read(key, "a Chaos Mesh resource, or the name of its file", (value) =>
-    typeof value === "string" || isJSONObject(value) ? value : undefined,
-  );
+  const given = chaosField.read(reader, key);
   const object = typeof given === "string" ? readFile(given, reader, file) : given;
   if (object === undefined) return refused;
   const result = readChaos(object, namespace);

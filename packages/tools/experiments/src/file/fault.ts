@@ -1,7 +1,8 @@
-// Reads one entry of `faults` or `random.choose`. Its keys come from the descriptors of @lenj/faults. Pure.
+// One entry of `faults` or `random.choose`. Its keys come from the descriptors of @lenj/faults. Pure.
 import {
   deprecatedSpellings,
   expectationOf,
+  faultDescriptors,
   faultsOf,
   InvalidFaultError,
   isLasting,
@@ -20,34 +21,61 @@ import {
 } from "@lenj/faults";
 import { defined, readParameter } from "@lenj/lab";
 import type { FaultEntry } from "../experiment.js";
-import type { FieldReader } from "./field-reader.js";
+import { chaosField, readChaosEntry } from "./chaos.js";
+import { check } from "./check.js";
+import { selection } from "./common-fields.js";
 import type { ExperimentFile } from "./file-problems.js";
-import { readChaosEntry } from "./read-chaos.js";
-import { readCheck } from "./read-check.js";
-import { readSelection } from "./read-values.js";
+import {
+  bitsPerSecond,
+  bytes,
+  type Declaration,
+  duration,
+  type Field,
+  type FieldReader,
+  flag,
+  integer,
+  mappingOf,
+  oneOf,
+  orMappingOf,
+  percent,
+  readFields,
+  type Shape,
+  signedDuration,
+  text,
+  ValueType,
+} from "./format/index.js";
 
 const cpusMax = 64;
 const allSpellings = [...spellings, ...deprecatedSpellings];
 
-function readAsText(reader: FieldReader, parameter: Parameter): ParameterValue | undefined {
-  return reader.read(parameter.name, expectationOf(parameter), (value) => {
+const asText = (parameter: Parameter): ValueType<ParameterValue> =>
+  new ValueType({ type: ["string", "number", "array"] }, expectationOf(parameter), (value) => {
     const parts = [value].flat();
     return parts.some((part) => typeof part === "object") ? undefined : readParameter(parameter, parts.join(","));
   });
-}
 
 /** The units for which files are stricter than the command line. */
-const readers: Readonly<Partial<Record<Unit, typeof readAsText>>> = {
-  duration: (reader, { name }) => reader.duration(name),
-  offset: (reader, { name }) => reader.signedDuration(name),
-  percent: (reader, { name }) => reader.percent(name),
-  bitrate: (reader, { name }) => reader.rate(name),
-  bytes: (reader, { name }) => reader.bytes(name),
-  count: (reader, { name }) => reader.count(name, 1, name === "cpu" ? cpusMax : Number.MAX_SAFE_INTEGER),
-  flag: (reader, { name }) => reader.flag(name),
-  host: (reader, parameter) => (reader.isMapping(parameter.name) ? undefined : readAsText(reader, parameter)),
-  choice: (reader, { name, choices = [] }) => reader.oneOf(name, choices),
+const typeOfUnit: Readonly<Partial<Record<Unit, (parameter: Parameter) => Pick<ValueType<ParameterValue>, "optional">>>> = {
+  duration: () => duration,
+  offset: () => signedDuration,
+  percent: () => percent,
+  bitrate: () => bitsPerSecond,
+  bytes: () => bytes,
+  count: ({ name }) => integer(1, name === "cpu" ? cpusMax : Number.MAX_SAFE_INTEGER),
+  flag: () => flag,
+  choice: ({ choices = [] }) => oneOf(choices),
 };
+
+function fieldOf(parameter: Parameter): Field<ParameterValue | undefined> {
+  const { unit, help, isRequired = false } = parameter;
+  const field = { ...(typeOfUnit[unit] ?? asText)(parameter).optional(sentence(help)), isRequired };
+  // readFault reads the selection.
+  return unit === "host"
+    ? { ...field, shape: selection, read: (reader, name) => (reader.isMapping(name) ? undefined : field.read(reader, name)) }
+    : field;
+}
+
+const sentence = (phrase: string): string => `${phrase.charAt(0).toUpperCase()}${phrase.slice(1)}.`;
 
 const takes = ({ parameters }: Spelling, key: string): boolean => parameters.some(({ name }) => name === key);
 const keysOf = (some: readonly Spelling[]): string[] =>
@@ -64,10 +92,42 @@ const targetForms: Readonly<Record<TargetScope, string>> = {
 /** Stands for the selected pods until they are known. */
 const anyPod = ({ namespace = "default" }: PodSelection, name: string): string => podTarget(namespace, name);
 
-export function readFault(reader: FieldReader, namespace: string, file: ExperimentFile): FaultEntry {
+function targetField({ types }: Spelling): Field<unknown> {
+  const scopes = [...new Set(types.flatMap(scopesOf))];
+  const help = sentence(types.map((type) => faultDescriptors[type].summary).join());
+  const field = { ...text.optional(help), expected: scopes.map((scope) => targetForms[scope]).join(", or ") };
+  return scopes.includes("pod") ? orMappingOf(field, selection) : field;
+}
+
+const declarationOf = (spelling: Spelling): Declaration => ({
+  fields: { [spelling.name]: targetField(spelling), ...Object.fromEntries(spelling.parameters.map((one) => [one.name, fieldOf(one)])) },
+});
+
+const fields = {
+  for: duration.optional("How long the fault lasts. Default: until the end of the duration."),
+  until: mappingOf(check, "Ends the fault as soon as this check passes. The run is INCONCLUSIVE if that does not happen within `for`."),
+};
+
+export interface FaultContext {
+  readonly namespace: string;
+  readonly file: ExperimentFile;
+}
+
+/** Deprecated spellings are read too, but are not declared. */
+export const fault: Shape<FaultEntry, FaultContext> = {
+  title: "Fault",
+  fields,
+  oneOf: {
+    ...Object.fromEntries(spellings.map((spelling) => [spelling.name, declarationOf(spelling)])),
+    chaos: { fields: { chaos: chaosField } },
+  },
+  read: readFault,
+};
+
+function readFault(reader: FieldReader, { namespace, file }: FaultContext): FaultEntry {
   const problemsBefore = reader.problems.length;
-  const forMs = reader.duration("for");
-  const until = reader.mapping("until", (nested) => readCheck(nested, namespace));
+  const { for: forMs, until: readUntil } = readFields(reader, fields);
+  const until = readUntil(namespace);
   if (reader.has("until") && !reader.has("for")) reader.report(["until"], "needs `for`, the longest time to wait for it");
   if (reader.has("chaos")) return { ...readChaosEntry(reader, namespace, file), ...defined({ forMs, until }) };
   reader.allow([...currentKeys, "chaos"], allKeys);
@@ -79,9 +139,10 @@ export function readFault(reader: FieldReader, namespace: string, file: Experime
     return { key: "", target: "", faults: [] };
   }
   const key = spelling.name;
-  const pods = readSelection(reader, key, namespace);
-  const peers = readSelection(reader, "from", namespace);
-  const target = pods === undefined ? qualifyTarget(reader.text(key) ?? "", namespace) : anyPod(pods, "selected");
+  const [pods, peers] = [key, "from"].map((name) =>
+    reader.isMapping(name) ? mappingOf(selection, "").read(reader, name)(namespace) : undefined,
+  );
+  const target = pods === undefined ? qualifyTarget(text.read(reader, key) ?? "", namespace) : anyPod(pods, "selected");
   if (peers !== undefined && scopeOf(target) !== "pod") reader.report(["from"], "can select pods only if the target is a pod");
   const scopes = spelling.types.flatMap(scopesOf);
   if (target !== "" && !scopes.includes(scopeOf(target)))
@@ -113,5 +174,5 @@ function readParameters(reader: FieldReader, spelling: Spelling): Record<string,
   if (spelling.needsParameter && !parameters.some(({ name }) => reader.has(name)))
     reader.report([], `needs at least one of ${parameters.map(({ name }) => name).join(", ")}`);
   for (const { name, isRequired } of parameters) if (isRequired) reader.required(name, undefined);
-  return Object.fromEntries(parameters.map((parameter) => [parameter.field, (readers[parameter.unit] ?? readAsText)(reader, parameter)]));
+  return Object.fromEntries(parameters.map((parameter) => [parameter.field, fieldOf(parameter).read(reader, parameter.name)]));
 }

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../time/clock.js";
+import type { Clock, Timer } from "./clock.js";
 
 interface Scheduled {
   readonly dueMs: number;

@@ -1,0 +1,110 @@
+// A check: the body of a probe, of `when` and of `until`. Pure.
+import { defined } from "@lenj/lab";
+import { compileCondition, compileSeriesSelector } from "../conditions.js";
+import type { Check } from "../experiment.js";
+import { command, isAddress, labelSelector, namespace, pairs, reference, status } from "./common-fields.js";
+import { duration, matching, number, parsable, readOneOf, shape, text, textThat } from "./format/index.js";
+
+const url = textThat("a URL such as http://web:8080/healthz", (given) => /^https?:\/\//.test(given) && URL.canParse(given));
+const address = textThat("HOST:PORT, such as db:5432", isAddress);
+const pattern = parsable(RegExp);
+const headers = pairs("header names to ASCII text", (name, value) => /^[\w-]+$/.test(name) && /^[ -~]*$/.test(value));
+
+const source = shape(
+  {
+    fields: {
+      url: url.required("The metrics endpoint, or the Prometheus server.", ""),
+      min: number.optional("The lowest value that passes."),
+      max: number.optional("The highest value that passes."),
+    },
+  },
+  (values, reader) => {
+    if (!reader.has("min") && !reader.has("max")) reader.report([], "needs min or max");
+    return defined(values);
+  },
+);
+
+const subjects = {
+  object: shape({ fields: { object: reference.optional("The expression's `object`.") } }, ({ object }) => {
+    const [resource = "", name = ""] = object?.split("/") ?? [];
+    return { resource, name };
+  }),
+  objects: shape(
+    {
+      fields: {
+        objects: matching("a kind such as pods", /^[\w.-]+$/).optional("The expression's list `objects`."),
+        selector: labelSelector.optional("A label selector for `objects`."),
+      },
+    },
+    ({ objects = "", selector }) => defined({ resource: objects, selector }),
+  ),
+};
+
+const types = {
+  http: shape(
+    {
+      fields: {
+        http: url.required(
+          "Passes on a successful response. Hosts are named as in a pod, and `localhost` is your host. Certificates are not verified.",
+          "",
+        ),
+        status,
+        body: pattern.optional("A regular expression that the response must match."),
+        method: matching("an HTTP method such as POST", /^[A-Z]+$/).optional("Default: GET, or POST with `send`."),
+        headers: headers.optional("Request headers."),
+        send: text.optional("The request body."),
+      },
+    },
+    ({ http, status, ...rest }) => defined({ type: "http", url: http, statuses: status, ...rest }),
+  ),
+  grpc: shape(
+    {
+      fields: {
+        grpc: address.required("Passes if the standard health service reports `SERVING`. Without TLS.", ""),
+        service: text.optional("Default: the whole server."),
+      },
+    },
+    ({ grpc, service = "" }) => ({ type: "grpc", address: grpc, service }),
+  ),
+  tcp: shape({ fields: { tcp: address.required("Passes if a connection is accepted.", "") } }, ({ tcp }) => ({
+    type: "tcp",
+    address: tcp,
+  })),
+  run: shape(
+    {
+      includes: [command],
+      fields: { output: pattern.optional("A regular expression that standard output must match. The command must also exit with 0.") },
+    },
+    (values, reader, inherited: string) => ({ type: "run", ...command.read(reader, inherited), ...defined(values) }),
+  ),
+  cel: shape({ fields: { cel: text.required("Passes if this CEL expression is true.", "") }, oneOf: subjects }, ({ cel }, reader) => {
+    const subject = readOneOf(reader, subjects, undefined);
+    if (subject !== undefined && cel !== "")
+      parsable((given) => compileCondition(given, "name" in subject ? "object" : "objects")).read(reader, "cel");
+    return { type: "cel", expression: cel, ...subject };
+  }),
+  metric: shape(
+    {
+      includes: [source],
+      fields: {
+        metric: parsable(compileSeriesSelector).required("`NAME{LABELS}`. Passes if there are samples, and their sum is in range.", ""),
+      },
+    },
+    ({ metric }, reader) => ({ type: "metric", series: metric, ...source.read(reader) }),
+  ),
+  promql: shape(
+    { includes: [source], fields: { promql: text.required("An instant query. Passes if there are samples, and each is in range.", "") } },
+    ({ promql }, reader) => ({ type: "promql", query: promql, ...source.read(reader) }),
+  ),
+};
+
+export const check = shape(
+  { title: "Check", oneOf: types, fields: { namespace, timeout: duration.optional("Default: 2s; for `run` and `cel`, 10s.") } },
+  (values, reader, inherited: string): Check => {
+    const namespace = values.namespace ?? inherited;
+    // Without a type the file is refused.
+    const body = readOneOf(reader, types, namespace);
+    const timeoutMs = values.timeout ?? (body?.type === "run" || body?.type === "cel" ? 10_000 : 2_000);
+    return { namespace, timeoutMs, ...body } as Check;
+  },
+);

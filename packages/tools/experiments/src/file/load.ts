@@ -1,0 +1,205 @@
+// What an experiment measures (requests, writes, clients and probes), and the bounds on it. Pure.
+import { models } from "@lenj/consistency";
+import { defined } from "@lenj/lab";
+import {
+  type Bounds,
+  type ClientLoad,
+  type Expectations,
+  type Probe,
+  percentiles,
+  phases,
+  type RequestLoad,
+  type WriteLoad,
+} from "../experiment.js";
+import { check } from "./check.js";
+import { command, isAddress, namespace, pairs, status } from "./common-fields.js";
+import {
+  countOrPercent,
+  duration,
+  type FieldReader,
+  flag,
+  integer,
+  listOf,
+  mappingOf,
+  matching,
+  oneOf,
+  percent,
+  shape,
+  text,
+  ValueType,
+} from "./format/index.js";
+
+export const listLengthMax = 100;
+const noTimeout = Number.POSITIVE_INFINITY;
+
+export interface LoadContext {
+  readonly namespace: string;
+  /** Clients and probes add their bounds. */
+  readonly named: Record<string, Bounds>;
+}
+
+const name = text.required("Shown in reports.", "");
+
+/** The context of these two is the timeout of what they bound. */
+const latency = shape(
+  { fields: Object.fromEntries(percentiles.map((key) => [key, duration.optional("The highest latency allowed at this percentile.")])) },
+  (limits, reader, timeoutMs: number) => {
+    for (const [key, limitMs = 0] of Object.entries(limits))
+      if (limitMs >= timeoutMs) reader.report([key], `must be below the timeout of ${timeoutMs}ms, or it could never be exceeded`);
+    return defined(limits);
+  },
+);
+const bounds = shape(
+  {
+    title: "Bounds",
+    fields: {
+      availability: percent.optional("The share of attempts that must succeed."),
+      latency: mappingOf(latency, "A timeout counts with the time that it waited; other failures are left out."),
+      recovery: duration.optional("The longest time from a failed attempt to the next successful one."),
+    },
+  },
+  (values, _, timeoutMs: number): Bounds =>
+    defined({ availabilityPercentMin: values.availability, latencyMsMax: values.latency(timeoutMs), recoveryMsMax: values.recovery }),
+);
+
+const requests = shape(
+  {
+    title: "Requests",
+    fields: {
+      service: matching("NAME or NAMESPACE/NAME", /^([a-z0-9-]+\/)?[a-z0-9-]+$/).required("The Service.", ""),
+      port: integer(1, 65_535).or(80, "The Service's port."),
+      path: matching("a percent-encoded URL path that starts with /", /^\/[!-~]*$/).or("/", "What to GET."),
+      status,
+      perSecond: integer(1, 1_000).or(20, "The rate."),
+      timeout: duration.or("2s", "For each request."),
+    },
+  },
+  ({ service: given, status, timeout, ...rest }, _, inherited: string): RequestLoad => {
+    const [service = "", namespace = inherited] = given.split("/").reverse();
+    return defined({ namespace, service, ...rest, statuses: status, timeoutMs: timeout });
+  },
+);
+
+const writes = shape(
+  {
+    title: "Writes",
+    fields: {
+      clients: integer(1, 100).or(4, "Concurrent writers."),
+      perSecond: integer(1, 1_000).or(20, "The rate of all writers together."),
+      timeout: duration.or("3s", "For each write."),
+    },
+  },
+  ({ timeout, ...rest }): WriteLoad => ({ ...rest, timeoutMs: timeout }),
+);
+
+const clientBounds = shape(
+  { includes: [bounds], fields: { staleReads: flag.optional("Allows stale reads of a set or counter.") } },
+  ({ staleReads }, reader): Bounds => ({ ...bounds.read(reader, noTimeout), ...defined({ allowsStaleReads: staleReads }) }),
+);
+const forward = pairs("variable names to HOST:PORT", (key, value) => /^[a-z_]\w*$/i.test(key) && isAddress(value));
+
+const client = shape(
+  {
+    title: "Client",
+    includes: [command],
+    fields: {
+      name,
+      model: oneOf(models).required("What its history is checked against.", "set"),
+      namespace,
+      forward: forward.optional("Each variable gets a local address that leads there. Only on the host."),
+      expect: mappingOf(clientBounds, "Bounds on its operations."),
+    },
+  },
+  ({ name, model, forward = {}, expect, namespace: given }, reader, context: LoadContext): ClientLoad => {
+    const namespace = given ?? context.namespace;
+    if (reader.has("forward") && reader.has("in")) reader.report(["forward"], "applies only on the host; a pod reaches Services directly");
+    const limits = expect() ?? {};
+    if (limits.allowsStaleReads && model === "register") reader.report(["expect", "staleReads"], "applies only to a set or a counter");
+    register(reader, "client", name, limits, context);
+    return { name, namespace, model, forward, ...command.read(reader, namespace) };
+  },
+);
+
+export const load = shape(
+  {
+    fields: {
+      requests: listOf(requests, listLengthMax, "HTTP requests to Services, each on a new connection."),
+      clients: listOf(client, listLengthMax, "Programs that print their operations on a data store as JSON lines."),
+      writes: mappingOf(writes, "Writes to ConfigMaps in a namespace of the run. `{}` uses the defaults."),
+    },
+  },
+  (values, _, context: LoadContext) => ({
+    requests: values.requests(context.namespace),
+    clients: values.clients(context),
+    writes: values.writes(),
+  }),
+);
+
+const somePhases = new ValueType(
+  { anyOf: [{ enum: phases }, { type: "array", items: { enum: phases } }] },
+  `one or a list of ${phases.join(", ")}`,
+  (value) => {
+    const found = phases.filter((phase) => [value].flat().includes(phase));
+    return found.length > 0 && found.length === [value].flat().length ? found : undefined;
+  },
+);
+
+export const probe = shape(
+  {
+    title: "Probe",
+    includes: [check],
+    fields: {
+      name,
+      phases: somePhases.or(phases, "When it must pass."),
+      every: duration.or("1s", "The interval during the run."),
+      expect: mappingOf(bounds, "Without a bound on `availability` or `recovery`, every check during the run must pass."),
+    },
+  },
+  ({ name, phases, every, expect }, reader, context: LoadContext): Probe => {
+    const body = check.read(reader, context.namespace);
+    const isSampled = phases.includes("during");
+    for (const key of ["expect", "every"]) if (!isSampled && reader.has(key)) reader.report([key], "applies only to the phase `during`");
+    const given = expect(body.timeoutMs);
+    register(
+      reader,
+      "probe",
+      name,
+      { ...(isSampled && given?.recoveryMsMax === undefined && { availabilityPercentMin: 100 }), ...given },
+      context,
+    );
+    return { name, check: body, phases, everyMs: every };
+  },
+);
+
+function register(reader: FieldReader, kind: string, name: string, limits: Bounds, { named }: LoadContext): void {
+  if (name !== "" && `${kind} ${name}` in named) reader.report(["name"], `is the name of another ${kind}`);
+  named[`${kind} ${name}`] = limits;
+}
+
+export const expectations = shape(
+  {
+    title: "Expectations",
+    includes: [bounds],
+    fields: {
+      failedRequests: countOrPercent.optional("How many requests may fail."),
+      writeGap: duration.optional("The longest time without an acknowledged API write."),
+      healedWithin: duration.optional("The time allowed for recovery after the run. Default: 60s."),
+      abort: flag.optional("Ends the run as soon as a bound on failures, recovery or the write gap can no longer be met."),
+    },
+  },
+  (
+    { failedRequests: failed, writeGap, healedWithin, abort },
+    reader,
+    { requests, writes }: Omit<ReturnType<typeof load.read>, "clients">,
+  ): Partial<Expectations> => {
+    for (const key of ["failedRequests", "availability", "latency", "recovery"])
+      if (reader.has(key) && requests.length === 0) reader.report([key], "needs load.requests: without requests it cannot be checked");
+    if (reader.has("writeGap") && writes === undefined)
+      reader.report(["writeGap"], "needs load.writes: without writes it cannot be checked. `writes: {}` uses the defaults.");
+    return {
+      ...(failed && ("count" in failed ? { failedRequestsMax: failed.count } : { failedRequestsPercentMax: failed.percent })),
+      ...bounds.read(reader, Math.min(...requests.map(({ timeoutMs }) => timeoutMs))),
+      ...defined({ writeGapMsMax: writeGap, healedWithinMs: healedWithin, abortsEarly: abort }),
+    };
+  },
+);
