@@ -38,6 +38,26 @@ describe("the comparison with the reference", () => {
     expect(judge([database(["A"], 1, 1)], database(["A"], 2, 1))).toEqual(["status Database/default/a status.observedGeneration"]);
   });
 
+  it.each([
+    ["spec.ingress[0]", { spec: { podSelector: {} } }, { spec: { podSelector: {}, ingress: [{}] } }],
+    ["spec.source.targetRevision", { spec: { source: { targetRevision: "v2" } } }, { spec: { source: { targetRevision: "v1" } } }],
+    ["data.schemaRevision", { data: { schemaRevision: "7" } }, { data: { schemaRevision: "6" } }],
+    [
+      "spec.initContainers",
+      { spec: { initContainers: [{ name: "a" }, { name: "b" }] } },
+      { spec: { initContainers: [{ name: "b" }, { name: "a" }] } },
+    ],
+  ])("sees a difference in %s", (path, right, wrong) => {
+    expect(judge([[objectOf("Thing", "a", right)]], [objectOf("Thing", "a", wrong)])).toEqual([`end-state Thing/default/a ${path}`]);
+  });
+
+  it("masks a field only after the steps in which it varies", () => {
+    const run = (first: string) => traceOf([[secret({ primary: first })], [secret({ primary: "db-2" })]]);
+    const comparison = { reference: learnReference([run("db-0"), run("db-1")]), ignore: [], hasSkippedStep: false };
+    const symptoms = [0, 1].map((step) => compareState({ objects: [secret({ primary: "db-9" })], deleted: [] }, { ...comparison, step }));
+    expect(symptoms.map(({ length }) => length)).toEqual([0, 1]);
+  });
+
   it("takes an absent condition for a false one", () => {
     const job = (...statuses: string[]): KubeObject[] => [
       objectOf("JobSet", "a", { status: { conditions: statuses.map((status) => ({ type: "Suspended", status })) } }),

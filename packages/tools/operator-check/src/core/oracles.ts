@@ -2,7 +2,7 @@
 import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
 import { noNames } from "./names.js";
-import { countDeletions, keysOf, type Reference } from "./reference.js";
+import { countDeletions, type Expectation, keysOf, type Reference } from "./reference.js";
 import { compileIgnore, type Entry, type Fields, fieldsOf, type State, stateOf, subjectOf } from "./state.js";
 import type { Snapshot } from "./trace.js";
 
@@ -12,6 +12,8 @@ export interface Comparison {
   readonly ignore: readonly string[];
   /** The operator never saw the desired state of an earlier step. */
   readonly hasSkippedStep: boolean;
+  /** "SUBJECT PATH" or "SUBJECT" that later runs have shown to vary. */
+  readonly unstableFields?: readonly string[];
 }
 
 /** Causes come before their usual consequences. */
@@ -76,17 +78,23 @@ const desiredStateOf = (state: State): string =>
 export function compareState({ objects }: Snapshot, comparison: Comparison): Symptom[] {
   const { reference, step, hasSkippedStep } = comparison;
   const state = stateOf(objects, reference.names);
-  const wanted = reference.stages.find((stage) => stage.step === step)?.state ?? {};
+  const expected = reference.stages.find((stage) => stage.step === step) ?? { state: {}, varyingFields: [] };
+  const wanted = expected.state;
   const earlier = reference.stages
     .filter((stage) => hasSkippedStep && stage.step < step && desiredStateOf(stage.state) === desiredStateOf(wanted))
-    .map((stage) => differencesOf(state, stage.state, comparison));
-  return earlier.reduce((best, other) => (other.length < best.length ? other : best), differencesOf(state, wanted, comparison));
+    .map((stage) => differencesOf(state, stage, comparison));
+  return earlier.reduce((best, other) => (other.length < best.length ? other : best), differencesOf(state, expected, comparison));
 }
 
-function differencesOf(state: State, wanted: State, { reference, ignore, hasSkippedStep }: Comparison): Symptom[] {
+function differencesOf(
+  state: State,
+  { state: wanted, varyingFields }: Pick<Expectation, "state" | "varyingFields">,
+  comparison: Comparison,
+): Symptom[] {
+  const { reference, ignore, hasSkippedStep, unstableFields = [] } = comparison;
   const isIgnored = compileIgnore(ignore);
   const rank = (subject: string): number => Number((state[subject] ?? wanted[subject])?.isDerived);
-  const subjects = keysOf(wanted, state).filter((subject) => !isIgnored(subject) && !reference.unstableFields.includes(subject));
+  const subjects = keysOf(wanted, state).filter((subject) => !isIgnored(subject) && !isUnstable(subject, comparison));
   // A StatefulSet keeps the PVCs of replicas that it once had, so they record history in every correct operator.
   const isRetainedClaim = (subject: string): boolean => /^PersistentVolumeClaim\/.*-\d+$/.test(subject);
   return subjects
@@ -99,9 +107,11 @@ function differencesOf(state: State, wanted: State, { reference, ignore, hasSkip
       const fields = keysOf(before, after)
         .map((path) => ({ path, expected: before[path], actual: after[path] }))
         .filter(({ path, expected, actual }) => {
-          if (expected === actual || isIgnored(subject, path) || reference.unstableFields.includes(`${subject} ${path}`)) return false;
+          const field = `${subject} ${path}`;
+          if (expected === actual || isIgnored(subject, path) || unstableFields.includes(field)) return false;
           if (isOfDormantCondition(path, before, after)) return false;
-          return expected === undefined || actual === undefined || !reference.randomFields.includes(`${subject} ${path}`);
+          if (!varyingFields.includes(field)) return true;
+          return !reference.unstableFields.includes(field) && (expected === undefined || actual === undefined);
         });
       if (fields.length === 0) return [];
       return fields.every(({ path }) => path.startsWith("status."))
@@ -110,13 +120,17 @@ function differencesOf(state: State, wanted: State, { reference, ignore, hasSkip
     });
 }
 
-export function compareDeletions(snapshot: Snapshot, { reference, step, ignore }: Comparison): Symptom[] {
+const isUnstable = (subject: string, { reference, unstableFields = [] }: Comparison): boolean =>
+  reference.unstableFields.includes(subject) || unstableFields.includes(subject);
+
+export function compareDeletions(snapshot: Snapshot, comparison: Comparison): Symptom[] {
+  const { reference, step, ignore } = comparison;
   const expected = reference.stages.find((stage) => stage.step === step)?.deletions ?? {};
   const counts = countDeletions(snapshot, reference.names);
   const isIgnored = compileIgnore(ignore);
   return keysOf(counts).flatMap((subject) => {
     const [count, allowed] = [counts[subject] ?? 0, expected[subject] ?? 0];
-    if (count <= allowed || isIgnored(subject) || reference.unstableFields.includes(subject)) return [];
+    if (count <= allowed || isIgnored(subject) || isUnstable(subject, comparison)) return [];
     return [symptomOf("extra-deletion", subject, `was deleted ${times(count)}, but ${times(allowed)} without the fault`)];
   });
 }

@@ -9,6 +9,8 @@ export interface Expectation {
   /** By subject: the most that any reference run had. */
   readonly deletions: Readonly<Record<string, number>>;
   readonly silenceMsMax: number;
+  /** "SUBJECT PATH" of fields that differed between the runs after this step. */
+  readonly varyingFields: readonly string[];
 }
 
 export interface Reference {
@@ -45,17 +47,21 @@ export function learnReference(traces: readonly Trace[]): Reference {
   const stages = (traces[0]?.stages ?? []).map(({ step }, index): Expectation => {
     const runs = traces.flatMap((trace) => trace.stages[index] ?? []);
     const states = runs.map(({ objects }) => stateOf(objects, names));
+    const varyingFields: string[] = [];
     for (const subject of keysOf(...states)) {
       if (new Set(states.map((state) => state[subject]?.count)).size > 1) unstable.add(subject);
       const all = states.flatMap((state) => state[subject] ?? []).map(({ fields }) => fields);
       for (const path of keysOf(...all)) {
         const values = new Set(all.map((fields) => fields[path]));
-        if (values.size > 1) (values.has(undefined) ? unstable : random).add(`${subject} ${path}`);
+        if (values.size <= 1) continue;
+        varyingFields.push(`${subject} ${path}`);
+        (values.has(undefined) ? unstable : random).add(`${subject} ${path}`);
       }
     }
     const counts = runs.map((run) => countDeletions(run, names));
     return {
       step,
+      varyingFields,
       state: states[0] ?? {},
       deletions: Object.fromEntries(keysOf(...counts).map((subject) => [subject, Math.max(...counts.map((count) => count[subject] ?? 0))])),
       silenceMsMax: Math.max(...runs.map(({ silenceMsMax }) => silenceMsMax)),

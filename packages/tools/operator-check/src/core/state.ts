@@ -17,7 +17,9 @@ export type State = Readonly<Record<string, Entry>>;
 
 const noiseKinds = /^(Event|Lease|Node|CSINode|IPAddress|ControllerRevision|(Cluster)?KopfPeering)$/;
 const volatileKeys =
-  /^(managedFields|containerID|nodeName|nodePort|healthCheckNodePort|collisionCount)$|(resource-?version|generation|revision|selected-node|topology\.kubernetes\.io\/zone|pod-template-hash|controller-revision-hash)$/i;
+  /^(managedFields|containerID|nodeName|nodePort|healthCheckNodePort|collisionCount)$|(resource-?version|selected-node|topology\.kubernetes\.io\/zone|pod-template-hash|controller-revision-hash)$/i;
+/** In a spec or in data, such a key is what the user asked for. */
+const isCounter = (path: string, key: string): boolean => /(generation|revision)$/i.test(key) && /(^|\.)(metadata|status)\b/.test(path);
 const derivedPodFields = /^(metadata\.(labels|finalizers|deletionTimestamp)|status\.phase|spec\.containers\[[^\]]*\]\.image$)/;
 const times = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?/g;
 const uids = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
@@ -55,7 +57,7 @@ function nameOf({ metadata = {} }: KubeObject, names: Names): string {
 export const subjectOf = (object: KubeObject, names: Names): string =>
   [object.kind, canonicalName(object.metadata?.namespace ?? "", names), nameOf(object, names)].filter(Boolean).join("/");
 
-/** Items are matched by name or type where that is unique, because their order often depends on timing. */
+/** Items are matched by name or type where that is unique, because their order often depends on timing. That of init containers does not. */
 function itemsOf(list: readonly unknown[]): [string, unknown][] {
   const keys = list.map((item) => (item as { name?: unknown } | null)?.name ?? (item as { type?: unknown } | null)?.type);
   const isKeyed = keys.every((key) => typeof key === "string") && new Set(keys).size === keys.length;
@@ -66,10 +68,16 @@ function itemsOf(list: readonly unknown[]): [string, unknown][] {
 export function fieldsOf(object: KubeObject, rename: (text: string) => string = (text) => text): Fields {
   const fields: Record<string, string> = {};
   const visit = (path: string, value: unknown): void => {
-    if (Array.isArray(value)) for (const [key, item] of itemsOf(value)) visit(`${path}[${rename(key)}]`, item);
-    else if (typeof value === "object") {
+    if (Array.isArray(value)) {
+      const items = itemsOf(value);
+      if (path.endsWith(".initContainers") && items.length > 1) fields[path] = items.map(([key]) => rename(key)).join(", ");
+      for (const [key, item] of items) visit(`${path}[${rename(key)}]`, item);
+    } else if (typeof value === "object") {
+      // An empty rule or selector matches everything.
+      if (value !== null && Object.keys(value).length === 0 && /^spec\b/.test(path) && !/\.(metadata|status)\b/.test(path))
+        fields[path] = "{}";
       for (const [key, item] of Object.entries(value ?? {}))
-        if (!volatileKeys.test(key)) visit(`${path}${path && "."}${rename(key)}`, item);
+        if (!volatileKeys.test(key) && !isCounter(path, key)) visit(`${path}${path && "."}${rename(key)}`, item);
     } else if (value !== undefined) {
       const text = rename(String(value)).replace(times, "<time>").replace(clusterAddresses, "<address>");
       if (text !== "<time>" || path === "metadata.deletionTimestamp") fields[path] = text;

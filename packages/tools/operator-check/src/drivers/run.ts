@@ -194,8 +194,7 @@ class FaultyRun extends Run {
   #comparison(): Comparison {
     const { reference } = this.injector;
     const { step, check } = this.operator;
-    const unstableFields = [...reference.unstableFields, ...this.#unstableFields];
-    return { reference: { ...reference, unstableFields }, step, ignore: check.ignore, hasSkippedStep: this.#hasSkippedStep };
+    return { reference, unstableFields: [...this.#unstableFields], step, ignore: check.ignore, hasSkippedStep: this.#hasSkippedStep };
   }
 
   #quietMs(): number {
