@@ -40,6 +40,7 @@ describe("selection", () => {
     [{ podPhaseSelectors: ["Succeeded"] }, "job-0"],
     [{ nodes: ["n1", "n2"] }, "web-1,web-2"],
     [{ nodeSelectors: { zone: "n0" } }, "db-0,web-0"],
+    [{ nodes: ["n1"], nodeSelectors: { zone: "n0" } }, "db-0,web-0,web-1"],
     [{ pods: { other: ["db-1"] }, labelSelectors: { app: "web" } }, "db-1"],
   ])("%j selects %s", async (selector, names) => expect((await select({ selector })).join()).toBe(names));
 

@@ -68,12 +68,13 @@ export function isSelected({ metadata, spec, status }: Pod, given: Selector, all
   if (Object.keys(pods).length > 0) return pods[metadata.namespace]?.includes(metadata.name) === true;
   const phases: readonly string[] = podPhaseSelectors.length > 0 ? podPhaseSelectors : ["Pending", "Running", "Unknown"];
   const node = allNodes.find((one) => one.metadata?.name === spec?.nodeName);
-  return (
-    phases.includes(status?.phase ?? "Pending") &&
-    includesAll(metadata.annotations, given.annotationSelectors) &&
-    includesAll(node?.metadata?.labels, nodeSelectors) &&
-    (nodes.length === 0 || nodes.includes(spec?.nodeName ?? ""))
-  );
+  const byLabels = Object.keys(nodeSelectors).length > 0;
+  // As upstream, a node counts if it is named or if its labels match.
+  const isOnNode =
+    (nodes.length === 0 && !byLabels) ||
+    nodes.includes(spec?.nodeName ?? "") ||
+    (byLabels && includesAll(node?.metadata?.labels, nodeSelectors));
+  return phases.includes(status?.phase ?? "Pending") && includesAll(metadata.annotations, given.annotationSelectors) && isOnNode;
 }
 
 /** Percentages round up. The candidates keep their order. */
