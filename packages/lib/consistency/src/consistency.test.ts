@@ -72,6 +72,11 @@ it.each<[Model, string, string[]]>([
 it.each<[Model, string[], string]>([
   ["register", [], "nothing was checked"],
   ["register", serial("read null; write 1"), "nothing was checked"],
+  [
+    "register",
+    [...serial("write 1; read 1"), '{"type":"invoke","f":"write","key":"b","value":1}', '{"type":"ok"}'],
+    'key "b": no read follows',
+  ],
   ["set", serial("add 1; read [1]; add 2"), "no read follows 1 of the acknowledged writes"],
   ["set", serial("write 1"), 'line 1: "f" must be one of read, add for a set'],
   ["counter", serial("add -1"), "must be an integer of at least 0"],

@@ -25,6 +25,9 @@ export function checkConsistency({ operations, problem }: History, model: Model,
   const { statesMax = statesMaxDefault, isTimeUp = () => false } = limits;
   const keys = [...groupBy(operations, ({ key }) => key)];
   const findings = keys.map(([key, some]) => ({ key, ...checkers[model](some, { statesMax, isTimeUp }) }));
+  const isChecked = keys.some(([, some]) => hasEvidence(some));
+  // The checkers of sets and counters report unread writes themselves.
+  const unread = model === "register" ? keys.filter(([, some]) => some.some(isAcknowledgedWrite) && !hasEvidence(some)) : [];
   const about = (key: string, text: string): string => (key === "" ? text : `key ${formatValue(key)}: ${text}`);
   return {
     anomalies: findings
@@ -32,7 +35,9 @@ export function checkConsistency({ operations, problem }: History, model: Model,
       .sort((a, b) => a.operation.completed - b.operation.completed),
     inconclusive: [
       ...(problem === undefined ? [] : [`the history is unreadable from ${problem}`]),
-      ...(keys.some(([, some]) => hasEvidence(some)) ? [] : ["no read followed an acknowledged write, so nothing was checked"]),
+      ...(isChecked
+        ? unread.map(([key]) => about(key, "no read follows an acknowledged write"))
+        : ["no read followed an acknowledged write, so nothing was checked"]),
       ...findings.flatMap(({ key, inconclusive }) => (inconclusive === undefined ? [] : [about(key, inconclusive)])),
     ],
   };
@@ -40,5 +45,7 @@ export function checkConsistency({ operations, problem }: History, model: Model,
 
 function hasEvidence(operations: readonly Operation[]): boolean {
   const readAt = operations.findLast((one) => isCompletedRead(one) || (one.f === "cas" && one.outcome === "ok"))?.invoked ?? 0;
-  return operations.some(({ f, outcome, completed }) => f !== "read" && outcome === "ok" && completed < readAt);
+  return operations.some((one) => isAcknowledgedWrite(one) && one.completed < readAt);
 }
+
+const isAcknowledgedWrite = ({ f, outcome }: Operation): boolean => f !== "read" && outcome === "ok";
