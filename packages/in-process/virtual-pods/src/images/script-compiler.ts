@@ -1,4 +1,6 @@
 // Turns a user's JavaScript into a function. This guards against mistakes, and is no sandbox.
+import { type Node, parse } from "acorn";
+import { simple } from "acorn-walk";
 
 export interface Guards {
   /** Called before each test of a `for` or `while` condition. */
@@ -14,45 +16,41 @@ const fileName = "main.js";
 /** The Function constructor puts two lines before the body (ECMA-262, CreateDynamicFunction). */
 const linesBefore = 2;
 
-const comment = /\/\/.*|\/\*[\s\S]*?\*\//;
-const text = /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\[\s\S]|[^`\\])*`/;
-const regExp = /(?<=[=(,:!&|?]\s*)\/(?:\\.|[^/\\\n])+\//;
-const structure = /(?<![\w$.#])(?:while|for)\s*\(|;(?:\s*(?=;))?|[(){}]/;
-const statementStart = /(?<=(?:^|[;}]|[\w)\]"'`][ \t\r]*\n|\/\/.*\n)\s*)/;
-const keyword = /(?:if|else|for|while|switch|catch|function|async|return|throw)\b/;
-const call = new RegExp(String.raw`(?<call>(?=[\w$(])${statementStart.source}(?:\(async\b|(?!${keyword.source})[\w$][\w$.]*\())`);
-const token = new RegExp([comment, text, regExp, call, structure].map(({ source }) => source).join("|"), "g");
-
 /** Throws for a syntax error. */
 export function compileScript(given: string): Script {
   const source = given.replace(/^\uFEFF?#!.*/, "");
-  let problem: unknown;
-  // The guards are placed without a parser. A script whose syntax they break runs without them.
-  for (const body of [addGuards(source), source]) {
-    try {
-      return new Function(
-        "$globals",
-        "$guards",
-        `with ($globals) return (async () => { "use strict"; ${body}\n})();\n//# sourceURL=${fileName}`,
-      ) as Script;
-    } catch (error) {
-      problem = error;
-    }
+  try {
+    const body = addGuards(source);
+    return new Function(
+      "$globals",
+      "$guards",
+      `with ($globals) return (async () => { "use strict"; ${body}\n})();\n//# sourceURL=${fileName}`,
+    ) as Script;
+  } catch (cause) {
+    throw new Error(/^\s*(import|export)\s/m.test(source) ? "a script cannot use import or export" : `${cause}`, { cause });
   }
-  throw new Error(/^\s*(import|export)\s/m.test(source) ? "a script cannot use import or export" : `${problem}`, { cause: problem });
 }
 
+/** Every line keeps its number. */
 function addGuards(source: string): string {
-  const open: string[] = [];
-  return source.replace(token, (found, callee: string | undefined, at: number) => {
-    if (callee !== undefined) return open.push("(") === 1 ? `$guards.result = ${found}` : found;
-    if (found === ")" || found === "}") open.pop();
-    else if (/^(while|for|[({])/.test(found)) open.push(found);
-    if (found.startsWith("while")) return `${found}$guards.onIteration(), `;
-    if (!found.startsWith(";") || !open.at(-1)?.startsWith("for")) return found;
-    open[open.length - 1] = "(";
-    return source[at + found.length] === ";" ? `${found}$guards.onIteration()` : `${found}$guards.onIteration(), `;
+  const program = parse(source, {
+    ecmaVersion: "latest",
+    allowAwaitOutsideFunction: true,
+    allowReturnOutsideFunction: true,
+    preserveParens: true,
   });
+  const insertions: (readonly [at: number, text: string])[] = [];
+  const guard = ({ test, body }: { readonly test?: Node | null | undefined; readonly body: Node }): void => {
+    if (test) insertions.push([test.start, "$guards.onIteration(), "]);
+    else insertions.push([body.start, "{ $guards.onIteration(); "], [body.end, " }"]);
+  };
+  simple(program, { WhileStatement: guard, DoWhileStatement: guard, ForStatement: guard });
+  for (const statement of program.body)
+    if (statement.type === "ExpressionStatement" && statement.expression.type === "CallExpression")
+      insertions.push([statement.start, "$guards.result = "]);
+  insertions.sort(([left], [right]) => left - right);
+  const parts = insertions.map(([at, text], index) => source.slice(insertions[index - 1]?.[0] ?? 0, at) + text);
+  return parts.join("") + source.slice(insertions.at(-1)?.[0] ?? 0);
 }
 
 /** With the line of the script, if the stack has it. */

@@ -12,6 +12,9 @@ describe("a user's image", () => {
     ['for (const x of ["while (;"]) for (let i = 0; i < 1; i++) { log(x, /for (a;b)/.source); }', 0, "while (; for (a;b)\n"],
     ['log(1);\nthrow new Error("broken")', 1, "1\nError: broken\n    at main.js:2\n"],
     ["const sum = 1 + // one\n  Number(2)\nlog(sum)", 0, "3\n"],
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: it is the script's
+    ["log(`${1 ? `wait a while (${3} s)` : 0}`)", 0, "wait a while (3 s)\n"],
+    ["let n = 0; for (;;) if (++n > 2) break\nlog(n)", 0, "3\n"],
     ["const main = async () => exit(2); main()", 2, ""],
     ["setTimeout(() => { throw null })", 1, "null\n"],
     ['listen(80, ({ query }) => query); log(await (await fetch("127.0.0.1/?a=b")).json()); exit()', 0, '{"a":"b"}\n'],
