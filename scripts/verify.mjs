@@ -10,6 +10,7 @@ setUp(); // generates and type-checks
 const checks = [
   ["format and lint", bin("biome"), ["check", "--error-on-warnings", "."]],
   ["promises", bin("oxlint"), ["--type-aware", "--quiet", "packages", "scripts/src"]],
+  ["unused code", bin("knip"), ["--no-progress", "--no-config-hints"]],
   ["proto files", bin("buf"), ["lint"]],
   ["clients of proto/lenj", bin("buf"), ["breaking", "--against", "proto/lenj/released.binpb"]],
   ["architecture", process.execPath, ["scripts/dist/verify-architecture.js"]],

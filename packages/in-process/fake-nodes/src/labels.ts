@@ -8,9 +8,8 @@ export const pretendLabel = "lenj.dev/pretend";
 /** The labels to put on a fake node. */
 export const fakeNodeLabels: Readonly<Record<string, string>> = { [fakeNodeLabel]: "true", [pretendLabel]: "true" };
 
-/** Label selectors for all fake nodes and for all others. They use the older label, because nodes stored by earlier releases have only that. */
+/** The label selector for all fake nodes. It uses the older label, because nodes stored by earlier releases have only that. */
 export const fakeNodeSelector = `${pretendLabel}=true`;
-export const realNodeSelector = `${pretendLabel}!=true`;
 
 /** Whether a node's labels, or a pod's `nodeSelector`, contain either label. */
 export function hasFakeNodeLabel(labels: Readonly<Record<string, string>> | undefined): boolean {

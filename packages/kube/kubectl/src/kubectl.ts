@@ -33,11 +33,6 @@ export function createKubectl({ transport, edit, namespace = "default" }: Kubect
   });
 }
 
-/** Throws if the words after "kubectl" use a command, flag or output format that is not supported. Sends no request. */
-export function checkCommandLine(words: readonly string[]): void {
-  parse(route(subcommands, words));
-}
-
 async function run(session: Session, io: Process): Promise<number> {
   const found = route(subcommands, io.args[0] === "help" ? [...io.args.slice(1), "--help"] : io.args);
   // Ends the watches and log streams that are still open when the command returns.

@@ -3,7 +3,7 @@
 import { CelError } from "../errors.js";
 import { global, member, type Overload } from "../overload.js";
 import { compilePattern } from "../pattern.js";
-import { ArrayList, describeValue, type ListValue, textLength, type Value } from "../values.js";
+import { ArrayList, describeValue, type ListValue, textLength } from "../values.js";
 import { formatText } from "./format-text.js";
 
 const textList = (texts: readonly string[]): ListValue => new ArrayList(texts);
@@ -152,5 +152,3 @@ export const textFunctions: readonly Overload[] = [
   member("join", "list_join", "list(string) -> string", (list: ListValue) => join(list)),
   member("join", "list_join_string", "list(string), string -> string", join),
 ];
-
-export type { Value };

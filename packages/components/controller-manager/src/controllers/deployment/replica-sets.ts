@@ -7,7 +7,7 @@ import { controllerReference } from "../../core/owner.js";
 import { templateHash } from "../../core/template-hash.js";
 
 export const DEPLOYMENT_KIND = { apiVersion: "apps/v1", kind: "Deployment" } as const;
-export const HASH_LABEL = "pod-template-hash";
+const HASH_LABEL = "pod-template-hash";
 export const REVISION = "deployment.kubernetes.io/revision";
 const REVISION_HISTORY = "deployment.kubernetes.io/revision-history";
 const DESIRED_REPLICAS = "deployment.kubernetes.io/desired-replicas";

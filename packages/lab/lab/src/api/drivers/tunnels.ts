@@ -50,5 +50,3 @@ export function connectInside(server: ServiceProxy["server"], address: string, s
     call.end();
   });
 }
-
-export type Entrance = ServiceProxy;
