@@ -1,5 +1,6 @@
 // No command stands in the manual that no test types. (docs/how-to/testing.md, docs/how-to/grpc.md, examples/README.md and the course are run whole by
 // tests of their own.)
+import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { repository } from "./lab.js";
@@ -96,10 +97,12 @@ it.each(pages)("%s has no command that no test types", (page) => {
 });
 
 it("has no broken link between pages", () => {
-  const all = ["", "docs/", "docs/how-to/", "docs/concepts/", "docs/course/", "docs/reference/", "deploy/", "examples/", "examples/grpc/"]
-    .concat(readdirSync(`${repository}packages`).map((name) => `packages/${name}/`))
-    .flatMap((directory) => readdirSync(`${repository}${directory}`).map((name) => `${repository}${directory}${name}`))
-    .filter((file) => file.endsWith(".md"));
+  const listed = execFileSync("git", ["ls-files", "*.md"], { cwd: repository, encoding: "utf8" });
+  const all = listed
+    .trim()
+    .split("\n")
+    .filter((file) => !file.includes("/testdata/"))
+    .map((file) => `${repository}${file}`);
   const anchorsOf = (file: string): string[] =>
     [...readFileSync(file, "utf8").matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) =>
       title

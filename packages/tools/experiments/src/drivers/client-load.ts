@@ -3,11 +3,11 @@ import { createInterface } from "node:readline";
 import { SystemClock } from "@lenj/base";
 import { parseHistory } from "@lenj/consistency";
 import type { ClientLoad } from "../experiment.js";
+import { historyBytesMax } from "../judge/clients.js";
 import type { ClientRecord } from "../record.js";
 import type { RunningClient } from "../run/ports.js";
 import { startMsMax } from "../run/recovery.js";
 import { PermanentError, retry, withTimeout } from "../run/waiting.js";
-import { historyBytesMax } from "../verdict/clients.js";
 import type { ClusterNetwork } from "./cluster-network.js";
 import type { Commands, Started } from "./commands.js";
 

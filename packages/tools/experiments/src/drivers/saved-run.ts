@@ -5,9 +5,9 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { makeDirectory, publishFile } from "@lenj/base/durable";
 import { isSavedRun, namesIn } from "@lenj/lab/drivers";
 import type { Expectations } from "../experiment.js";
+import { judge } from "../judge/judge.js";
 import type { ExperimentRecord, History } from "../record.js";
 import type { Outcome } from "../report/report.js";
-import { judge } from "../verdict/judge.js";
 import type { LoadedExperiment } from "./experiment-file.js";
 
 const kind = "LenjRun";

@@ -1,5 +1,5 @@
 // Two runs side by side. Pure.
-import { type Measurement, seconds } from "../verdict/findings.js";
+import { type Measurement, seconds } from "../judge/findings.js";
 import type { Outcome } from "./report.js";
 
 /** Rows of a label and a cell for each run: the verdict, every measurement, and the faults and steps that differ. */

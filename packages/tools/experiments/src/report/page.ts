@@ -1,7 +1,8 @@
 // An experiment's outcome as one HTML file that loads nothing. Only the plots need JavaScript. Pure.
+
+import { type OperationRow, seconds } from "../judge/findings.js";
+import type { Violation } from "../judge/judge.js";
 import type { TimelineEntry } from "../record.js";
-import { type OperationRow, seconds } from "../verdict/findings.js";
-import type { Violation } from "../verdict/judge.js";
 import { plotDataOf, spansOf } from "./plot-data.js";
 import { escapeXML, type Outcome } from "./report.js";
 

@@ -1,8 +1,8 @@
 // What the report and the dashboard plot: latency and rates in intervals of time, and when faults and steps were in effect.
 // Times are seconds. Pure.
 import { groupBy } from "@lenj/consistency";
+import { seriesOf } from "../judge/clients.js";
 import type { History, Progress, RequestRecord, Series, Span } from "../record.js";
-import { seriesOf } from "../verdict/clients.js";
 
 const intervalsMax = 200;
 /** Fewer would make the rates jump. */

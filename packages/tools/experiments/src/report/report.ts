@@ -1,11 +1,11 @@
 // An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
 import { plural } from "@lenj/lab";
 import type { Experiment } from "../experiment.js";
+import type { ClientFigures } from "../judge/clients.js";
+import { type OperationRow, seconds } from "../judge/findings.js";
+import type { Verdict, Violation } from "../judge/judge.js";
+import type { RequestFigures } from "../judge/series.js";
 import type { ExperimentRecord, TimelineEntry } from "../record.js";
-import type { ClientFigures } from "../verdict/clients.js";
-import { type OperationRow, seconds } from "../verdict/findings.js";
-import type { Verdict, Violation } from "../verdict/judge.js";
-import type { RequestFigures } from "../verdict/series.js";
 
 export interface Outcome {
   readonly experiment: Experiment;

@@ -4,7 +4,7 @@ import { TestServer } from "@lenj/apiserver/testing";
 import { SeededRandom, SystemClock } from "@lenj/base";
 import { type ApiClient, ApiError, resources, type WatchEvent } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { judge, type Verdict } from "../verdict/judge.js";
+import { judge, type Verdict } from "../judge/judge.js";
 import { Writers } from "./write-load.js";
 
 type Counter = corev1.ConfigMap;

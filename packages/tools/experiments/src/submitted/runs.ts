@@ -2,10 +2,11 @@
 //
 // Owns:  the current run, and the result of the last one.
 // S1. `observe` has no side effects, so a simulation may be observed at any time.
+
+import { judge, type Verdict } from "../judge/judge.js";
 import type { Progress, TimelineEntry } from "../record.js";
 import { type PlotData, plotDataOf, spansOf } from "../report/plot-data.js";
 import { checkLab, runExperiment } from "../run/run-experiment.js";
-import { judge, type Verdict } from "../verdict/judge.js";
 import { createSubmissionPorts, type SubmissionAccess } from "./ports.js";
 import { directoryOf, type Example, listExamples, readSubmission, type Submission } from "./submission.js";
 

@@ -1,7 +1,8 @@
 // A run of an experiment: its progress, plots, timeline and verdict.
+
+import { seconds } from "@lenj/experiments/judge/findings";
+import type { Verdict } from "@lenj/experiments/judge/judge";
 import type { RunState } from "@lenj/experiments/submitted/runs";
-import { seconds } from "@lenj/experiments/verdict/findings";
-import type { Verdict } from "@lenj/experiments/verdict/judge";
 import type { JSX } from "preact";
 import { Badge, Marked, Notice } from "../ui/basics.js";
 import { LanePlots } from "./lane-plots.js";
