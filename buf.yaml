@@ -5,8 +5,7 @@ lint:
   use: [MINIMAL]
   # Folders follow what belongs together; package names are upstream's.
   except: [PACKAGE_DIRECTORY_MATCH, PACKAGE_SAME_DIRECTORY, DIRECTORY_SAME_PACKAGE]
-# Against proto/lenj/released.binpb: clients that were built with it go on working. A release writes it anew:
-# buf build --path proto/lenj --exclude-path proto/lenj/typed --exclude-source-info -o proto/lenj/released.binpb
+# Against proto/lenj/released.binpb: clients that were built with it go on working. `npm run release` writes it.
 breaking:
   use: [FILE]
   # The first release named no place in Go and Java.

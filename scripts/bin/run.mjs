@@ -11,7 +11,7 @@ export function run(name) {
   const isCheckout = existsSync(new URL("../setup.mjs", import.meta.url));
   process.stderr.write(
     isCheckout
-      ? "lenj: this checkout is not built yet: run `npm start`, which builds it and brings a lab up (half a minute the first time)\n"
+      ? "lenj: this checkout is not built yet: run `npm start`, which builds it and brings a lab up\n"
       : "lenj: this package was installed without its build script. Install it again with scripts allowed, or install the tarball of `npm run package`.\n",
   );
   process.exitCode = 1;

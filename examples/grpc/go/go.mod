@@ -4,5 +4,5 @@ go 1.24.0
 
 require (
 	google.golang.org/grpc v1.76.0
-	lenj.dev/api v0.1.0
+	lenj.dev/api v0.0.0
 )

@@ -60,3 +60,6 @@ export const recipes: readonly Recipe[] = [
     bin: { "lenj-store": "store" },
   },
 ];
+
+/** What users can import. Every other export of a workspace is private. */
+export const publicEntries: readonly string[] = recipes.flatMap(({ name, exports = [] }) => exports.map((entry) => name + entry.slice(1)));

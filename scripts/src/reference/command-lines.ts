@@ -4,8 +4,8 @@ import { processes } from "../package/programs.js";
 import { helpOf, loadCLI } from "../surface/command-lines.js";
 import { code, link, prose, table } from "./markdown.js";
 
-export async function cliReference(root: string): Promise<string[]> {
-  const program = await loadCLI(root);
+export async function cliReference(): Promise<string[]> {
+  const program = await loadCLI();
   const groups = new Map<string, Command[]>();
   for (const command of visibleCommands(program)) groups.set(command.helpGroup(), [...(groups.get(command.helpGroup()) ?? []), command]);
   const overview = [...groups].map(([group, commands]) => [
@@ -51,13 +51,13 @@ function describe(command: Command): string[] {
   ];
 }
 
-export function componentReference(root: string): string[] {
+export function componentReference(): string[] {
   return [
     "# Component flags",
     "A lab sets these flags itself. You need them to run a component on its own, or in place of its upstream counterpart.",
     processes.map((name) => link(`lenj-${name}`)).join(", "),
     ...processes.flatMap((name) => {
-      const { summary, flags } = helpOf(root, name);
+      const { summary, flags } = helpOf(name);
       const rows = flags.map((flag) => [code(`${flag.name} ${flag.type}`.trim()), flag.help]);
       return [`## lenj-${name}`, prose(summary), ...table(["Flag", "Description"], rows)];
     }),

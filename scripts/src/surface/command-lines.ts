@@ -12,7 +12,7 @@ export interface Flag {
   readonly help: string;
 }
 
-export async function loadCLI(_root: string): Promise<Command> {
+export async function loadCLI(): Promise<Command> {
   const file = pathToFileURL(inPackages("cli/dist/commands/program.js")).href;
   return ((await import(file)) as { createProgram(): Command }).createProgram();
 }
@@ -23,14 +23,14 @@ export function commandsOf(command: Command, path = command.name()): [string, Co
 }
 
 /** Runs a component with arguments that make it exit at once, and returns its output. */
-export function runComponent(_root: string, component: string, args: readonly string[]): string {
+export function runComponent(component: string, args: readonly string[]): string {
   const { stdout, stderr } = spawnSync(process.execPath, [programOf(component), ...args], { encoding: "utf8", timeout: 60_000 });
   return stdout + stderr;
 }
 
 /** What `--help` prints: the summary, and the flags that are not hidden. */
-export function helpOf(root: string, component: string): { summary: string; flags: Flag[] } {
-  const help = runComponent(root, component, ["--help"]);
+export function helpOf(component: string): { summary: string; flags: Flag[] } {
+  const help = runComponent(component, ["--help"]);
   const flags = [...help.matchAll(/^ +(?:-\w, )?(--[\w-]+) ?(\S*)\n +(.*)$/gm)].map(([, name = "", type = "", text = ""]) => ({
     name,
     type,

@@ -1,35 +1,34 @@
 // Finds what a recorded public surface has and this checkout lacks.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { root } from "../checkout.js";
 import { helpOf, runComponent } from "./command-lines.js";
 import { commandFacts, type Fact, nameFacts } from "./record.js";
 
 /** One sentence for each break. */
-export async function findBreaks(root: string, released: readonly Fact[]): Promise<string[]> {
-  const current = [...(await commandFacts(root)), ...nameFacts(root)];
+export async function findBreaks(released: readonly Fact[]): Promise<string[]> {
+  const current = [...(await commandFacts()), ...(await nameFacts())];
   const breaks = released.flatMap(([kind, subject, items]) => {
     if (kind === "export") return [];
-    if (kind === "flags") return missingFlags(root, subject, items).map((flag) => `lenj-${subject} ${flag} is gone`);
+    if (kind === "flags") return missingFlags(subject, items).map((flag) => `lenj-${subject} ${flag} is gone`);
     const now = current.find((fact) => fact[0] === kind && fact[1] === subject)?.[2];
     return now === undefined
       ? [`${subject} is gone`]
       : items.filter((item) => !now.includes(item)).map((item) => `${subject} ${item} is gone`);
   });
-  return [...breaks, ...missingExports(root, released)];
+  return [...breaks, ...missingExports(released)];
 }
 
 /** A flag that `--help` does not list may be a hidden alias, so the component is asked. */
-function missingFlags(root: string, component: string, flags: readonly string[]): string[] {
-  const listed = new Set(helpOf(root, component).flags.map(({ name }) => name));
+function missingFlags(component: string, flags: readonly string[]): string[] {
+  const listed = new Set(helpOf(component).flags.map(({ name }) => name));
   const isUnknown = (flag: string): boolean =>
-    new RegExp(`(?:unknown flag|not defined): -?${flag.slice(1)}$`, "m").test(
-      runComponent(root, component, [`${flag}=1`, "--no-such-flag"]),
-    );
+    new RegExp(`(?:unknown flag|not defined): -?${flag.slice(1)}$`, "m").test(runComponent(component, [`${flag}=1`, "--no-such-flag"]));
   return flags.filter((flag) => !listed.has(flag) && isUnknown(flag));
 }
 
 /** Compiles a program that uses every released name, so that aliases, re-exports and inherited members all count. */
-function missingExports(root: string, released: readonly Fact[]): string[] {
+function missingExports(released: readonly Fact[]): string[] {
   const lines = released.flatMap(([kind, subject, items], index) => (kind === "export" ? usesOf(subject, items, `name${index}`) : []));
   mkdirSync(`${root}dist`, { recursive: true });
   const directory = mkdtempSync(`${root}dist/surface-`);

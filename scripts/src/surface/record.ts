@@ -1,10 +1,13 @@
 // The public surface of a built checkout: what programs and scripts may rely on.
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { packageDirectories } from "../checkout.js";
+import { root } from "../checkout.js";
 import { processes } from "../package/programs.js";
+import { publicEntries } from "../package/recipes.js";
 import { commandsOf, helpOf, loadCLI } from "./command-lines.js";
 import { type Declaration, exportsOf } from "./declarations.js";
+import { keysOf, loadFormats } from "./formats.js";
+import { namesInSource } from "./source-names.js";
 
 /** One fact per line: a kind, a subject and its items, separated by tabs. Items are separated by spaces. */
 export type Fact = readonly [kind: "export" | "command" | "flags" | "names", subject: string, items: readonly string[]];
@@ -21,33 +24,25 @@ export const parseFacts = (text: string): Fact[] =>
       return [kind as Fact[0], subject, items?.split(" ") ?? []];
     });
 
-interface Manifest {
-  readonly name: string;
-  readonly exports?: Readonly<Record<string, unknown>>;
-  readonly bin?: Readonly<Record<string, string>>;
-  readonly scripts?: Readonly<Record<string, string>>;
+export async function recordSurface(): Promise<Fact[]> {
+  const flags = processes.map((name): Fact => ["flags", name, helpOf(name).flags.map((flag) => flag.name)]);
+  const exports = publicEntries.flatMap((entry) =>
+    [...exportsOf(typesOf(entry))].map(([name, found]): Fact => ["export", `${entry} ${name}`, itemsOf(found)]),
+  );
+  const names = (await nameFacts()).filter(([, subject]) => subject !== "npm script");
+  return [
+    ...exports,
+    ...(await commandFacts()),
+    ...flags,
+    ...names.map(([kind, subject, items]): Fact => [kind, subject, items.filter(isPublic)]),
+  ];
 }
 
-const readManifest = (directory: string): Manifest => JSON.parse(readFileSync(`${directory}package.json`, "utf8")) as Manifest;
+export const typesOf = (entry: string): string => `${createRequire(root).resolve(entry).slice(0, -".js".length)}.d.ts`;
 
-const packagesOf = (root: string): string[] => packageDirectories().map((directory) => `${root}${directory}/`);
-
-export async function recordSurface(root: string): Promise<Fact[]> {
-  const flags = processes.map((name): Fact => ["flags", name, helpOf(root, name).flags.map((flag) => flag.name)]);
-  return [...exportFacts(root), ...(await commandFacts(root)), ...flags, ...nameFacts(root)];
-}
-
-/** Entries with a wildcard are internal to the workspace. */
-function exportFacts(root: string): Fact[] {
-  const { resolve } = createRequire(root);
-  return packagesOf(root)
-    .map(readManifest)
-    .flatMap(({ name, exports = {} }) => Object.keys(exports).map((entry) => name + entry.slice(1)))
-    .filter((entry) => !entry.includes("*"))
-    .flatMap((entry) =>
-      [...exportsOf(resolve(entry).replace(/\.js$/, ".d.ts"))].map(([name, found]): Fact => ["export", `${entry} ${name}`, itemsOf(found)]),
-    );
-}
+/** How Lenj's own processes talk to each other. */
+const privateVariables = /^LENJ_(AGENT_\w+|ENTRANCE_SECRET|GATEWAY_ROUTES|REPLACED|REPLACEMENT|SCOPE_SCRIPT|STORE_MEMBERS)$/;
+export const isPublic = (name: string): boolean => !privateVariables.test(name);
 
 /** `value`; `type/N` with N type parameters; `.member`; `::staticMember`. */
 function itemsOf({ isValue, isType, typeParameterCount, members }: Declaration): string[] {
@@ -56,25 +51,22 @@ function itemsOf({ isValue, isType, typeParameterCount, members }: Declaration):
 }
 
 /** Hidden commands and options count: deprecated names are hidden. */
-export async function commandFacts(root: string): Promise<Fact[]> {
-  return commandsOf(await loadCLI(root)).flatMap(([path, command]) => {
+export async function commandFacts(): Promise<Fact[]> {
+  return commandsOf(await loadCLI()).flatMap(([path, command]) => {
     const options = command.options.flatMap(({ short, long }) => [short, long].filter((flag) => flag !== undefined));
     const aliases = command.aliases().map((alias) => path.replace(/\S+$/, alias));
     return [path, ...aliases].map((name): Fact => ["command", name, options]);
   });
 }
 
-export function nameFacts(root: string): Fact[] {
-  const source = packagesOf(root)
-    .flatMap((directory) => readdirSync(`${directory}src`, { recursive: true, encoding: "utf8" }).map((name) => `${directory}src/${name}`))
-    .filter((file) => /(?<!\.test)\.ts$/.test(file) && !/\/(?:testing|gen|e2e|bench)\//.test(file))
-    .map((file) => readFileSync(file, "utf8").replace(/^\s*(?:\/\/|\/?\*).*$/gm, ""))
-    .join("\n");
-  const found = (pattern: RegExp): string[] => [...new Set(source.match(pattern))].sort();
+export async function nameFacts(): Promise<Fact[]> {
+  const { bin, scripts } = JSON.parse(readFileSync(`${root}package.json`, "utf8")) as Record<"bin" | "scripts", object>;
+  const { variables, keys } = namesInSource();
   return [
-    ["names", "label, annotation or other key", found(/\blenj\.dev\/[\w-]+/g)],
-    ["names", "environment variable", found(/\bLENJ_[A-Z_]+/g)],
-    ["names", "binary", Object.keys(readManifest(root).bin ?? {})],
-    ["names", "npm script", Object.keys(readManifest(root).scripts ?? {})],
+    ["names", "label, annotation or other key", keys],
+    ["names", "environment variable", variables],
+    ["names", "binary", Object.keys(bin)],
+    ["names", "npm script", Object.keys(scripts)],
+    ...Object.entries(await loadFormats()).map(([name, format]): Fact => ["names", `key of ${name} files`, [...new Set(keysOf(format))]]),
   ];
 }

@@ -1,23 +1,22 @@
-// The reference of @lenj/cluster, from its declaration files.
+// The references of the published libraries, from their declaration files.
 import type { Node } from "@babel/types";
 import { type Declaration, exportsOf } from "../surface/declarations.js";
+import { typesOf } from "../surface/record.js";
 import { code, prose, table } from "./markdown.js";
 
-export function clusterReference(root: string): string[] {
-  const exported = [...exportsOf(`${root}packages/in-process/cluster/dist/index.d.ts`)];
+/** `first` are the names to begin with. */
+export function libraryReference(entry: string, introduction: string, first: readonly string[]): string[] {
+  const exported = [...exportsOf(typesOf(entry))];
   // `resources` lists every built-in kind, and the namespaces of API types have no declaration of their own.
   const isListed = ([name, { source }]: (typeof exported)[number]): boolean => source === undefined || name === "resources";
-  const isEntry = ([name]: (typeof exported)[number]): number => Number(name === "startCluster");
-  const described = exported.filter((each) => !isListed(each)).sort((a, b) => isEntry(b) - isEntry(a));
+  const rankOf = ([name]: (typeof exported)[number]): number => (first.includes(name) ? first.indexOf(name) : first.length);
+  const described = exported.filter((each) => !isListed(each)).sort((a, b) => rankOf(a) - rankOf(b));
+  const listed = exported.filter(isListed).map(([name]) => code(name));
   return [
-    "# @lenj/cluster",
-    "[Test operators and charts](../how-to/testing.md) has examples.",
+    `# ${entry}`,
+    introduction,
     ...described.flatMap(([name, declaration]) => describe(name, declaration)),
-    "## Kubernetes resources and types",
-    exported
-      .filter(isListed)
-      .map(([name]) => code(name))
-      .join(", "),
+    ...(listed.length === 0 ? [] : ["## Kubernetes resources and types", listed.join(", ")]),
   ];
 }
 
