@@ -41,7 +41,7 @@ export async function recordSurface(): Promise<Fact[]> {
 export const typesOf = (entry: string): string => `${createRequire(root).resolve(entry).slice(0, -".js".length)}.d.ts`;
 
 /** How Lenj's own processes talk to each other. */
-const privateVariables = /^LENJ_(AGENT_\w+|ENTRANCE_SECRET|GATEWAY_ROUTES|REPLACED|REPLACEMENT|SCOPE_SCRIPT|STORE_MEMBERS)$/;
+const privateVariables = /^LENJ_(AGENT_\w+|ENTRANCE_SECRET|GATEWAY_ROUTES|HIDDEN|REPLACED|REPLACEMENT|SCOPE_SCRIPT|STORE_MEMBERS)$/;
 export const isPublic = (name: string): boolean => !privateVariables.test(name);
 
 /** `value`; `type/N` with N type parameters; `.member`; `::staticMember`. */

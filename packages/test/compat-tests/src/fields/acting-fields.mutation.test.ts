@@ -1,45 +1,61 @@
 // That a test shows a field acting is itself tested: with the field hidden from the place that reads it, the test has to fail.
-import { FieldReads } from "./field-reads.js";
+import { FieldReads, nameOf } from "./field-reads.js";
 import { inPackages, type Row, readRows } from "./field-table.js";
-import { type Outcome, runTests } from "./test-runs.js";
+import { TestRuns } from "./test-runs.js";
 
 const reads = new FieldReads();
-const unchanged = new Map<string, Promise<Outcome>>();
 
 afterAll(() => reads.close());
 
-async function problemOf({ type, field, kind, place, test, words }: Row): Promise<string | undefined> {
-  const code = reads.ignoring(inPackages(place), type, field);
+const wordsOf = ({ kind, words }: Row): string => (kind === "acts" ? words : "");
+
+/** The rows have the same place, test and words. */
+async function problemsOf(rows: readonly Row[]): Promise<string[]> {
+  const { place, test } = rows[0] as Row;
+  const words = wordsOf(rows[0] as Row);
+  const isRead = ({ type, field }: Row): boolean => reads.reads(inPackages(place), nameOf(type, field));
   // What is refused for being none of the known kinds is read by nobody.
-  if (code === undefined) return kind === "acts" ? `${place} does not read it` : undefined;
-  const names = kind === "acts" ? words : "";
-  const before = unchanged.get(test + names) ?? runTests(test, names, { place: "base/nowhere", code: "" });
-  unchanged.set(test + names, before);
-  const { passed, failed } = await before;
-  // Pods need root: their tests are skipped, and say so in their own suite.
-  if (passed + failed.length === 0 && process.getuid?.() !== 0) return undefined;
-  if (passed === 0 || failed.length > 0) return `${test} does not pass as it is: ${failed[0] ?? "nothing ran"}`;
-  return (await runTests(test, names, { place, code })).failed.length > 0 ? undefined : `${test} passes though ${place} ignores it`;
+  const problems = rows.filter((row) => !isRead(row) && row.kind === "acts").map(({ field }) => `${field}: ${place} does not read it`);
+  const names = rows.filter(isRead).map(({ type, field }) => nameOf(type, field));
+  if (names.length === 0) return problems;
+  const replacement = { place, code: reads.switchable(inPackages(place), names) };
+  let runs = new TestRuns(test, replacement);
+  try {
+    const noticed: boolean[] = [];
+    for (const name of names) noticed.push((await runs.run(words, name)).failed.length > 0);
+    // Last, which also shows that no failure came from what an earlier run left behind.
+    const { passed, failed } = await runs.run(words, "");
+    // Pods need root: their tests are skipped, and say so in their own suite.
+    if (passed + failed.length === 0 && process.getuid?.() !== 0) return problems;
+    if (passed === 0 || failed.length > 0) return [`${test} does not pass as it is: ${failed[0] ?? "nothing ran"}`];
+    // A module may read a field only while it loads, so a new process has the last word.
+    for (const name of names.filter((_, index) => !noticed[index])) {
+      await runs.close();
+      runs = new TestRuns(test, replacement);
+      if ((await runs.run(words, name)).failed.length === 0) problems.push(`${name}: ${test} passes though ${place} ignores it`);
+    }
+    return problems;
+  } finally {
+    await runs.close();
+  }
 }
 
-const types = [...readRows()].filter(([type, rows]) => rows[0]?.type === type);
+const groups = new Map<string, Row[]>();
+for (const [type, rows] of readRows())
+  for (const row of rows.filter((one) => one.type === type && one.kind !== "meaningless")) {
+    const key = `${row.test} ${wordsOf(row)} notices each field that ${row.place} ignores`;
+    groups.set(key, [...(groups.get(key) ?? []), row]);
+  }
 
-it.concurrent.each(types)(
-  "tests notice each field of %s that is ignored",
-  async (_, rows) => {
-    const problems: string[] = [];
-    for (const row of rows.filter(({ kind }) => kind !== "meaningless")) {
-      const problem = await problemOf(row);
-      if (problem !== undefined) problems.push(`${row.field}: ${problem}`);
-    }
-    expect(problems).toEqual([]);
-  },
-  900_000,
-);
+it.each([...groups])("%s", async (_, rows) => expect(await problemsOf(rows)).toEqual([]), 900_000);
 
 it("finds out a test that does not look at a field", async () => {
   const row = { type: "core.v1.Container", field: "tty", kind: "acts", place: "kubelet/src/cri/core/container-config.ts" } as const;
   const test = "kubelet/src/cri/core/cri-config.test.ts";
-  expect(await problemOf({ ...row, test, words: "expands command" })).toBe(`${test} passes though ${row.place} ignores it`);
-  expect(await problemOf({ ...row, field: "readinessProbe", test, words: "" })).toBe(`${row.place} does not read it`);
+  expect(await problemsOf([{ ...row, test, words: "expands command" }])).toEqual([
+    `Container.tty: ${test} passes though ${row.place} ignores it`,
+  ]);
+  expect(await problemsOf([{ ...row, field: "readinessProbe", test, words: "" }])).toEqual([
+    `readinessProbe: ${row.place} does not read it`,
+  ]);
 });

@@ -1,5 +1,5 @@
-// Runs one file of tests in a process of its own, with one module of the product replaced there and in what it starts.
-import { execFileSync, fork } from "node:child_process";
+// Runs one file of tests again and again in a process of its own, with one module of the product replaced there and in what it starts.
+import { type ChildProcess, execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -30,36 +30,53 @@ const stopAtFailure = fileURLToPath(new URL("./stop-at-failure.js", import.meta.
 const runMsMax = 180_000;
 let settings: { readonly configs: readonly object[]; readonly globalConfig: object } | undefined;
 
-/** `words`: a part of the names of the tests to run. Rejects when the file cannot be loaded, or does not end. */
-export async function runTests(test: string, words: string, replacement: Replacement): Promise<Outcome> {
-  // Through Jest's command line, each run would take three times as long.
-  settings ??= JSON.parse(
-    execFileSync(process.execPath, ["node_modules/jest/bin/jest.js", "--showConfig"], { cwd: root, encoding: "utf8" }),
-  );
-  const folder = mkdtempSync(`${tmpdir()}/lenj-fields-`);
-  const worker = fork(`${root}scripts/jest-native/worker.mjs`, {
-    env: { ...process.env, ...environmentFor(replacement, folder) },
-    cwd: root,
-    execArgv: [],
-    serialization: "advanced",
-    stdio: ["ignore", "ignore", "ignore", "ipc"],
-    timeout: runMsMax,
-  });
-  const exited = once(worker, "exit");
-  try {
+export class TestRuns {
+  readonly #folder = mkdtempSync(`${tmpdir()}/lenj-fields-`);
+  readonly #worker: ChildProcess;
+  readonly #exited: Promise<unknown>;
+
+  constructor(
+    readonly test: string,
+    replacement: Replacement,
+  ) {
+    this.#worker = fork(`${root}scripts/jest-native/worker.mjs`, {
+      env: { ...process.env, ...environmentFor(replacement, this.#folder) },
+      cwd: root,
+      execArgv: [],
+      serialization: "advanced",
+      stdio: ["ignore", "ignore", "ignore", "ipc"],
+    });
+    this.#exited = once(this.#worker, "exit");
+  }
+
+  /** `words`: a part of the names of the tests to run. `hidden`: a field, or "". Rejects when the file cannot be loaded, or does not end. */
+  async run(words: string, hidden: string): Promise<Outcome> {
+    // Through Jest's command line, each run would take three times as long.
+    settings ??= JSON.parse(
+      execFileSync(process.execPath, ["node_modules/jest/bin/jest.js", "--showConfig"], { cwd: root, encoding: "utf8" }),
+    );
     const globalConfig = { ...settings?.globalConfig, testNamePattern: words.replace(/\W/g, "\\$&"), updateSnapshot: "none" };
-    worker.send({ path: inPackages(test), config: { ...settings?.configs[0], setupFiles: [stopAtFailure] }, globalConfig });
-    const [{ error, result }] = (await Promise.race([once(worker, "message"), exited.then(() => [{}])])) as [Answer];
-    if (result === undefined) throw new Error(`${test} did not run to its end: ${error?.message ?? "its process has ended"}`);
+    const timer = setTimeout(() => this.#worker.kill("SIGKILL"), runMsMax);
+    this.#worker.send({
+      path: inPackages(this.test),
+      config: { ...settings?.configs[0], setupFiles: [stopAtFailure] },
+      globalConfig,
+      env: { LENJ_HIDDEN: hidden },
+    });
+    const [{ error, result }] = (await Promise.race([once(this.#worker, "message"), this.#exited.then(() => [{}])])) as [Answer];
+    clearTimeout(timer);
+    if (result === undefined) throw new Error(`${this.test} did not run to its end: ${error?.message ?? "its process has ended"}`);
     const withStatus = (wanted: string) => result.testResults.filter(({ status }) => status === wanted);
     return {
       passed: withStatus("passed").length,
       failed: withStatus("failed").map(({ fullName, failureMessages }) => `${fullName}: ${failureMessages[0]?.split("\n")[0]}`),
     };
-  } finally {
-    worker.kill("SIGKILL");
-    await exited;
-    rmSync(folder, { recursive: true, force: true });
+  }
+
+  async close(): Promise<void> {
+    this.#worker.kill("SIGKILL");
+    await this.#exited;
+    rmSync(this.#folder, { recursive: true, force: true });
   }
 }
 
