@@ -220,6 +220,7 @@ say "the backend keeps the contract"
 
 expect "docker compose down" fails lenj down --purge
 expect "apiserver" docker compose ps
+expect "Started" docker compose logs apiserver
 expect "lenj.node.1" docker compose up -d --scale node=1
 three_ready() { [ "$(kubectl get nodes --no-headers | grep -cw Ready)" = 3 ]; }
 eventually "a third node" three_ready
@@ -271,8 +272,10 @@ CMD ["httpd", "-f", "-p", "8080"]
 EOF
 expect "" docker build --tag localhost:9500/mine:1 --tag loaded:1 image
 expect "digest" docker push localhost:9500/mine:1
-expect "" docker save --output loaded.tar loaded:1
+docker save loaded:1 > loaded.tar || failed
+docker save loaded:1 | gzip > loaded.tgz
 expect "loaded:1" lenj image load loaded.tar
+expect "loaded:1" lenj image load loaded.tgz
 expect "localhost:9500" kubectl get configmap local-registry-hosting --namespace kube-public -o yaml
 cat > mine.yaml << EOF
 apiVersion: v1

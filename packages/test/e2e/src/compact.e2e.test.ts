@@ -79,7 +79,7 @@ describeLab("a compact lab", () => {
 
   it("gains and loses nodes, and goes on with separate processes", async () => {
     for (const count of ["2", "1", "2"]) await lab.mustLenj("scale", "nodes", count);
-    await lab.mustLenj("power", "off", "node-2", "--graceful");
+    await reader.type("lenj power-off node-2 --graceful");
     expect(await lab.mustLenj("logs", "node-2/proxy")).toContain("another component of this process has exited");
     await lab.mustLenj("down");
     await lab.mustLenj("up", "--no-compact");

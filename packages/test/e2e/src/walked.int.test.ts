@@ -20,35 +20,36 @@ const pages = [
   ),
 ];
 
-/** What a test cannot type as it stands there, and the test that does the same. */
-const elsewhere: Readonly<Record<string, string>> = {
-  "lenj token create": "packages/test/e2e/src/two-machines.e2e.test.ts",
-  "lenj join": "packages/test/e2e/src/two-machines.e2e.test.ts",
-  "lenj examples": "packages/test/e2e/src/install.e2e.test.ts",
-  "lenj up --egress": "packages/test/e2e/src/egress.e2e.test.ts",
-  "lenj up --no-egress": "packages/test/e2e/src/egress.e2e.test.ts",
-  "lenj up --allow-host-port 5432": "packages/test/e2e/src/egress.e2e.test.ts",
-  "lenj up --dns-replicas 2": "packages/test/e2e/src/lab.e2e.test.ts",
-  "lenj up --node-disk 1Gi": "packages/test/e2e/src/hardships.e2e.test.ts",
-  "lenj stress node-1 --storage 950Mi": "packages/test/e2e/src/hardships.e2e.test.ts",
-  "lenj up --ip-families ipv4,ipv6": "packages/test/e2e/src/two-machines.e2e.test.ts",
-  "lenj power-off node-2 --graceful": "packages/components/kubelet/src/pods/termination.int.test.ts",
-  "npm test": ".ci/run",
-  "npm run playground": "packages/test/e2e/src/playground.int.test.ts",
-  "npm install FILE": "packages/test/e2e/src/install.e2e.test.ts",
-  "npm install URL": "packages/test/e2e/src/install.e2e.test.ts",
-  "npm install --allow-git=root URL": "packages/test/e2e/src/install.e2e.test.ts",
-  "npm run package": "packages/test/e2e/src/install.e2e.test.ts",
-  "npm install lenj-0.1.0.tgz": "packages/test/e2e/src/install.e2e.test.ts",
-  "export KUBECONFIG=$PWD/state/kubeconfig": "deploy/test.sh",
-  "export LENJ_STATE=$PWD/state": "deploy/test.sh",
-  "kubectl get nodes": "deploy/test.sh",
-  "docker compose build": "deploy/test.sh",
-  "docker compose up -d --wait": "deploy/test.sh",
-  "docker compose logs -f apiserver": "deploy/test.sh",
-  "docker compose up -d --scale node=3": "deploy/test.sh",
-  "docker save web:1 | gzip > web.tgz": "packages/test/e2e/src/images.e2e.test.ts",
-  "docker save web:1 > web.tar": "packages/test/e2e/src/images.e2e.test.ts",
+const e2e = (name: string): string => `packages/test/e2e/src/${name}.test.ts`;
+const compose = "deploy/test.sh";
+
+/** What a test cannot type as it stands there, the file that does the same, and the code there that does it. */
+const elsewhere: Readonly<Record<string, readonly [file: string, code: string]>> = {
+  "lenj token create": [e2e("two-machines.e2e"), 'must("token", "create")'],
+  "lenj join": [e2e("two-machines.e2e"), 'const [program, ...args] = (await home.must("token"'],
+  "lenj examples": [e2e("install.e2e"), 'lenj("examples")'],
+  "lenj up --egress": [e2e("egress.e2e"), '"up", "--egress"'],
+  "lenj up --no-egress": [e2e("egress.e2e"), '"up", "--no-egress"'],
+  "lenj up --allow-host-port 5432": [e2e("egress.e2e"), '"--allow-host-port", "8000"'],
+  "lenj up --dns-replicas 2": [e2e("lab.e2e"), '"--dns-replicas", "2"'],
+  "lenj up --node-disk 1Gi": [e2e("hardships.e2e"), '"--node-disk", "1Gi"'],
+  "lenj stress node-1 --storage 950Mi": [e2e("hardships.e2e"), '"stress", "node-1", "--storage", "950Mi"'],
+  "lenj up --ip-families ipv4,ipv6": [e2e("two-machines.e2e"), '"--ip-families", "ipv4,ipv6"'],
+  "npm test": ["scripts/test/first-run.mjs", '0, "npm test")'],
+  "npm run playground": [e2e("playground.int"), '"playground"'],
+  "npm run site -- --serve": [e2e("site.int"), '"scripts/site/build.mjs", "--base", "/lenj/", "--serve"'],
+  "npm install FILE": [e2e("install.e2e"), "...tarballs"],
+  "npm install lenj-VERSION.tgz": [e2e("install.e2e"), "...tarballs"],
+  "npm install URL": [e2e("install.e2e"), "`git+file://"],
+  "npm install --allow-git=root URL": [e2e("install.e2e"), '"--allow-git=root"'],
+  "npm run package": [e2e("install.e2e"), "scripts/dist/package.js"],
+  "docker compose logs -f apiserver": [compose, "docker compose logs apiserver"],
+  "docker compose build": [compose, "docker compose build"],
+  "docker compose up -d --wait": [compose, "docker compose up -d $wait"],
+  "docker compose up -d --scale node=3": [compose, "docker compose up -d --scale node=1"],
+  "docker save web:1 | gzip > web.tgz": [compose, "docker save loaded:1 | gzip >"],
+  "docker save web:1 > web.tar": [compose, "docker save loaded:1 >"],
+  "kubectl get nodes": [compose, "kubectl get nodes --no-headers"],
 };
 
 /** Lines to type, and commands in the text; two words of another program only speak of it. */
@@ -94,6 +95,11 @@ it.each(pages)("%s has no command that no test types", (page) => {
   expect(commands).not.toEqual([]);
   const typed = typedCommands();
   expect(commands.filter((command) => !(command in elsewhere) && !isTyped(command, typed))).toEqual([]);
+});
+
+it.each(Object.entries(elsewhere))("%s is run elsewhere", (_, [file, code]) => {
+  const lines = readFileSync(`${repository}${file}`, "utf8").split("\n");
+  expect(lines.filter((line) => !/^\s*(\/\/|#|\/?\*)/.test(line) && line.includes(code))).not.toEqual([]);
 });
 
 it("has no broken link between pages", () => {
