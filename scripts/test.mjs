@@ -5,28 +5,35 @@
 //   npm run test:full         Everything, or the same kind of selection. It installs system packages and kubectl, and a skipped test fails it.
 //     --yes                   Do not ask before installing.
 //     --after REPORT          Count, and do not repeat, the files that passed without a skip in a quick run's dist/test/quick.json.
-import { execFileSync, spawn, spawnSync } from "node:child_process";
+//     --shard 2/3             Run the second of three parts. The first has the quick run's files.
+//     --prepare               Only install what the suite needs.
+//     --record-times          Write the files' wall and CPU times to test/times.tsv, which orders later runs.
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
 import { relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { setUp } from "./setup.mjs";
 import { downloadKubectls } from "./test/kubectl.mjs";
 import { endLeftovers } from "./test/leftovers.mjs";
-import { quickFiles, suiteOf } from "./test/plan.mjs";
-import { formatSummary, resultOf, totalOf } from "./test/summary.mjs";
+import { isQuick as isQuickFile, quickFiles, suiteOf } from "./test/plan.mjs";
+import { recordTimes, shardsOf } from "./test/queue.mjs";
+import { stopSharedLab } from "./test/shared-labs.mjs";
+import { formatSummary, formatTimes, resultOf, totalOf } from "./test/summary.mjs";
 import { installSystemPackages } from "./test/system-packages.mjs";
+import { root } from "./workspaces.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
 const jest = `${root}node_modules/jest/bin/jest.js`;
 const reports = `${root}dist/test`;
-/** Tests of processes spend much of their time waiting for elections, leases and probes. */
-const workersOfSuite = { unit: 2, int: 3, e2e: 2, mutation: 1 };
+const suiteNames = ["unit", "int", "e2e", "mutation"];
+/** The queue decides how many of them run. Beyond this, tests would mostly compete for ports and memory. */
+const workers = Math.min(2 * availableParallelism() + 1, 9);
+/** The CPU time of what .ci/run does in the first shard, besides tests. */
+const firstShardSeconds = 300;
 const say = (text) => process.stdout.write(`[test] ${text}\n`);
 
-const { values: options, positionals } = readArguments();
+const { values: options, positionals, shard } = readArguments();
 const isQuick = !options.full && positionals.length === 0;
 let interruption;
 process.env.LENJ_EGRESS = "off";
@@ -37,17 +44,27 @@ if (isQuick) setUpInsideCheckout();
 else setUp();
 if (options.full) await installSystemPackages(options.yes);
 if (options.full) await downloadKubectls();
+if (options.prepare) process.exit();
 const { results, leftOut = [] } = isQuick ? await runQuick() : await runSelection();
 const { passed, failed, skipped } = totalOf(results);
 if (options.full && skipped > 0) say("The full suite fails because tests were skipped.");
 for (const command of leftovers) say(`The run fails because a test left this process running, which was killed: ${command}`);
+if (options["record-times"]) recordTimes(results.filter(({ wall }) => wall !== undefined));
+writeFileSync(`${reports}/times.tsv`, formatTimes(results));
 process.stdout.write(formatSummary(results, leftOut));
 process.exitCode = failed + leftovers.length > 0 || passed === 0 || (options.full && skipped > 0) ? 1 : 0;
 
 function readArguments() {
   try {
     const flag = { type: "boolean" };
-    return parseArgs({ options: { full: flag, yes: flag, after: { type: "string" } }, allowPositionals: true });
+    const text = { type: "string" };
+    const parsed = parseArgs({
+      options: { full: flag, yes: flag, prepare: flag, "record-times": flag, after: text, shard: text },
+      allowPositionals: true,
+    });
+    const [, index = 1, count = 1] = /^([1-9]\d?)\/([1-9]\d?)$/.exec(parsed.values.shard ?? "1/1") ?? [undefined, 2];
+    if (Number(index) > Number(count)) throw new Error("--shard must be a part and the number of parts, as in 2/3");
+    return { ...parsed, shard: { index: Number(index), count: Number(count) } };
   } catch (error) {
     say(`${error.message.split(". ")[0]}. For Jest's own options, run \`npx jest\`.`);
     process.exit(2);
@@ -70,7 +87,7 @@ async function runQuick() {
     if (matching.length === 0) throw new Error(`scripts/test/plan.mjs: no test file matches ${pattern}`);
     return matching;
   });
-  const results = await runFiles("quick run", files, 3, (directory) => {
+  const results = await runFiles("quick run", files, (directory) => {
     for (const name of ["home", "tmp"]) mkdirSync(`${directory}/${name}`);
     const unset = Object.keys(process.env).filter((name) => /^(XDG_|LENJ_|KUBECONFIG$|DOCKER_CONFIG$)/.test(name));
     return {
@@ -86,17 +103,16 @@ async function runQuick() {
 }
 
 async function runSelection() {
-  const suites = positionals.filter((word) => Object.hasOwn(workersOfSuite, word));
+  const suites = positionals.filter((word) => suiteNames.includes(word));
   const patterns = positionals.filter((word) => !suites.includes(word));
-  const selected = listFiles(patterns).filter((path) => suites.length === 0 || suites.includes(suiteOf(path)));
+  const matching = listFiles(patterns).filter((path) => suites.length === 0 || suites.includes(suiteOf(path)));
+  const selected = shardsOf(matching, shard.count, isQuickFile, firstShardSeconds)[shard.index - 1];
   if (selected.length === 0) say(`No test file matches: ${positionals.join(" ")}`);
   const earlier = options.after === undefined ? [] : JSON.parse(readFileSync(options.after, "utf8"));
   const results = earlier.filter(({ path, failed, skipped }) => selected.includes(path) && failed + skipped.length === 0);
   if (results.length > 0) say(`${results.length} files passed in the quick run and are not repeated`);
-  for (const [suite, workers] of Object.entries(workersOfSuite)) {
-    const files = selected.filter((file) => suiteOf(file) === suite && !results.some(({ path }) => path === file));
-    if (files.length > 0) results.push(...(await runFiles(suite, files, workers)));
-  }
+  const files = selected.filter((file) => !results.some(({ path }) => path === file));
+  if (files.length > 0) results.push(...(await runFiles("running", files)));
   return { results };
 }
 
@@ -106,22 +122,33 @@ function listFiles(patterns) {
 }
 
 /** Returns a result for every file; one that Jest did not report has failed. */
-async function runFiles(title, files, workers, environmentIn = () => ({})) {
+async function runFiles(title, files, environmentIn = () => ({})) {
   say(`${title}: ${files.length} files`);
   const directory = mkdtempSync(`${tmpdir()}/lenj-test-`);
   const report = `${directory}/report.json`;
-  const env = { ...process.env, ...environmentIn(directory), LENJ_TEST_BUILT: "1", LENJ_E2E_STATE: directory, LENJ_CACHE: directory };
+  const times = `${directory}/times.jsonl`;
+  writeFileSync(times, "");
+  const env = {
+    ...process.env,
+    ...environmentIn(directory),
+    LENJ_TEST_TIMES: times,
+    LENJ_TEST_BUILT: "1",
+    LENJ_E2E_STATE: directory,
+    LENJ_CACHE: directory,
+  };
   try {
     // Without --silent, Jest ends by repeating every path.
     const settings = [`--maxWorkers=${workers}`, `--silent=${files.length > 1}`];
     await runJest([...settings, "--json", `--outputFile=${report}`, "--runTestsByPath", ...files], env);
     const reported = existsSync(report) ? JSON.parse(readFileSync(report, "utf8")).testResults : [];
     const missing = { status: "failed", assertionResults: [] };
-    return files.map((path) => resultOf(path, reported.find(({ name }) => relative(root, name) === path) ?? missing));
+    const measured = JSON.parse(`[${readFileSync(times, "utf8").trim().replaceAll("\n", ",")}]`);
+    return files.map((path) => ({
+      ...measured.find((one) => one.path === path),
+      ...resultOf(path, reported.find(({ name }) => relative(root, name) === path) ?? missing),
+    }));
   } finally {
-    // The labs that the end-to-end tests of each worker share (packages/test/e2e/src/lab.ts).
-    for (const lab of readdirSync(directory).filter((entry) => entry.startsWith("lab-")))
-      spawnSync(process.execPath, [`${root}dist/programs/cli.js`, "--state", `${directory}/${lab}`, "down", "--purge"], { env });
+    for (let worker = 1; worker <= workers; worker++) await stopSharedLab(env, worker);
     leftovers.push(...(await endLeftovers(`LENJ_E2E_STATE=${directory}`)));
     rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
     if (interruption !== undefined) process.kill(process.pid, interruption);

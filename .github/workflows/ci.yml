@@ -13,29 +13,14 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  quick:
-    name: Checks and npm test (Node.js ${{ matrix.node }})
+  ci:
+    name: .ci/run ${{ matrix.shard }}/3
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
-        node: ["20", "lts/*"]
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: ${{ matrix.node }}
-          cache: npm
-      - name: Allow rootless labs
-        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: npm run verify
-      - run: npm test
-
-  full:
-    name: Full suite
-    runs-on: ubuntu-24.04
-    timeout-minutes: 75
+        shard: [1, 2, 3]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -47,5 +32,17 @@ jobs:
           cache: false
       - name: Allow rootless labs
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - name: npm run test:full
-        run: sudo env "PATH=$PATH" npm run test:full -- --yes
+      - run: sudo env "PATH=$PATH" .ci/run ${{ matrix.shard }}/3
+
+  current-node:
+    name: npm test on the current LTS release of Node.js
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: lts/*
+      - name: Allow rootless labs
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: npm test

@@ -1,20 +1,24 @@
 // A Jest runner that builds what the tests import, and then runs the compiled tests as native ES modules in forked workers.
 // Jest's own runner links every module again for each file, which takes fifteen times as long. jest-circus runs the tests.
 import { fork, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { EventEmitter, once } from "node:events";
+import { appendFileSync, readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { delimiter, relative } from "node:path";
-import { fileURLToPath } from "node:url";
+import { CPUMeter } from "../test/cpu-time.mjs";
 import { kubectlDirectory } from "../test/kubectl.mjs";
-import { startOrderOf } from "../test/plan.mjs";
+import { Queue } from "../test/queue.mjs";
+import { stopSharedLab } from "../test/shared-labs.mjs";
+import { root } from "../workspaces.mjs";
 
-const root = fileURLToPath(new URL("../../", import.meta.url));
 const projectOf = (test) => test.context.config.displayName.name;
 
 export default class NativeRunner {
   isSerial = false;
   #globalConfig;
   #coverageDirectory;
+  #meter = new CPUMeter("LENJ_TEST_WORKER");
+  #events = new EventEmitter().setMaxListeners(0);
 
   constructor(globalConfig) {
     this.#globalConfig = globalConfig;
@@ -32,21 +36,30 @@ export default class NativeRunner {
       if (coverage !== undefined) held = { test, result };
       if (due !== undefined) await onResult(due.test, due.result);
     };
-    const queue = tests.toSorted((left, right) => startOrderOf(left.path) - startOrderOf(right.path));
-    const next = () => (watcher.isInterrupted() ? undefined : queue.shift());
-    const lanes = Math.min(this.#globalConfig.maxWorkers, queue.length);
-    await Promise.all(Array.from({ length: lanes }, (_, lane) => this.#runLane(lane + 1, next, onStart, report, onFailure)));
+    const queue = new Queue(tests.map(fileOf), availableParallelism());
+    const lanes = Math.min(this.#globalConfig.maxWorkers, tests.length);
+    await Promise.all(
+      Array.from({ length: lanes }, (_, lane) => this.#runLane(lane + 1, queue, watcher, { onStart, onResult: report, onFailure })),
+    );
+    this.#meter.close();
 
     const v8Coverage = coverage?.collectCoverage(this.#coverageDirectory, this.#globalConfig, tests[0].context.config);
     if (held !== undefined) await onResult(held.test, { ...held.result, v8Coverage });
   }
 
   /** A worker is reused for files of one project, unless a file begins with "@jest-isolate" or fails to load. */
-  async #runLane(id, next, onStart, onResult, onFailure) {
+  async #runLane(id, queue, watcher, { onStart, onResult, onFailure }) {
     let worker;
     let reusableFor;
-    for (let test = next(); test !== undefined; test = next()) {
-      const project = readFileSync(test.path, "utf8").slice(0, 400).includes("@jest-isolate") ? undefined : projectOf(test);
+    while (queue.hasMoreFor(id) && !watcher.isInterrupted()) {
+      const file = queue.take(id);
+      if (file === undefined) {
+        await once(this.#events, "finished");
+        continue;
+      }
+      const { test } = file;
+      const project = file.isIsolated ? undefined : projectOf(test);
+      const measure = this.#startMeasuring(id, file.path);
       if (project === undefined || project !== reusableFor) {
         await worker?.stop();
         // Mutation tests replace modules, whose coverage would not match the sources.
@@ -60,9 +73,36 @@ export default class NativeRunner {
         reusableFor = undefined;
         await onFailure(test, { message, stack });
       }
+      if (!queue.needsSharedLab) await stopSharedLab(process.env, id);
+      measure();
+      queue.finish(file);
+      this.#events.emit("finished");
     }
     await worker?.stop();
   }
+
+  /** The result adds the file's times to the JSON lines of LENJ_TEST_TIMES. */
+  #startMeasuring(id, path) {
+    const { LENJ_TEST_TIMES: file } = process.env;
+    if (file === undefined) return () => {};
+    const [startedMs, cpuBefore] = [performance.now(), this.#meter.read(workerNameOf(id))];
+    return () => {
+      const cpu = cpuBefore === undefined ? undefined : this.#meter.read(workerNameOf(id)) - cpuBefore;
+      appendFileSync(file, `${JSON.stringify({ path, wall: (performance.now() - startedMs) / 1000, cpu })}\n`);
+    };
+  }
+}
+
+const workerNameOf = (id) => `${process.pid}-${id}`;
+
+function fileOf(test) {
+  const text = readFileSync(test.path, "utf8");
+  return {
+    test,
+    path: relative(root, test.path),
+    isIsolated: text.slice(0, 400).includes("@jest-isolate"),
+    usesSharedLab: text.includes("Lab.shared("),
+  };
 }
 
 /** Unit tests need their packages and what those import. Other tests may start any program. */
@@ -85,13 +125,18 @@ class Worker {
   constructor(id, coverageDirectory) {
     this.#graceMs = coverageDirectory === undefined ? 500 : 60_000;
     this.#child = fork(new URL("./worker.mjs", import.meta.url), {
-      execArgv: ["--enable-source-maps"],
+      // Simulations allocate so much that a small young generation takes a fifth of their time.
+      execArgv: ["--enable-source-maps", "--max-semi-space-size=64"],
       serialization: "advanced",
       env: {
         NODE_ENV: "test",
         ...process.env,
         PATH: `${kubectlDirectory}${delimiter}${process.env.PATH}`,
         JEST_WORKER_ID: String(id),
+        LENJ_TEST_WORKER: workerNameOf(id),
+        LENJ_TEST_TIMES: undefined,
+        // The Go programs of tests run for seconds, and compile for minutes.
+        GOFLAGS: `${process.env.GOFLAGS ?? ""} -ldflags=-w '-gcflags=all=-N -l -dwarf=false'`,
         NODE_V8_COVERAGE: coverageDirectory,
         // Labs of tests never contact outside registries, and their pods reach nothing outside.
         LENJ_EGRESS: "off",

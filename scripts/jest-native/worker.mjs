@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { jestExpect as expect } from "@jest/expect";
 import { ModernFakeTimers } from "@jest/fake-timers";
@@ -67,15 +66,13 @@ const name = (t) => {
 // An ordinary user's PATH lacks the directories of ip, nft and mkfs.
 process.env.PATH += ":/usr/sbin:/sbin";
 
-const { NODE_EXTRA_CA_CERTS: authorities } = process.env;
-/** Each Node.js that a test starts would parse them, for longer than the rest of its start takes. Only a file that speaks of npm needs them. */
-function passAuthoritiesOn(path) {
-  if (authorities !== undefined && /\bnpm\b/.test(readFileSync(path, "utf8"))) process.env.NODE_EXTRA_CA_CERTS = authorities;
-  else delete process.env.NODE_EXTRA_CA_CERTS;
-}
+// Each Node.js that a test starts would parse these certificates, for longer than the rest of its start takes. A file that declares
+// the need "downloads" gets them back (packages/lib/base/src/testing/needs.ts).
+if (process.env.NODE_EXTRA_CA_CERTS !== undefined) process.env.LENJ_TEST_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS;
 
-async function run({ path, config, globalConfig }) {
-  passAuthoritiesOn(path);
+async function run({ path, config, globalConfig, env }) {
+  Object.assign(process.env, env);
+  delete process.env.NODE_EXTRA_CA_CERTS;
   timers ??= new ModernFakeTimers({ config, global: globalThis });
   circus.resetState();
   const st = circus.getState();

@@ -1,4 +1,5 @@
-// What a run prints at its end. A file's result is { path, passed, failed, failures: [name and message, ...], skipped: [reason, ...] }.
+// What a run prints at its end. A file's result is { path, passed, failed, failures: [name and message, ...], skipped: [reason, ...],
+// wall, cpu }. The times are in seconds. The CPU time includes every process that the file started, and is known only on Linux.
 import { stripVTControlCharacters } from "node:util";
 import { suiteOf } from "./plan.mjs";
 
@@ -25,12 +26,25 @@ export function totalOf(results) {
   return { passed: sum(({ passed }) => passed), failed: sum(({ failed }) => failed), skipped: sum(({ skipped }) => skipped.length) };
 }
 
+const slowestShown = 15;
+const byTime = (results) => results.filter(({ wall }) => wall !== undefined).sort((a, b) => (b.cpu ?? b.wall) - (a.cpu ?? a.wall));
+
+export const formatTimes = (results) =>
+  byTime(results)
+    .map(({ path, wall, cpu }) => `${path}\t${wall.toFixed(1)}\t${cpu?.toFixed(1) ?? ""}\n`)
+    .join("");
+
 /** `leftOut`: the paths that only the full suite runs. The last line is always "N passed, N failed, N skipped". */
 export function formatSummary(results, leftOut) {
   const skips = results.flatMap(({ path, skipped }) => skipped.map((reason) => [reason, shortName(path)]));
   const failures = results.filter(({ failed }) => failed > 0);
   const { passed, failed, skipped } = totalOf(results);
+  const seconds = (time) => `${time?.toFixed(0) ?? "?"} s`.padStart(6);
+  const cpuMinutes = results.reduce((sum, { cpu = 0 }) => sum + cpu, 0) / 60;
   const sections = {
+    [`Slowest, by wall and CPU time (${cpuMinutes.toFixed(1)} CPU minutes in all; every file is in dist/test/times.tsv):`]: byTime(results)
+      .slice(0, results.length > 1 ? slowestShown : 0)
+      .map(({ path, wall, cpu }) => `${seconds(wall)} ${seconds(cpu)}  ${shortName(path)}`),
     "Only `npm run test:full` runs:": group(leftOut.map((path) => [suiteOf(path), path.split("/")[2]])).map(
       ([suite, packages]) => `${count(packages.length, `${suite} file`)} in ${[...new Set(packages)].join(", ")}`,
     ),

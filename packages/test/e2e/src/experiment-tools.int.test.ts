@@ -1,9 +1,12 @@
 // Steps, probes, clients and saved runs, on the in-process backend and with servers on this host.
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { describeNeeding, temporaryDirectory } from "@lenj/base/testing";
+import { Ajv } from "ajv";
+import { parse } from "yaml";
 import { eventually, lenjProgram, repository, run, stop } from "./lab.js";
 import { readPage } from "./page.js";
 
@@ -116,4 +119,13 @@ steps:
     expect((await runText("mine", "duration: 1s\nload: { writes: {} }")).stderr).toContain("mine.run is not a saved run");
     expect(readFileSync(`${cwd}/mine.run`, "utf8")).toBe("notes");
   }, 60_000);
+});
+
+it.each([
+  ["lab", "nodes: 2\nmount: [a:/a]\ncompact: true", "nodes: [2]"],
+  ["check", "command: [a]\nsteps: [{ wait: a/b, for: delete }]\nwebhooks: { port: 1 }", "command: [a]\nsteps: [{ wiat: a/b }]"],
+])("lenj schema %s accepts a valid file and refuses a wrong one", async (format, valid, wrong) => {
+  const { stdout } = await run(process.execPath, [lenjProgram, "schema", format]);
+  const validate = new Ajv({ allowUnionTypes: true }).compile(JSON.parse(stdout));
+  expect([valid, wrong].map((text) => validate(parse(text)))).toEqual([true, false]);
 });

@@ -60,6 +60,17 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
     expect(run(process.execPath, "--test", "a.node.mjs")).toMatch(/pass 1/);
   }, 300_000);
 
+  it("has the checkout's bundles, and keeps a code cache beside them", () => {
+    const [own, installed] = [`${repository}dist/programs`, `${folder}/node_modules/lenj/dist/programs`];
+    const bundles = readdirSync(own).filter((name) => /\.c?js$/.test(name));
+    expect(bundles).toContain("cli.code.cjs");
+    expect(bundles.filter((name) => !readFileSync(`${own}/${name}`).equals(readFileSync(`${installed}/${name}`)))).toEqual([]);
+    run("npx", "lenj", "--version");
+    expect(readdirSync(installed)).toContainEqual(expect.stringMatching(/^cli\..*\.cache$/));
+    for (const path of ["lenj/packages/store/dist/main.js", "@lenj/store/packages/store/dist/main.js"])
+      expect(run(process.execPath, `node_modules/${path}`, "--version")).toContain("etcd Version");
+  });
+
   it("writes an experiment's report with its plotting library", () => {
     writeFileSync(`${folder}/x.yaml`, "name: x\nduration: 1s\nload: { writes: { timeout: 30s } }");
     run("npx", "lenj", "experiment", "run", "x.yaml", "--backend", "in-process", "--report", "x.html");

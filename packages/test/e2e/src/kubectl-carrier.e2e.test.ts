@@ -46,4 +46,4 @@ describeLab("lenj kubectl without a kubectl on the PATH", () => {
     });
     expect(statSync(`${lab.state}/bin/kubectl`).mtimeMs).toBe(kept.mtimeMs);
   }, 200_000);
-});
+}, ["downloads"]);

@@ -50,7 +50,7 @@ describe("the manual", () => {
         return [];
       } catch (error) {
         // Prose may name a command alone.
-        if ((error as { code?: string }).code === "commander.missingArgument") return [];
+        if (["commander.missingArgument", "commander.version"].includes((error as { code: string }).code)) return [];
         return [`lenj ${command}: ${(error as Error).message}`];
       }
     });

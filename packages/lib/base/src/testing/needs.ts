@@ -99,6 +99,9 @@ export function unmetNeeds(needs = Object.keys(requirements()) as readonly Need[
 
 /** The reason travels in the name, where every reporter shows it and scripts/test.mjs reads it. */
 function skippedName(needs: readonly Need[], name: string): string | undefined {
+  const { LENJ_TEST_CA_CERTS: certificates } = process.env;
+  // The worker keeps them from other files, because each Node.js parses them at its start.
+  if (needs.includes("downloads") && certificates !== undefined) process.env["NODE_EXTRA_CA_CERTS"] = certificates;
   const unmet = unmetNeeds(needs).map(({ what }) => what);
   return unmet.length === 0 ? undefined : `${name} [needs ${unmet.join(", ")}]`;
 }

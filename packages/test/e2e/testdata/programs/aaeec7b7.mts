@@ -12,10 +12,10 @@ import { checkLinearizability, type Operation } from "@lenj/simulator";
 export const open = (): [Promise<Client>, Promise<Lab>] => [connect(), startLab()];
 export const faked: ApiClient = new FakeApiClient();
 export const onItsOwn = (): void[] => [limitHeapGrowth(), optimiseLate()];
-export const store: Promise<string> = importBundled("store/dist/main.js", async () => programOf("store"));
+export const store: Promise<string> = importBundled("base/dist/index.js", async () => programOf("store"));
 
 const cluster: Cluster = await startCluster({ nodes: 1 });
-await cluster.inject({ type: "kill", target: "scheduler" });
+await cluster.inject({ type: "kill", target: "scheduler-1" });
 const { items } = await cluster.client.list(resources.nodes);
 await cluster.close();
 

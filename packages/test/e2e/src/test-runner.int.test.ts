@@ -1,0 +1,64 @@
+// The runner of all other tests (scripts/jest-native), and its queue.
+import { readFileSync, writeFileSync } from "node:fs";
+import { temporaryDirectory } from "@lenj/base/testing";
+import { repository, run } from "./lab.js";
+
+const { Queue, shardsOf } = await import(`${repository}scripts/test/queue.mjs`);
+
+it("reports every kind of failure, and the CPU time of a process that a test started", async () => {
+  const directory = temporaryDirectory("runner");
+  const files = {
+    passes: `import { spawnSync } from "node:child_process";
+      it("a", () => void spawnSync(process.execPath, ["-e", "while (process.cpuUsage().user < 500000);"]));`,
+    fails: 'it("a", () => expect(1).toBe(2));',
+    hook: 'afterAll(() => { throw new Error("a"); }); it("a", () => {});',
+    rejects: 'it("a", async () => { Promise.reject(new Error("a")); await new Promise((resolve) => setImmediate(resolve)); });',
+    loads: 'throw new Error("a");',
+    exits: 'it("a", () => process.exit(0));',
+    hangs: 'it("a", () => new Promise(() => {}), 10);',
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(`${directory}/${name}.test.mjs`, text);
+  const config = {
+    rootDir: directory,
+    displayName: "unit",
+    testMatch: ["**/*.test.mjs"],
+    runner: `${repository}scripts/jest-native/runner.mjs`,
+    transform: {},
+    cache: false,
+    cacheDirectory: `${directory}/cache`,
+  };
+  const env = { ...process.env, LENJ_TEST_BUILT: "1", LENJ_TEST_TIMES: `${directory}/times`, LENJ_E2E_STATE: undefined };
+  const { code, stdout } = await run(
+    process.execPath,
+    ["node_modules/jest/bin/jest.js", "--json", "--maxWorkers=2", "--config", JSON.stringify(config)],
+    { env },
+  );
+  const results: { name: string; status: string }[] = JSON.parse(stdout).testResults;
+  expect([code, results.length]).toEqual([1, 7]);
+  expect(results.filter(({ status }) => status !== "failed").map(({ name }) => name)).toEqual([`${directory}/passes.test.mjs`]);
+  const times = readFileSync(`${directory}/times`, "utf8").split("\n");
+  if (process.platform === "linux") expect(JSON.parse(times.find((line) => line.includes("passes")) ?? "").cpu).toBeGreaterThan(0.4);
+}, 120_000);
+
+it("hands out every file once, and files of a shared lab only to the first two workers", () => {
+  const files = Array.from({ length: 20 }, (_, index) => ({ path: `${index}.e2e.test.ts`, usesSharedLab: index % 2 === 0 }));
+  const queue = new Queue(files, 2);
+  const taken = [];
+  while (queue.hasMoreFor(1)) {
+    const running = [5, 4, 3, 2, 1].map((worker) => ({ worker, file: queue.take(worker) })).filter(({ file }) => file !== undefined);
+    expect(running.length).toBeGreaterThan(0);
+    expect(running.length).toBeLessThan(5);
+    for (const { file } of running) queue.finish(file);
+    taken.push(...running);
+  }
+  expect(taken.map(({ file }) => file.path).sort()).toEqual(files.map(({ path }) => path).sort());
+  expect(taken.filter(({ worker, file }) => worker > 2 && file.usesSharedLab)).toEqual([]);
+});
+
+it.each([1, 2, 3, 7])("puts each file into one of %i shards", (count) => {
+  const paths = Array.from({ length: 50 }, (_, index) => `${index}.int.test.ts`);
+  const shards: string[][] = shardsOf(paths, count, (path: string) => path.startsWith("1"), 0);
+  expect(shards.flat().sort()).toEqual(paths.toSorted());
+  expect(shards[0]).toEqual(expect.arrayContaining(paths.filter((path) => path.startsWith("1"))));
+  expect(shardsOf(paths.toReversed(), count, (path: string) => path.startsWith("1"), 0)).toEqual(shards);
+});

@@ -1,0 +1,81 @@
+// In which order test files start, how many run at once, and how they are divided among machines. Paths are relative to the checkout.
+import { readFileSync, writeFileSync } from "node:fs";
+import { suiteOf } from "./plan.mjs";
+
+const timesFile = new URL("times.tsv", import.meta.url);
+const recordedSecondsMin = 5;
+/** For a file without a record. */
+const usualTimes = {
+  unit: { wall: 0.3, cpu: 0.3 },
+  int: { wall: 2, cpu: 1 },
+  e2e: { wall: 5, cpu: 4 },
+  mutation: { wall: 5, cpu: 5 },
+  kernel: { wall: 5, cpu: 5 },
+};
+/** Above 1, because a test that waits leaves its share unused. Much more would make heartbeats and probes miss their deadlines. */
+const loadPerCPU = 1.3;
+/** An idle lab also takes CPU time, so only these workers have a shared one. */
+const sharedLabWorkers = 2;
+
+const [comment, ...lines] = readFileSync(timesFile, "utf8").trim().split("\n");
+const times = new Map(lines.map((line) => line.split("\t")).map(([path, wall, cpu]) => [path, { wall: Number(wall), cpu: Number(cpu) }]));
+const timesOf = (path) => times.get(path) ?? usualTimes[suiteOf(path)];
+
+/** `results` replace the records of their files. */
+export function recordTimes(results) {
+  for (const { path, wall, cpu = wall } of results) times.set(path, { wall, cpu });
+  const rows = [...times].filter(([, { wall }]) => wall >= recordedSecondsMin);
+  const text = rows.map(([path, { wall, cpu }]) => `${path}\t${Math.round(wall)}\t${Math.round(cpu)}\n`).sort();
+  writeFileSync(timesFile, `${comment}\n${text.join("")}`);
+}
+
+/** How many CPUs a file keeps busy on average. */
+const weightOf = (path) => Math.min(1.5, Math.max(0.3, timesOf(path).cpu / timesOf(path).wall));
+
+/** Hands out files, longest first, while the weights of the running ones fit the CPUs. A file is { path, usesSharedLab }. */
+export class Queue {
+  #waiting;
+  #running = new Set();
+  #loadMax;
+
+  constructor(files, cpus) {
+    this.#waiting = files.toSorted((left, right) => timesOf(right.path).wall - timesOf(left.path).wall);
+    this.#loadMax = cpus * loadPerCPU;
+  }
+
+  /** Whether a waiting file could still go to the worker. Workers count from 1. */
+  hasMoreFor(worker) {
+    return this.#waiting.some(({ usesSharedLab }) => !usesSharedLab || worker <= sharedLabWorkers);
+  }
+
+  get needsSharedLab() {
+    return this.#waiting.some(({ usesSharedLab }) => usesSharedLab);
+  }
+
+  /** Undefined if the worker must wait for another file to end. */
+  take(worker) {
+    const isShared = worker <= sharedLabWorkers && this.needsSharedLab;
+    const file = this.#waiting.find(({ usesSharedLab }) => usesSharedLab === isShared);
+    const load = [...this.#running].reduce((sum, { path }) => sum + weightOf(path), 0);
+    if (file === undefined || load + (this.#running.size === 0 ? 0 : weightOf(file.path) / 2) > this.#loadMax) return undefined;
+    this.#waiting.splice(this.#waiting.indexOf(file), 1);
+    this.#running.add(file);
+    return file;
+  }
+
+  finish(file) {
+    this.#running.delete(file);
+  }
+}
+
+/** Divides `paths` into `count` lists of similar CPU time. The first has every path for which `isFirst` holds, and `firstSeconds` of other work. */
+export function shardsOf(paths, count, isFirst, firstSeconds) {
+  const shards = Array.from({ length: count }, (_, index) => ({ paths: [], seconds: index === 0 ? firstSeconds : 0 }));
+  const ordered = paths.toSorted((a, b) => Number(isFirst(b)) - Number(isFirst(a)) || timesOf(b).cpu - timesOf(a).cpu || (a < b ? -1 : 1));
+  for (const path of ordered) {
+    const shard = isFirst(path) ? shards[0] : shards.reduce((least, other) => (other.seconds < least.seconds ? other : least));
+    shard.paths.push(path);
+    shard.seconds += timesOf(path).cpu;
+  }
+  return shards.map((shard) => shard.paths);
+}

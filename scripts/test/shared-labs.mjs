@@ -1,0 +1,15 @@
+// The labs that the end-to-end tests of each worker share (packages/test/e2e/src/lab.ts).
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { root } from "../workspaces.mjs";
+
+/** Does nothing if the worker has none. */
+export async function stopSharedLab(env, worker) {
+  const state = `${env.LENJ_E2E_STATE}/lab-${worker}`;
+  if (env.LENJ_E2E_STATE === undefined || !existsSync(state)) return;
+  await once(
+    spawn(process.execPath, [`${root}dist/programs/cli.js`, "--state", state, "down", "--purge"], { env, stdio: "ignore" }),
+    "exit",
+  );
+}
