@@ -10,6 +10,8 @@ export const fakeNodeLabels: Readonly<Record<string, string>> = { [fakeNodeLabel
 
 /** The label selector for all fake nodes. It uses the older label, because nodes stored by earlier releases have only that. */
 export const fakeNodeSelector = `${pretendLabel}=true`;
+/** @deprecated Lenj no longer uses it. */
+export const realNodeSelector = `${pretendLabel}!=true`;
 
 /** Whether a node's labels, or a pod's `nodeSelector`, contain either label. */
 export function hasFakeNodeLabel(labels: Readonly<Record<string, string>> | undefined): boolean {
