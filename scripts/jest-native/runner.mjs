@@ -76,7 +76,8 @@ export default class NativeRunner {
       if (!queue.needsSharedLab) await stopSharedLab(process.env, id);
       measure();
       queue.finish(file);
-      this.#events.emit("finished");
+      // This worker chooses first, because it is warm.
+      queueMicrotask(() => this.#events.emit("finished"));
     }
     await worker?.stop();
   }
@@ -137,6 +138,7 @@ class Worker {
         LENJ_TEST_TIMES: undefined,
         // The Go programs of tests run for seconds, and compile for minutes.
         GOFLAGS: `${process.env.GOFLAGS ?? ""} -ldflags=-w '-gcflags=all=-N -l -dwarf=false'`,
+        PIP_COMPILE: "false",
         NODE_V8_COVERAGE: coverageDirectory,
         // Labs of tests never contact outside registries, and their pods reach nothing outside.
         LENJ_EGRESS: "off",

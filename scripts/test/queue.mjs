@@ -12,8 +12,10 @@ const usualTimes = {
   mutation: { wall: 5, cpu: 5 },
   kernel: { wall: 5, cpu: 5 },
 };
-/** Above 1, because a test that waits leaves its share unused. Much more would make heartbeats and probes miss their deadlines. */
-const loadPerCPU = 1.3;
+/** At 1.3, a store missed the deadlines of an experiment, and every file took more CPU time. */
+const loadPerCPU = 1.1;
+/** A lab works in bursts, and must not wait for a CPU then. */
+const e2eWeightMin = 0.85;
 /** An idle lab also takes CPU time, so only these workers have a shared one. */
 const sharedLabWorkers = 2;
 
@@ -29,8 +31,11 @@ export function recordTimes(results) {
   writeFileSync(timesFile, `${comment}\n${text.join("")}`);
 }
 
-/** How many CPUs a file keeps busy on average. */
-const weightOf = (path) => Math.min(1.5, Math.max(0.3, timesOf(path).cpu / timesOf(path).wall));
+/** How many CPUs a file would keep busy by itself. Its record is from a run beside others, in which it also waited for one. */
+function weightOf(path) {
+  const { cpu, wall } = timesOf(path);
+  return Math.min(1.1, Math.max(suiteOf(path) === "e2e" ? e2eWeightMin : 0.3, (1.5 * cpu) / wall));
+}
 
 /** Hands out files, longest first, while the weights of the running ones fit the CPUs. A file is { path, usesSharedLab }. */
 export class Queue {
@@ -54,10 +59,11 @@ export class Queue {
 
   /** Undefined if the worker must wait for another file to end. */
   take(worker) {
-    const isShared = worker <= sharedLabWorkers && this.needsSharedLab;
-    const file = this.#waiting.find(({ usesSharedLab }) => usesSharedLab === isShared);
     const load = [...this.#running].reduce((sum, { path }) => sum + weightOf(path), 0);
-    if (file === undefined || load + (this.#running.size === 0 ? 0 : weightOf(file.path) / 2) > this.#loadMax) return undefined;
+    const fitting = this.#waiting.filter(({ path }) => load === 0 || load + weightOf(path) <= this.#loadMax);
+    const isShared = worker <= sharedLabWorkers && this.needsSharedLab;
+    const file = fitting.find(({ usesSharedLab }) => usesSharedLab === isShared);
+    if (file === undefined) return undefined;
     this.#waiting.splice(this.#waiting.indexOf(file), 1);
     this.#running.add(file);
     return file;
