@@ -1,4 +1,5 @@
 // The `lenj` command.
+import { messageOf } from "@lenj/base";
 import { createProgram } from "./commands/program.js";
 
 // Exit quietly when the reader closes the pipe, as in `lenj events | head`.
@@ -15,6 +16,6 @@ async function main(): Promise<void> {
 }
 
 main().catch((error: unknown) => {
-  process.stderr.write(`lenj: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`lenj: ${messageOf(error)}\n`);
   process.exitCode = 1;
 });

@@ -1,5 +1,6 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
 
+import { plural } from "@lenj/base";
 import {
   type ClockOptions,
   type Components,
@@ -15,7 +16,6 @@ import {
   type NodeMount,
   type PublishedPort,
   planClock,
-  plural,
   realGroupsOf,
   realGroupsProblem,
   runsEtcd,

@@ -1,4 +1,5 @@
 // The simulated behaviour of a pod on a fake node, set by a callback or by a pod annotation.
+import { isRecord } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** What a container does once it was started. Times are in milliseconds. */
@@ -108,7 +109,7 @@ const podShape: Shape = {
   startsAfterMs: "amount",
   pullError: "text",
   containers: (value, path) => {
-    if (!isObject(value)) fail(path, "an object");
+    if (!isRecord(value)) fail(path, "an object");
     for (const [name, container] of Object.entries(value)) check(container, containerShape, `${path}.${name}`);
   },
 };
@@ -124,7 +125,7 @@ function check(value: unknown, shape: Shape, path: string): void {
   } else if (isChoice(shape)) {
     if (!shape.includes(value as string)) fail(path, `one of ${shape.join(", ")}`);
   } else {
-    if (!isObject(value)) fail(path, "an object");
+    if (!isRecord(value)) fail(path, "an object");
     for (const [field, item] of Object.entries(value)) {
       const own = shape[field];
       if (own === undefined) throw new Error(`annotation ${behaviourAnnotation}: unknown field ${JSON.stringify(join(path, field))}`);
@@ -137,7 +138,6 @@ function check(value: unknown, shape: Shape, path: string): void {
 }
 
 const isChoice = (shape: Shape): shape is readonly string[] => Array.isArray(shape);
-const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null && !Array.isArray(value);
 const join = (path: string, field: string): string => (path === "" ? field : `${path}.${field}`);
 
 function fail(path: string, wanted: string): never {

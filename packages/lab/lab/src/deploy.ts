@@ -4,10 +4,9 @@
 import { statSync } from "node:fs";
 import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SystemClock } from "@lenj/base";
+import { messageOf, SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
 import { Command, InvalidArgumentError } from "commander";
-import { messageOf } from "./api/errors.js";
 import { createCredentials, importCredentials } from "./backends/compose/drivers/credentials.js";
 import { isStartedByCompose } from "./backends/compose/status.js";
 import { announceLocalRegistry } from "./backends/drivers/announce-registry.js";

@@ -1,6 +1,7 @@
 // Checks a counter that only grows. Each add takes effect as late as possible, earliest deadline first, which keeps the counter at the
 // lowest value that the history allows. This is exact for adds of 1. A larger add may take effect in parts, so its atomicity is not checked.
-import { type Anomaly, checkFinalRead, countBefore, type Findings, isCompletedRead } from "./finding.js";
+import { countBefore } from "@lenj/base";
+import { type Anomaly, checkFinalRead, type Findings, isCompletedRead } from "./finding.js";
 import type { Operation } from "./history.js";
 
 export function checkCounter(operations: readonly Operation[]): Findings {

@@ -18,28 +18,6 @@ export interface Findings {
   readonly inconclusive?: string;
 }
 
-/** The number of leading items for which `isBefore` holds. */
-export function countBefore<T>(sorted: readonly T[], isBefore: (item: T) => boolean): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(sorted[middle] as T)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
-}
-
 export const isCompletedRead = ({ f, outcome }: Operation): boolean => f === "read" && outcome === "ok";
 
 /** Only a read that begins after a write was acknowledged can show that the write is lost. */

@@ -1,12 +1,13 @@
 // Checks a client's history against the model of its data store. Keys are independent, so each is checked on its own.
+import { groupBy } from "@lenj/base";
 import { checkCounter } from "./counter.js";
-import { type Anomaly, groupBy, isCompletedRead } from "./finding.js";
+import { type Anomaly, isCompletedRead } from "./finding.js";
 import { formatValue, type History, type Model, type Operation } from "./history.js";
 import { checkRegister } from "./register/register.js";
 import type { SearchLimits } from "./register/search.js";
 import { checkSet } from "./set.js";
 
-export { type Anomaly, type AnomalyKind, groupBy } from "./finding.js";
+export type { Anomaly, AnomalyKind } from "./finding.js";
 export { formatOperation, formatValue, type History, type Model, models, type Operation, parseHistory } from "./history.js";
 export type { SearchLimits };
 export { checkRegister };
@@ -49,3 +50,5 @@ function hasEvidence(operations: readonly Operation[]): boolean {
 }
 
 const isAcknowledgedWrite = ({ f, outcome }: Operation): boolean => f !== "read" && outcome === "ok";
+
+export { groupBy } from "@lenj/base";

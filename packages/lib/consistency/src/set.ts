@@ -1,6 +1,7 @@
 // Checks a set that only grows. It is linearizable exactly if its reads are ordered by inclusion, and no read misses an element that
 // was certainly present before the read took effect. So no search is needed.
-import { type Anomaly, checkFinalRead, countBefore, type Findings, groupBy, isCompletedRead } from "./finding.js";
+import { countBefore, groupBy } from "@lenj/base";
+import { type Anomaly, checkFinalRead, type Findings, isCompletedRead } from "./finding.js";
 import { formatOperation, formatValue, identityOf, type Operation } from "./history.js";
 
 const elementsOf = ({ value }: Operation): Set<string> => new Set((value as unknown[]).map(identityOf));

@@ -1,4 +1,5 @@
 // Finds a command by its name and runs it.
+import { messageOf } from "@lenj/base";
 import { untilAborted } from "./cancellation.js";
 import { resolvePath } from "./files.js";
 import type { Process } from "./process.js";
@@ -17,7 +18,7 @@ export async function spawn([path = "", ...args]: readonly string[], parent: Omi
     return await untilAborted(signal, command({ ...parent, args }));
   } catch (error) {
     signal.throwIfAborted();
-    stderr(`${name}: ${error instanceof Error ? error.message : String(error)}\n`);
+    stderr(`${name}: ${messageOf(error)}\n`);
     return 1;
   }
 }

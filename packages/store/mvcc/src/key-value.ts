@@ -2,7 +2,7 @@
 // decoding and encoding them, and so that hashes over the data equal etcd's.
 
 import { allocUninitialized } from "@lenj/base/bytes";
-import { sizeOfVarint, writeVarint } from "@lenj/base/wire";
+import { sizeOfNumber, sizeOfVarint, writeVarint } from "@lenj/base/wire";
 import { type Key, keyFromBytes } from "./key-range.js";
 
 export interface KeyValue {
@@ -129,10 +129,6 @@ export function isTombstone(bytes: EncodedKeyValue): boolean {
   const cursor = { offset: 1 };
   if (bytes[0] === tag.key) readBytes(bytes, cursor);
   return cursor.offset >= bytes.length;
-}
-
-function sizeOfNumber(value: number): number {
-  return value === 0 ? 0 : 1 + sizeOfVarint(value);
 }
 
 function sizeOfBytes(value: Uint8Array): number {

@@ -1,7 +1,8 @@
 // Faults on pods, typed as in docs/how-to/faults.md and observed from inside the pods with a static busybox.
+
 import { readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import type { LabClient } from "@lenj/lab";
-import { attempt } from "@lenj/lab/backends";
 import { connectLab, descendantsOf, readLab, readLabPid } from "@lenj/lab/drivers";
 import type { corev1 } from "@lenj/proto/k8s";
 import { describeLab, eventually, Lab, run } from "./lab.js";

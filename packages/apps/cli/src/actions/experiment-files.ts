@@ -1,4 +1,5 @@
 // The `lenj experiment` commands that read only files: validate, judge, compare and check-history. Each returns its exit code.
+import { plural } from "@lenj/base";
 import { checkConsistency, type Model, parseHistory } from "@lenj/consistency";
 import { loadExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { checkReportFile, writeReportFile } from "@lenj/experiments/drivers/report-files";
@@ -8,7 +9,6 @@ import { abridge } from "@lenj/experiments/judge/findings";
 import type { Verdict } from "@lenj/experiments/judge/judge";
 import { compareRuns } from "@lenj/experiments/report/compare";
 import { formatText, type Outcome } from "@lenj/experiments/report/report";
-import { plural } from "@lenj/lab";
 import { readUserText } from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
 

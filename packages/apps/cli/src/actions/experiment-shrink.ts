@@ -1,15 +1,16 @@
 // `lenj experiment shrink`: repeats a failed run with fewer and fewer faults.
 //
 // Owns:  one snapshot of the lab, which every attempt starts from. It is restored and removed at the end.
+
 import { randomUUID } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
 import { join, parse, relative } from "node:path";
+import { plural } from "@lenj/base";
 import { loadExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { judgeRun, readRun, type SavedRun } from "@lenj/experiments/drivers/saved-run";
 import { hasLoadOrSteps } from "@lenj/experiments/file/parse-experiment";
 import { formatMoment } from "@lenj/experiments/report/report";
 import { minimize, removableFaults, withFaults } from "@lenj/experiments/shrink";
-import { plural } from "@lenj/lab";
 import { tryRun } from "@lenj/lab/drivers";
 import { interruptibly, recordRun } from "./experiment.js";
 import { exitCodes, say } from "./experiment-files.js";

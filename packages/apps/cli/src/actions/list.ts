@@ -1,6 +1,6 @@
 // `lenj list`: the user's labs.
 
-import { plural } from "@lenj/lab";
+import { plural } from "@lenj/base";
 import { knownLabs, type Lab, nameOfState, readLab, readLabPid } from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
 

@@ -1,3 +1,4 @@
+import { messageOf } from "@lenj/base";
 import { injectableFaults } from "@lenj/operator-check/result";
 import type { Command } from "commander";
 import type { CheckOptions } from "../actions/check-operator.js";
@@ -12,7 +13,7 @@ async function exitWith(action: () => Promise<number | void>): Promise<void> {
   try {
     process.exitCode = (await action()) ?? 0;
   } catch (error) {
-    process.stderr.write(`lenj: ${error instanceof Error ? error.message : String(error)}\n`);
+    process.stderr.write(`lenj: ${messageOf(error)}\n`);
   }
 }
 

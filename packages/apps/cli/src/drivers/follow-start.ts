@@ -1,11 +1,12 @@
 // Reports a lab's start step by step, and ends with what was observed: ready, ready with warnings, or an error.
+
 import { setTimeout } from "node:timers/promises";
+import { messageOf } from "@lenj/base";
 import {
   describeWait,
   findProblems,
   isReady,
   type LabStatus,
-  messageOf,
   needsCommand,
   problemsOf,
   readStatusWithReconciles,

@@ -1,8 +1,9 @@
 // Reads the settings of components from `--component-arg`, `--component-binary` and the key `components` of a lab's file. Pure.
 
+import { isRecord } from "@lenj/base";
 import { type ComponentSettings, type Components, configurableKinds, flagOf, kindOfComponent, mergeSettings } from "@lenj/lab";
 import { InvalidArgumentError } from "commander";
-import { isMapping, isScalar, meaningOf } from "./yaml-values.js";
+import { isScalar, meaningOf } from "./yaml-values.js";
 
 const componentNames = `one of ${configurableKinds.join(", ")}, or a process such as node-1/kubelet`;
 
@@ -28,18 +29,18 @@ export function parseComponentBinary(text: string, previous: Components = {}): C
 
 /** Throws Error with a text that follows the word "components". */
 export function readComponents(given: unknown): Components {
-  if (!isMapping(given)) throw new Error("must be a mapping, such as apiserver: { args: { event-ttl: 5m } }");
+  if (!isRecord(given)) throw new Error("must be a mapping, such as apiserver: { args: { event-ttl: 5m } }");
   return Object.fromEntries(Object.entries(given).map(([name, settings]) => [name, readComponent(name, settings ?? {})]));
 }
 
 function readComponent(name: string, given: unknown): ComponentSettings {
   if (kindOfComponent(name) === undefined) throw new Error(`has the unknown component "${name}": must be ${componentNames}`);
   const refuse = (reason: string): Error => new Error(`has an error in ${name}: ${reason}`);
-  if (!isMapping(given)) throw refuse("must be a mapping with args or binary");
+  if (!isRecord(given)) throw refuse("must be a mapping with args or binary");
   const { args: flags = null, binary = null, ...rest } = given;
   if (Object.keys(rest).length > 0) throw refuse(`unknown key "${Object.keys(rest)[0]}": must be args or binary`);
   if (binary !== null && typeof binary !== "string") throw refuse("binary must be a path");
-  if (flags !== null && !isMapping(flags)) throw refuse("args must be a mapping of flag names to values");
+  if (flags !== null && !isRecord(flags)) throw refuse("args must be a mapping of flag names to values");
   const args = Object.entries(flags ?? {}).flatMap(([flag, value]) => {
     const values: unknown[] = [value].flat();
     if (!values.every(isScalar)) throw refuse(`args.${flag} must be a value or a list of values; put null and ~ in quotes`);

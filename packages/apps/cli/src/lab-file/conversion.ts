@@ -1,8 +1,9 @@
 // Builds Lenj's options from another tool's configuration. Pure.
 //
 // V1. A converter deletes from the document what it has converted. Whatever remains is reported, so nothing is ignored silently.
+import { isRecord } from "@lenj/base";
 import { isPathFlag } from "./components.js";
-import { isMapping, type Mapping } from "./yaml-values.js";
+import type { Mapping } from "./yaml-values.js";
 
 export interface ConversionHost {
   /** Whether the user can listen on ports below 1024. */
@@ -28,7 +29,7 @@ export function consume(isConverted: boolean, from: Mapping, ...keys: string[]):
 /** The paths of all values that are left in a document. */
 export function remainingPaths(value: unknown, path = ""): string[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => remainingPaths(item, `${path}[${index}]`));
-  if (!isMapping(value)) return value === null || value === undefined ? [] : [path];
+  if (!isRecord(value)) return value === null || value === undefined ? [] : [path];
   return Object.entries(value).flatMap(([key, item]) => remainingPaths(item, path === "" ? key : `${path}.${key}`));
 }
 

@@ -1,8 +1,10 @@
 // Converts a kind configuration (kind.x-k8s.io/v1alpha4), including its kubeadm patches. Pure.
+
 import { parseUserFile } from "@lenj/apimachinery/yaml";
+import { isRecord } from "@lenj/base";
 import { actingFields } from "@lenj/kubelet/config-fields";
 import { type Bind, type Conversion, consume, sourceOf } from "./conversion.js";
-import { isMapping, isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, numberOf, textOf } from "./yaml-values.js";
+import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, numberOf, textOf } from "./yaml-values.js";
 
 /** The part of the cluster that a patch applies to. */
 interface PatchScope {
@@ -150,7 +152,7 @@ function convertKubeletFields(patch: Mapping, lab: Conversion): void {
   for (const [field, value] of Object.entries(patch)) {
     const flag = kubeletFlagOf(field);
     const sign = actingFields[field]?.type === "thresholds" ? "<" : "=";
-    const items: unknown[] = isMapping(value) ? Object.entries(value).map(([key, one]) => `${key}${sign}${textOf(one)}`) : [value].flat();
+    const items: unknown[] = isRecord(value) ? Object.entries(value).map(([key, one]) => `${key}${sign}${textOf(one)}`) : [value].flat();
     consume(flag !== undefined && items.every(isScalar) && lab.addFlag("kubelet", flag, items.join()), patch, field);
   }
 }

@@ -43,16 +43,6 @@ export function nodeStatusOf(node: Partial<NodeView>, status: LabStatus | undefi
   return warning ? { tone: "warn", text: warning } : { tone: "good", text: node.isPretend ? "Ready (fake)" : "Ready" };
 }
 
-export function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)?.push(item);
-  }
-  return groups;
-}
-
 /** "node-2" before "node-10". */
 export function compareNames(a: string, b: string): number {
   if (a === b) return 0;

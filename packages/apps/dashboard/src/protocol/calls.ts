@@ -42,5 +42,3 @@ export function isRequest(value: unknown): value is Request {
   const isKnownType = type === "call" ? typeof name === "string" : type === "input" || type === "cancel";
   return (channel === "read" || channel === "command") && Number.isSafeInteger(id) && isKnownType;
 }
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

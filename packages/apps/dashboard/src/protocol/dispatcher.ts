@@ -1,7 +1,8 @@
 // The serving end of the data interface, for one page.
 //
 // Owns: the running calls. A call's signal aborts when it ends, is cancelled, or the dispatcher closes.
-import { type Call, type Channel, messageOf, type Reply, type Request } from "./calls.js";
+import { messageOf } from "@lenj/base";
+import type { Call, Channel, Reply, Request } from "./calls.js";
 
 export interface CallContext<Item, Input = never> {
   readonly signal: AbortSignal;

@@ -1,6 +1,8 @@
 // Creates and edits objects from YAML. The requests are JSON over REST, so that the API server sees and rejects unknown fields.
+
 import { isJSONObject, parseAPIVersion, stringifyExactJSON } from "@lenj/apimachinery";
 import { parseYAML, parseYAMLDocuments } from "@lenj/apimachinery/yaml";
+import { messageOf } from "@lenj/base";
 import { isConflict, type KubeObject } from "@lenj/client";
 import { getRaw } from "@lenj/client/raw/read";
 import { readError } from "@lenj/client/raw/response-error";
@@ -8,7 +10,6 @@ import { type RawTransport, readBody } from "@lenj/client/raw/transport";
 import { resourcePath } from "@lenj/client/rest/resource-path";
 import { mergeEdit } from "../model/merge-edit.js";
 import { formatRef, type ObjectRef, refOf } from "../model/object-ref.js";
-import { messageOf } from "../protocol/calls.js";
 import type { Edit } from "../protocol/commands.js";
 import type { ClusterAccess } from "./access.js";
 import { Kinds, scopeIn } from "./kinds.js";

@@ -1,6 +1,5 @@
 // The entry point of the web worker.
-import { SystemClock } from "@lenj/base";
-import { messageOf } from "@lenj/dashboard/protocol/calls";
+import { messageOf, SystemClock } from "@lenj/base";
 import type { Content } from "../session/home.js";
 import { startSession } from "../session/session.js";
 import { Host } from "../worker/host.js";

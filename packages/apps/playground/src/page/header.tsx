@@ -1,9 +1,9 @@
 // The playground's buttons in the top bar, and their dialogs.
+import { messageOf } from "@lenj/base";
 import { hrefTo } from "@lenj/dashboard/page/app/router";
 import { Notice } from "@lenj/dashboard/page/ui/basics";
 import { Dialog } from "@lenj/dashboard/page/ui/dialog";
 import { Icon } from "@lenj/dashboard/page/ui/icon";
-import { messageOf } from "@lenj/dashboard/protocol/calls";
 import { useEffect, useState } from "preact/hooks";
 import { encodeLink } from "../replay/link.js";
 import { seedMax } from "../replay/recording.js";

@@ -2,10 +2,10 @@
 //
 // S1. `receive` is the only way in which a page changes the session. The same inputs at the same steps give the same trace.
 // S2. No code of the user's is compiled unless `allowsCode` is set. The check is at the compiler, because a script can hide code.
-import { SeededRandom } from "@lenj/base";
+import { messageOf, SeededRandom } from "@lenj/base";
 import type { LearnHost } from "@lenj/course/host";
 import { createLearn } from "@lenj/course/learn";
-import { messageOf, type Reply } from "@lenj/dashboard/protocol/calls";
+import type { Reply } from "@lenj/dashboard/protocol/calls";
 import { Dispatcher } from "@lenj/dashboard/protocol/dispatcher";
 import { createCommandHandlers } from "@lenj/dashboard/service/commands";
 import { createVirtualRuns } from "@lenj/experiments/submitted/virtual";

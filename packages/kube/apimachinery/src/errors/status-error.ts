@@ -1,5 +1,6 @@
 // The errors clients see, with upstream's reasons, codes and texts: kubectl and client libraries decide on them.
 // Source: k8s.io/apimachinery pkg/api/errors.
+import { messageOf } from "@lenj/base";
 import { type FieldError, formatFieldError, quote } from "../field/field-error.js";
 import { formatGroupResource, type GroupResource } from "../meta/object.js";
 import type { Status, StatusCause, StatusDetails, StatusReason } from "./status.js";
@@ -163,7 +164,7 @@ export function newServerTimeout(resource: GroupResource, operation: string, ret
 
 /** `cause` stays in this process; only its message goes out, as upstream does. */
 export function newInternalError(error: unknown): StatusError {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = messageOf(error);
   return failure({
     code: 500,
     reason: "InternalError",

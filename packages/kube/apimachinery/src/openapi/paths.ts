@@ -1,6 +1,7 @@
 // Path items of one resource: which methods exist where, what they take and what they answer.
 //
 // Declarations of resources (see ../resource) can be passed as they are; custom resources give the same few facts.
+import { capitalize } from "@lenj/base";
 import { formatAPIVersion, type GroupVersionKind } from "../meta/object.js";
 import {
   createParameters,
@@ -313,8 +314,4 @@ export function groupWord(group: string): string {
 export function tagOf({ group, version }: { group: string; version: string }): string {
   const word = groupWord(group);
   return `${word.charAt(0).toLowerCase()}${word.slice(1)}_${version}`;
-}
-
-function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -7,6 +7,7 @@
 // N3. decode(decode(x)) equals decode(x).
 // N4. The first value that does not fit ends the pass with upstream's words; unknown fields never do.
 // Source: sigs.k8s.io/json, encoding/json of Go; k8s.io/apimachinery pkg/runtime/serializer/json.
+import { messageOf } from "@lenj/base";
 import { cloneJSON } from "../meta/json.js";
 import { canonicalQuantity } from "../quantity/quantity.js";
 import { SchemaError } from "./errors.js";
@@ -290,7 +291,7 @@ export function quantityText(value: string | number): string {
   try {
     canonical = canonicalQuantity(text);
   } catch (error) {
-    throw new SchemaError("TYPE_MISMATCH", error instanceof Error ? error.message : String(error), { cause: error });
+    throw new SchemaError("TYPE_MISMATCH", messageOf(error), { cause: error });
   }
   if (quantityMemo.size >= quantityMemoMax) quantityMemo.clear();
   quantityMemo.set(text, canonical);

@@ -1,4 +1,5 @@
 // The string grammar of label selectors: `app=web,tier in (a,b),!canary,size>3`. Source: k8s.io/apimachinery pkg/labels/selector.go.
+import { messageOf } from "@lenj/base";
 import { newRequirement, type Requirement, type RequirementOperator, Selector, SelectorError } from "./label-selector.js";
 
 type TokenKind = "error" | "end" | "identifier" | ")" | "," | "(" | "!" | "=" | "==" | "!=" | ">" | "<" | "in" | "notin";
@@ -77,7 +78,7 @@ class Parser {
     try {
       return this.#parseRequirement();
     } catch (error) {
-      throw fail(`unable to parse requirement: ${error instanceof Error ? error.message : String(error)}`);
+      throw fail(`unable to parse requirement: ${messageOf(error)}`);
     }
   }
 

@@ -7,7 +7,7 @@
 // R3. Every failure waits with backoff; a watch that delivered anything resets it. A healthy end is resumed at once.
 // The only suspension points are the api-server's responses and the backoff wait.
 // Upstream: client-go tools/cache/reflector.go.
-import { type Clock, delay, type Logger, type Random } from "@lenj/base";
+import { type Clock, delay, type Logger, messageOf, type Random } from "@lenj/base";
 import type { ApiClient, KubeObject, SelectOptions, WatchEvent } from "../api-client.js";
 import { ApiError, isApiError, isExpired } from "../errors.js";
 import { objectName, qualifiedResource } from "../resources.js";
@@ -77,7 +77,7 @@ export class Reflector<T extends KubeObject> {
   }
 
   async #onFailure(error: unknown, signal: AbortSignal): Promise<void> {
-    const fields = { resource: qualifiedResource(this.#informer.resource), error: error instanceof Error ? error.message : String(error) };
+    const fields = { resource: qualifiedResource(this.#informer.resource), error: messageOf(error) };
     if (isExpired(error)) {
       this.#deps.logger.debug("Watch position is too old, listing again", fields);
       const isFirstTry = this.#resourceVersion !== undefined;

@@ -1,7 +1,17 @@
 // Life of a process: flags, logger, health and metrics, signals, orderly stop.
 
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
-import { type Clock, FastClock, type Logger, parseClockSpeed, type Random, SystemClock, SystemRandom, slowHandshakes } from "@lenj/base";
+import {
+  type Clock,
+  FastClock,
+  type Logger,
+  messageOf,
+  parseClockSpeed,
+  type Random,
+  SystemClock,
+  SystemRandom,
+  slowHandshakes,
+} from "@lenj/base";
 import { lenjVersion } from "@lenj/base/installation";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { grpcDriverVariable, isGrpcDriverName, leanConnections } from "@lenj/grpc/driver-choice";
@@ -233,7 +243,7 @@ const reportFailureEveryMs = 60_000;
 function reportFailures(logger: Logger, clock: Clock): (check: string, error: unknown) => void {
   const told = new Map<string, { readonly reason: string; readonly atMs: number }>();
   return (check, error) => {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     const last = told.get(check);
     const atMs = clock.monotonicMs();
     if (last?.reason === reason && atMs - last.atMs < reportFailureEveryMs) return;

@@ -8,7 +8,7 @@
 // LE3. Every write carries the resource version that was read, so only one of two competing candidates wins.
 // LE4. A leader that shuts down gracefully releases the Lease (holder "", one second), so that the next one need not wait.
 // Upstream: client-go tools/leaderelection.
-import { type Clock, delay, type Logger, type Random, startDeadline } from "@lenj/base";
+import { type Clock, delay, type Logger, messageOf, type Random, startDeadline } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1 } from "@lenj/proto/k8s";
 
@@ -124,7 +124,7 @@ export class LeaderElector {
       if (this.#hasFailed) this.#warnAtMs = isLasting ? clock.monotonicMs() + config.renewDeadlineMs : warnAtMs;
       logger[isLasting ? "warn" : "debug"]("Failed to acquire or renew the lease", {
         lease: config.name,
-        error: error instanceof Error ? error.message : String(error),
+        error: messageOf(error),
       });
       return false;
     }
@@ -213,7 +213,7 @@ export class LeaderElector {
     try {
       this.#observe(await client.update(resources.leases, { ...lease, spec }, { signal: limit.signal }));
     } catch (error) {
-      logger.warn("Failed to release the lease", { error: error instanceof Error ? error.message : String(error) });
+      logger.warn("Failed to release the lease", { error: messageOf(error) });
     } finally {
       timer.cancel();
     }

@@ -3,7 +3,9 @@
 // F1. A key is failing after three consecutive failures that span 10 s. Conflicts and waits for a cache, which load alone causes, get 30 s.
 // F2. A failing key is logged again every five minutes at most, and a controller logs five such lines a minute at most.
 // F3. A key that was logged as failing is also logged when it recovers.
+
 import type { Clock, Logger } from "@lenj/base";
+import { messageOf } from "@lenj/base";
 import type { FailingReconcile } from "@lenj/base/journal";
 import { isApiError, isConflict } from "@lenj/client";
 import { PlanProblem } from "./errors.js";
@@ -57,7 +59,7 @@ export class Failures {
   onFailure(key: string, error: unknown, retryAtMs: number): void {
     const streak = this.#streakOf(key);
     streak.attempts += 1;
-    streak.error = error instanceof Error ? error.message : String(error);
+    streak.error = messageOf(error);
     streak.isClusterFault = isClusterFault(error);
     streak.retryAtMs = retryAtMs;
     streak.waitingSinceMs = undefined;

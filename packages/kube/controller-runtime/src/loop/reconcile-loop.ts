@@ -5,7 +5,7 @@
 // L3. Success resets the backoff, an error retries with backoff, and a TerminalError does not retry.
 // L4. close() aborts the signal of running reconciles, waits for them, and starts no new one.
 // L5. A key that keeps failing is logged at the default level and listed by `failing()`. So are caches that do not sync.
-import { type Clock, type Logger, TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, messageOf, TaskGroup } from "@lenj/base";
 import type { FailingReconcile } from "@lenj/base/journal";
 import { isApiError } from "@lenj/client";
 import { noQueueMetrics, type QueueMetrics } from "../queue/queue-metrics.js";
@@ -140,7 +140,7 @@ export class ReconcileLoop {
       if (result?.requeueAfterMs !== undefined) this.queue.addAfter(item, result.requeueAfterMs);
     } catch (error) {
       if (signal.aborted) return;
-      const fields = { object: item, reconcileID, error: error instanceof Error ? error.message : String(error) };
+      const fields = { object: item, reconcileID, error: messageOf(error) };
       if (error instanceof TerminalError) {
         this.#logger.error("Reconcile failed, will not retry", fields);
         this.queue.forget(item);

@@ -1,12 +1,11 @@
 // Requests to the API server, with impersonation, warnings and timeouts.
-import { componentAgent, delay, startDeadline } from "@lenj/base";
+import { componentAgent, delay, messageOf, startDeadline } from "@lenj/base";
 import { ApiError, type GroupVersionResource, isNotFound, type KubeObject, unavailableError } from "@lenj/client";
 import { readError } from "@lenj/client/raw/response-error";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import { type PathParts, resourcePath } from "@lenj/client/rest/resource-path";
 import type { metav1 } from "@lenj/proto/k8s";
 import { type Process, readAll } from "@lenj/shell/process";
-import { messageOf } from "../cli/errors.js";
 import type { CommandLine } from "../cli/flags.js";
 
 import { formatJSON } from "../print/json.js";

@@ -1,10 +1,12 @@
 // Reads the objects of -f.
+
 import { isJSONObject } from "@lenj/apimachinery";
 import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
+import { messageOf } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import { resolvePath } from "@lenj/shell/files";
 import { type Process, readAll } from "@lenj/shell/process";
-import { messageOf, quote, unsupported } from "../cli/errors.js";
+import { quote, unsupported } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
 
 export interface Manifest {

@@ -1,4 +1,5 @@
 // Errors as kubectl words them. Scripts and search engines match on these texts.
+import { messageOf } from "@lenj/base";
 import { ApiError } from "@lenj/client";
 
 /** A mistake in the command line. The message is followed by a pointer to the command's help. */
@@ -8,7 +9,6 @@ export class UsageError extends Error {}
 export class PlainError extends Error {}
 
 export const quote = (text: string): string => JSON.stringify(text);
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 export function unsupported(what: string, advice = "Use the real kubectl with a lab (lenj up)."): Error {
   return new Error(`the built-in kubectl does not support ${what}. ${advice}`);

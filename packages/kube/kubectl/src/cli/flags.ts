@@ -1,6 +1,6 @@
 // Command-line flags in the syntax of spf13/pflag: -n x, -nx, -it, --name x, --name=x and --wait=false.
-import { parseDurationNs } from "@lenj/base";
-import { messageOf, quote, unsupported } from "./errors.js";
+import { messageOf, parseDurationNs } from "@lenj/base";
+import { quote, unsupported } from "./errors.js";
 
 /** Help texts by syntax: "-w, --watch" is a switch, "-o, --output=FORMAT" needs a value, and "--cascade[=background]" implies one. */
 export type FlagTable = Readonly<Record<string, string>>;

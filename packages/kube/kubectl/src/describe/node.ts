@@ -1,8 +1,8 @@
 import { Quantity } from "@lenj/apimachinery";
+import { messageOf } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import { hasFinished, nameOf } from "../api/workloads.js";
-import { messageOf } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
 import { sortBy } from "../print/order.js";
 import { ageOf, ignoreForbidden } from "./events.js";

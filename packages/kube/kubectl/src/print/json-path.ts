@@ -1,6 +1,7 @@
 // JSONPath templates: text, {.path}, {"literal"} and {range .path}...{end}.
+
 import { compileJSONPath, type JSONPathQuery } from "@lenj/apimachinery";
-import { messageOf } from "../cli/errors.js";
+import { messageOf } from "@lenj/base";
 import { formatJSON } from "./json.js";
 
 type Template = (value: unknown) => string;

@@ -1,11 +1,11 @@
 // The commands that reach into containers: logs and exec.
-import { delay } from "@lenj/base";
+import { delay, messageOf } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { pathOf, retryDelayMs } from "../api/api.js";
 import { fetchTargets } from "../api/targets.js";
 import { hasFinished, nameOf, selectedPods } from "../api/workloads.js";
-import { messageOf, UsageError } from "../cli/errors.js";
+import { UsageError } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
 import { type Subcommand, selectorFlag } from "../cli/subcommand.js";
 import { sortBy } from "../print/order.js";

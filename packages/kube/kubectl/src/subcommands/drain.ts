@@ -1,12 +1,12 @@
 // Node maintenance: cordon, uncordon and drain.
-import { delay } from "@lenj/base";
+import { delay, messageOf } from "@lenj/base";
 import { isNotFound, isTooManyRequests, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { pathOf } from "../api/api.js";
 import { fetchTargets, type Target } from "../api/targets.js";
 import { controllerOf, hasFinished, nameOf } from "../api/workloads.js";
 import { modify } from "../api/write.js";
-import { messageOf, PlainError, UsageError } from "../cli/errors.js";
+import { PlainError, UsageError } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
 import { dryRunFlag, type Subcommand, selectorFlag } from "../cli/subcommand.js";
 

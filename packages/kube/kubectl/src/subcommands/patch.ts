@@ -1,12 +1,13 @@
 import { applyJSONPatch, applyMergePatch, applyStrategicMergePatch, type JSONObject } from "@lenj/apimachinery";
 import { patchSchemaOf } from "@lenj/apimachinery/schema";
 import { parseYAML } from "@lenj/apimachinery/yaml";
+import { messageOf } from "@lenj/base";
 import { ApiError, type KubeObject } from "@lenj/client";
 import { isEqual } from "../api/create-patch.js";
 import { readFile } from "../api/manifests.js";
 import { schemaOf } from "../api/resource-types.js";
 import { fetchTargets } from "../api/targets.js";
-import { messageOf, quote } from "../cli/errors.js";
+import { quote } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
 import { fileFlags, type Subcommand, writeFlags } from "../cli/subcommand.js";
 import { qualifiedName } from "../print/printer.js";

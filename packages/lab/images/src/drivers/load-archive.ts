@@ -1,7 +1,9 @@
 // Reads images as `docker save` and OCI tools write them, archives and folders, into the lab's image store.
 //
 // A1. An image gets its name only when everything that a pod needs of it is there and has the digest that it should have.
+
 import { createHash } from "node:crypto";
+import { messageOf } from "@lenj/base";
 import { resolveImage } from "@lenj/runtime/core";
 import { compressionOf, decompress } from "@lenj/runtime/registry";
 import { PushedImages } from "../local-registry/drivers/pushed-images.js";
@@ -44,7 +46,7 @@ export async function loadArchive(store: ImageStore, path: string, nameOverride?
       source.forget();
     }
   } catch (error) {
-    throw new Error(`Cannot load ${path}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+    throw new Error(`Cannot load ${path}: ${messageOf(error)}`, { cause: error });
   }
 }
 

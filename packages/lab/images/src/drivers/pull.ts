@@ -1,4 +1,5 @@
 // Pulls an image from its registry into the lab. Runs on the host, with the host's proxy settings, CAs and docker credentials.
+import { messageOf } from "@lenj/base";
 import { parseImageReference } from "@lenj/runtime/core";
 import { RegistryClient, RegistryError, resolveRemoteImage, serverOf } from "@lenj/runtime/registry";
 import { loginFor } from "./docker-credentials.js";
@@ -46,7 +47,7 @@ export async function pullForNode({ name, login }: PullRequest, options: PullOpt
     await saveToCache(manifest, login === undefined ? name : undefined, options);
     return { manifest };
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     if (error instanceof RegistryError && error.isDenied) return { failure: "denied", message };
     // After the lookup, a cached image is known to be out of date.
     if (isLookedUp || !(error instanceof RegistryError)) return { failure: "failed", message };

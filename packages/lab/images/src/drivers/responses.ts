@@ -1,7 +1,9 @@
 // The responses that the lab's mirror and its local registry have in common.
+
 import { statSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { ServerResponse } from "node:http";
+import { messageOf } from "@lenj/base";
 import { DistributionError } from "../local-registry/protocol.js";
 
 const chunkBytesMax = 1024 * 1024;
@@ -61,5 +63,5 @@ export function sendError(response: ServerResponse, status: number, code: string
 export function sendFailure(response: ServerResponse, error: unknown): void {
   if (response.headersSent) response.destroy();
   else if (error instanceof DistributionError) sendError(response, error.status, error.code, error.message);
-  else sendError(response, error instanceof RangeError ? 400 : 500, "UNKNOWN", error instanceof Error ? error.message : String(error));
+  else sendError(response, error instanceof RangeError ? 400 : 500, "UNKNOWN", messageOf(error));
 }

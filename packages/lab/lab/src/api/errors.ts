@@ -28,5 +28,3 @@ export class LabDownError extends Error {
 /** `kind`: "process", "host", ... */
 export const unknownName = (kind: string, name: string, known: readonly string[]): LabError =>
   new LabError("NOT_FOUND", `Unknown ${kind} ${JSON.stringify(name)}: must be one of ${known.join(", ")}`);
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -5,11 +5,11 @@
 // F2. A failed attempt is retried until it succeeds, and `failures` reports it meanwhile.
 // F3. Of the faults that change one setting, the newest is in effect, and the last one to end restores the setting.
 // F4. Changes of one setting run one at a time.
-import { type Clock, KeyedLock, type Timer } from "@lenj/base";
+import { type Clock, KeyedLock, messageOf, type Timer } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import { PartialChangeError } from "../backends/backend.js";
 import type { ActiveFault } from "./control.js";
-import { LabError, messageOf } from "./errors.js";
+import { LabError } from "./errors.js";
 import type { Change } from "./lab-client.js";
 
 const retryMs = 1_000;

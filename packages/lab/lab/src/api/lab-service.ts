@@ -1,5 +1,7 @@
 // The lab API on any backend: validates requests, refuses what the backend does not declare, keeps faults and records events.
+
 import type { Clock } from "@lenj/base";
+import { messageOf } from "@lenj/base";
 import {
   describeCleared,
   describeFault,
@@ -22,7 +24,7 @@ import type { LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../bac
 import type { EventFeed } from "../events/event-feed.js";
 import { isReady, problemsOf } from "../status/problems.js";
 import type { ActiveFault, LabStatus } from "./control.js";
-import { LabError, messageOf, unknownName } from "./errors.js";
+import { LabError, unknownName } from "./errors.js";
 import { type Effect, FaultKeeper } from "./fault-keeper.js";
 import type {
   Capabilities,

@@ -2,14 +2,15 @@
 //
 // Arguments: the fault type, the port, and the name of its nftables table, which the supervisor deletes when this process has exited.
 // Each line of standard input lists all faults in JSON, and is acknowledged with a line once they are in effect. An empty list ends the proxy.
+
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
+import { messageOf } from "@lenj/base";
 import type { DNSFaultParameters, HTTPFaultParameters } from "@lenj/faults";
 import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
-import { messageOf } from "../api/errors.js";
 import { serveDNS } from "../backends/interception/drivers/dns-proxy.js";
 import { serveHTTP } from "../backends/interception/drivers/http-proxy.js";
 import { ProxySockets } from "../backends/interception/drivers/sockets.js";

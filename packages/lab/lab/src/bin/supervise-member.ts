@@ -1,5 +1,5 @@
 // The supervisor of a machine that has a node of another machine's lab: its world holds that node alone.
-import { SystemClock } from "@lenj/base";
+import { messageOf, SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
 import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
@@ -44,6 +44,6 @@ export async function superviseMember({ config, paths }: Lab, onListening: () =>
   } catch (error) {
     if (stop.signal.aborted) return;
     logger.error("Node failed to start", { error });
-    progress.failed(error instanceof Error ? error.message : String(error));
+    progress.failed(messageOf(error));
   }
 }

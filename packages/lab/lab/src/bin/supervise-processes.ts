@@ -1,12 +1,11 @@
 // Entry point of the supervisor of a process lab. `lenj up` starts it and passes it its listeners.
 import { spawn } from "node:child_process";
 import type { Server } from "node:net";
-import { SystemClock } from "@lenj/base";
+import { messageOf, SystemClock } from "@lenj/base";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
 import type { SupervisorStart } from "../api/control.js";
-import { messageOf } from "../api/errors.js";
 import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";

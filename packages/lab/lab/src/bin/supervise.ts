@@ -1,7 +1,7 @@
 // Entry of the supervisor process, inside the lab's namespaces. `lenj up` starts it and hands it its listeners.
 
 import { createServer, type Server } from "node:net";
-import { SystemClock, SystemRandom } from "@lenj/base";
+import { messageOf, plural, SystemClock, SystemRandom } from "@lenj/base";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
@@ -28,7 +28,6 @@ import { Progress } from "../backends/supervision/drivers/progress.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
-import { plural } from "../text/plural.js";
 import { addressPlan } from "../topology/addresses.js";
 import { nodesMax, nodesOf } from "../topology/nodes.js";
 import { formatPublishedPort, publishedListener } from "../topology/published-port.js";
@@ -134,7 +133,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   } catch (error) {
     if (stop.signal.aborted) return;
     logger.error("Lab failed to start", { error });
-    progress.failed(error instanceof Error ? error.message : String(error));
+    progress.failed(messageOf(error));
   }
 }
 

@@ -18,7 +18,6 @@ export { closeOutside, observeEgress, openOutside } from "../backends/namespaces
 export { probeControllers } from "../backends/namespaces/nodes/drivers/cgroups.js";
 export { checkMounts } from "../backends/namespaces/nodes/drivers/node-mounts.js";
 export { unfitFileSystemAt } from "../backends/namespaces/nodes/drivers/runtime-storage.js";
-export { attempt } from "../backends/pods/drivers/processes.js";
 export { agentEnvironment } from "../backends/process/drivers/agent-protocol.js";
 export { handOver } from "../backends/supervision/drivers/hand-over.js";
 export { logFileOf } from "../backends/supervision/drivers/lab-supervisor.js";

@@ -1,6 +1,6 @@
 // A lab's model: its topology, API, status and texts. It needs no Node.js module, and also runs in a browser.
 export type { ActiveFault, BackendName, LabStatus, ProcessStatus } from "../api/control.js";
-export { LabError, messageOf, unknownName } from "../api/errors.js";
+export { LabError, unknownName } from "../api/errors.js";
 export { readParameter } from "../api/fault-text.js";
 export type { Capabilities, Change, LabClient, LabSession, ServiceProxy } from "../api/lab-client.js";
 export { LabService } from "../api/lab-service.js";
@@ -42,7 +42,6 @@ export { dryRunPendingText } from "../status/pod-obstacles.js";
 export { findProblems, hasLostQuorum, isReady, needsCommand, problemsOf } from "../status/problems.js";
 export { describeWait, StartWatch } from "../status/start-problems.js";
 export type { StoreStatus } from "../status/store-status.js";
-export { plural } from "../text/plural.js";
 export { quoteForShell, quoteIfNeeded } from "../text/shell.js";
 export { suggest } from "../text/suggest.js";
 export { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "../text/units.js";

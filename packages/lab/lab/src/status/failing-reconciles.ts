@@ -1,7 +1,7 @@
 // The reconciles that keep failing. They are read from the controller manager itself, because a failing controller may not get to write Events.
+import { messageOf } from "@lenj/base";
 import type { FailingReconcile } from "@lenj/base/journal";
 import type { LabStatus } from "../api/control.js";
-import { messageOf } from "../api/errors.js";
 import type { LabClient } from "../api/lab-client.js";
 
 const manager = "controller-manager-1";

@@ -1,6 +1,8 @@
 // Durations, sizes and rates on the command line and in Lenj's own files, read by the parsers of the Kubernetes API. Pure.
 // Each function returns undefined for text that is not of its kind; the caller says what was expected, and where.
+
 import { parseDurationNs, Quantity } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 
 const bitsPerUnit: Readonly<Record<string, number>> = { "": 1, k: 1e3, m: 1e6, g: 1e9 };
 
@@ -27,12 +29,4 @@ export function readBitsPerSecond(text: string): number | undefined {
   const [, number, unit = ""] = /^(\d+(?:\.\d+)?)([kmg]?)bit$/i.exec(text) ?? [];
   const bits = Math.round(Number(number) * (bitsPerUnit[unit.toLowerCase()] ?? 0));
   return bits > 0 && Number.isSafeInteger(bits) ? bits : undefined;
-}
-
-function attempt<T>(parse: () => T): T | undefined {
-  try {
-    return parse();
-  } catch {
-    return undefined;
-  }
 }

@@ -1,9 +1,10 @@
 // An API server's requests to kubelets and pods: logs, exec, statistics and proxies. Faults apply when a request starts.
+
 import { newBadRequest, newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
 import type { APIServerSettings, Relay, RelayOptions, RelayTarget } from "@lenj/apiserver/assembly";
+import { messageOf } from "@lenj/base";
 import { encodeUTF8 } from "@lenj/base/bytes";
 import { type ExecRequest, readBody } from "@lenj/client/raw/transport";
-import { messageOf } from "@lenj/lab";
 import type { VirtualNode } from "@lenj/virtual-pods/virtual-node";
 import type { Nodes } from "../nodes.js";
 import type { Exchange, FramedExchange } from "./exchange.js";

@@ -1,9 +1,11 @@
 // One supervised process. It restarts by the rules of a real lab (process-state.ts).
 //
 // P1. At most one incarnation is alive. One that has exited runs no timer and sends no message.
+
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
+import { messageOf } from "@lenj/base";
 import type { JournalPage } from "@lenj/base/journal";
-import { applyExit, applyStart, messageOf, newRecord, type ProcessKind, type ProcessRecord } from "@lenj/lab";
+import { applyExit, applyStart, newRecord, type ProcessKind, type ProcessRecord } from "@lenj/lab";
 import { Incarnation } from "./incarnation.js";
 import type { LabLoop } from "./lab-loop.js";
 import { ProcessLog } from "./process-log.js";

@@ -1,5 +1,6 @@
 // Finds, without a search, the results that no order of operations can explain: a value that nobody wrote, or one that had been replaced.
-import { type Anomaly, countBefore, groupBy } from "../finding.js";
+import { countBefore, groupBy } from "@lenj/base";
+import type { Anomaly } from "../finding.js";
 import { formatOperation } from "../history.js";
 import { type Access, empty, isAcknowledged, none } from "./access.js";
 

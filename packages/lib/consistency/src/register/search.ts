@@ -7,7 +7,7 @@
 // S3. Of equal operations, the one with the earliest deadline goes first.
 // S4. A value is not given up while an operation still needs it and nothing can write it again in time.
 // S5. A state is skipped if it was reached before with fewer operations of unknown outcome used up.
-import { countBefore, groupBy } from "../finding.js";
+import { countBefore, groupBy } from "@lenj/base";
 import { type Access, empty, isAcknowledged, none } from "./access.js";
 
 export interface SearchLimits {

@@ -15,6 +15,7 @@
 //
 // Lines that begin with # are comments. The result repeats the script with what happened beside each line.
 
+import { messageOf } from "@lenj/base";
 import type { ConfChange, MemberID, RaftConfig } from "../types.js";
 import { describeMessage, describeProgress } from "./describe.js";
 import { checkExpectation } from "./script-expectations.js";
@@ -46,7 +47,7 @@ export function runScript(script: string): string {
     try {
       out.push(...besides(line, run.execute(line)));
     } catch (error) {
-      throw new Error(`line ${i + 1}: ${line}: ${error instanceof Error ? error.message : String(error)}\n${out.slice(-20).join("\n")}`, {
+      throw new Error(`line ${i + 1}: ${line}: ${messageOf(error)}\n${out.slice(-20).join("\n")}`, {
         cause: error,
       });
     }

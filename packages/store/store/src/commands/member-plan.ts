@@ -2,6 +2,7 @@
 //
 // N1. A step is refused when the voters that are up now would be fewer than a quorum after it.
 // N2. A plan begins where the cluster is: what an interrupted run has done already is not done again.
+import { plural } from "@lenj/base";
 
 export interface MemberView {
   readonly id: bigint;
@@ -131,6 +132,5 @@ function urlProblems(members: readonly MemberView[], { peerURLs }: NewMember): s
 const quorum = (voters: number): number => Math.floor(voters / 2) + 1;
 const voterCount = (members: readonly MemberView[]): number => members.filter(({ isLearner }) => !isLearner).length;
 const upVoters = (members: readonly MemberView[]): number => members.filter(({ isLearner, isUp }) => !isLearner && isUp).length;
-const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
 const nameOf = ({ id, name }: MemberView): string => (name === "" ? id.toString(16) : name);
 const isSame = (a: readonly string[], b: readonly string[]): boolean => [...a].sort().join() === [...b].sort().join();

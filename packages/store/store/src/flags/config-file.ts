@@ -1,7 +1,9 @@
 // etcd's configuration file: YAML with the flags' names as keys, and two groups for what concerns TLS.
 //
 // Source: etcd server/embed/config.go (configYAML, securityConfig), etcd.conf.yml.sample.
+
 import { parseYAML } from "@lenj/apimachinery/yaml";
+import { isRecord } from "@lenj/base";
 import type { FlagSpecs } from "@lenj/component-base";
 
 export type ReadText = (file: string) => string | Uint8Array;
@@ -48,13 +50,13 @@ export function readConfigFile(file: string, specs: FlagSpecs, readText: ReadTex
     const { code, message } = error as NodeJS.ErrnoException;
     return refuse(code === "ENOENT" ? `open ${file}: no such file or directory` : message.trim());
   }
-  if (!isGroup(content)) return refuse(`${file}: must be a mapping of keys to values`);
+  if (!isRecord(content)) return refuse(`${file}: must be a mapping of keys to values`);
   for (const [key, value] of Object.entries(content)) {
     const group = groups[key];
     const entries = group === undefined ? [[key, key, value] as const] : entriesOf(group, value);
     for (const [shown, flag, given] of entries) {
       if (flag === undefined || specs[flag] === undefined) unknown.push(group === undefined ? shown : `${key}.${shown}`);
-      else if (isGroup(given)) return refuse(`${file}: ${shown} must be a value, not a mapping`);
+      else if (isRecord(given)) return refuse(`${file}: ${shown} must be a value, not a mapping`);
       else if (given !== null && given !== undefined) flags.set(flag, textOf(given, specs[flag].placeholder));
     }
   }
@@ -62,7 +64,7 @@ export function readConfigFile(file: string, specs: FlagSpecs, readText: ReadTex
 }
 
 function entriesOf(group: Readonly<Record<string, string>>, value: unknown): (readonly [string, string | undefined, unknown])[] {
-  return isGroup(value) ? Object.entries(value).map(([key, inner]) => [key, group[key], inner] as const) : [];
+  return isRecord(value) ? Object.entries(value).map(([key, inner]) => [key, group[key], inner] as const) : [];
 }
 
 /** Durations without a unit are Go's: nanoseconds. */
@@ -70,6 +72,3 @@ function textOf(value: unknown, placeholder: string): string {
   if (Array.isArray(value)) return value.join(",");
   return typeof value === "number" && placeholder === "duration" ? `${value}ns` : String(value);
 }
-
-const isGroup = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

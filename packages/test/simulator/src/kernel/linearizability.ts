@@ -1,5 +1,6 @@
 // Checks the simulations' register histories with @lenj/consistency.
-import { type Operation as Checked, checkRegister, groupBy } from "@lenj/consistency";
+import { groupBy } from "@lenj/base";
+import { type Operation as Checked, checkRegister } from "@lenj/consistency";
 
 /** What a client did to one key. Values of writes are unique in a run. */
 export interface Operation {

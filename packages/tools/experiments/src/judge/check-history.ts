@@ -3,6 +3,7 @@
 // Every object is a counter that starts at 0. A writer reads it, adds one, and updates it with the resourceVersion that it read as the
 // precondition. A correct api-server therefore gives each value to exactly one write and one resourceVersion, and the values order the
 // history without a search. A write with an unknown outcome may be applied at any later time, or never.
+import { countBefore } from "@lenj/base";
 import type { CounterCall, CounterRead, CounterState, CounterWrite, History, WatchedChange, WatchRecord } from "../record.js";
 
 export interface Breach {
@@ -111,13 +112,13 @@ function collectEvidence(calls: readonly CounterCall[], sightings: readonly Sigh
 function createFloor(sightings: readonly Sighting[]): (atMs: number) => number {
   const highest: number[] = [0];
   for (const { value } of sightings) highest.push(Math.max(highest.at(-1) as number, value));
-  return (atMs) => highest[countWhile(sightings, (sighting) => sighting.atMs < atMs)] as number;
+  return (atMs) => highest[countBefore(sightings, (sighting) => sighting.atMs < atMs)] as number;
 }
 
 /** `stored` is in the order of resourceVersions. A relist excuses only the changes between the end of one watch and the next LIST. */
 function checkWatches(watches: readonly WatchRecord[], stored: readonly WatchedChange[]): Breach[] {
   const breaches: Breach[] = [];
-  const countUpTo = (version: number): number => countWhile(stored, ({ resourceVersion }) => resourceVersion <= version);
+  const countUpTo = (version: number): number => countBefore(stored, ({ resourceVersion }) => resourceVersion <= version);
   for (const { fromVersion, untilVersion, changes } of watches) {
     let version = fromVersion;
     for (const { atMs, key, resourceVersion } of changes) {
@@ -131,15 +132,4 @@ function checkWatches(watches: readonly WatchRecord[], stored: readonly WatchedC
         breaches.push({ atMs, text: `${key}: a watch missed the change to ${value} (resourceVersion ${resourceVersion})` });
   }
   return breaches;
-}
-
-/** The length of the prefix for which `holds` is true, by binary search. */
-function countWhile<T>(items: readonly T[], holds: (item: T) => boolean): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(items[middle] as T)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

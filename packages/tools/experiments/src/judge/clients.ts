@@ -1,15 +1,6 @@
 // Judges the history that a client of the user's data store printed. Pure.
-import {
-  type Anomaly,
-  checkConsistency,
-  formatOperation,
-  formatValue,
-  groupBy,
-  type Model,
-  type Operation,
-  parseHistory,
-} from "@lenj/consistency";
-import { plural } from "@lenj/lab";
+import { groupBy, plural } from "@lenj/base";
+import { type Anomaly, checkConsistency, formatOperation, formatValue, type Model, type Operation, parseHistory } from "@lenj/consistency";
 import type { Bounds } from "../experiment.js";
 import type { ClientRecord, Series } from "../record.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow } from "./findings.js";

@@ -1,6 +1,6 @@
 // What the report and the dashboard plot: latency and rates in intervals of time, and when faults and steps were in effect.
 // Times are seconds. Pure.
-import { groupBy } from "@lenj/consistency";
+import { groupBy } from "@lenj/base";
 import { seriesOf } from "../judge/clients.js";
 import type { History, Progress, RequestRecord, Series, Span } from "../record.js";
 

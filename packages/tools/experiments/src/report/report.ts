@@ -1,5 +1,5 @@
 // An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
-import { plural } from "@lenj/lab";
+import { plural } from "@lenj/base";
 import type { Experiment } from "../experiment.js";
 import type { ClientFigures } from "../judge/clients.js";
 import { type OperationRow, seconds } from "../judge/findings.js";

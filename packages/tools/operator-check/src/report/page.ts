@@ -1,7 +1,8 @@
 // A report as one HTML file that loads nothing and has no scripts. Pure.
+import { plural } from "@lenj/base";
 import { escapeXML } from "@lenj/experiments/report/report";
 import type { Symptom } from "../result.js";
-import { counted, describeCoverage, describeStep, describeVerdict, listsOf, type Report, type ReportedFinding } from "./report.js";
+import { describeCoverage, describeStep, describeVerdict, listsOf, type Report, type ReportedFinding } from "./report.js";
 import { withoutColors } from "./text.js";
 
 export const pageStart = `<!doctype html>\n<html lang="en">\n<meta charset="utf-8">\n<meta name="generator" content="lenj check-operator">\n`;
@@ -39,7 +40,7 @@ function formatFinding(report: Report, finding: ReportedFinding, number: number)
 ${table([], entries)}
 <h3>Result</h3>
 ${symptoms.map(formatSymptom).join("\n")}
-${others.length === 0 ? "" : details(`${counted(others.length, "more plan")} with this result`, list(others))}
+${others.length === 0 ? "" : details(`${plural(others.length, "more plan")} with this result`, list(others))}
 <h3>Usual remedy</h3>
 <p>${escapeXML(remedy)}</p>
 <h3>Replay</h3>

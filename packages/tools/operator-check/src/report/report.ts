@@ -1,4 +1,5 @@
 // What every form of report says: a campaign's result with remedies, replay commands and the verdict. Pure.
+import { plural } from "@lenj/base";
 import { quoteIfNeeded } from "@lenj/lab";
 import type { CampaignResult, Finding, PlanResult } from "../result.js";
 import { type BaselineEntry, isFixed } from "./baseline.js";
@@ -44,14 +45,12 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
   };
 }
 
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
-
 export const describeStep = ({ steps }: Report, { plan }: Finding): string => `${plan.step + 1} of ${steps.length}, ${steps[plan.step]}`;
 
 export function describeVerdict({ findings }: Report): string {
   const knownCount = findings.filter(({ known }) => known).length;
-  if (knownCount === 0) return counted(findings.length, "finding");
-  return `${counted(findings.length - knownCount, "new finding")}, ${knownCount} in the baseline`;
+  if (knownCount === 0) return plural(findings.length, "finding");
+  return `${plural(findings.length - knownCount, "new finding")}, ${knownCount} in the baseline`;
 }
 
 /** "2 crash-after, 1 conflict". */
@@ -67,7 +66,7 @@ export function describeCoverage({ plans, prunedCount, runCount, durationMs, not
   });
   const outcomes = tally(plans.map(({ outcome }) => outcome.replace("-", " ")));
   return [
-    `${counted(plans.length, "plan")}${outcomes && `: ${outcomes}`}. ${counted(prunedCount, "equivalent plan")} pruned. ${counted(runCount, "run")} in ${Math.round(durationMs / 1_000)} s.`,
+    `${plural(plans.length, "plan")}${outcomes && `: ${outcomes}`}. ${plural(prunedCount, "equivalent plan")} pruned. ${plural(runCount, "run")} in ${Math.round(durationMs / 1_000)} s.`,
     ...leftOut,
     ...having("unconfirmed").map(({ id }) => `Plan ${id} showed a symptom that did not repeat.`),
     ...notes,

@@ -1,6 +1,7 @@
 // A report for the terminal. Pure.
+import { plural } from "@lenj/base";
 import type { StoryEntry, Symptom } from "../result.js";
-import { counted, describeCoverage, describeStep, describeVerdict, listsOf, type Report, type ReportedFinding, tally } from "./report.js";
+import { describeCoverage, describeStep, describeVerdict, listsOf, type Report, type ReportedFinding, tally } from "./report.js";
 
 /** Longer lists and log lines are cut. The HTML and JSON reports have them whole. */
 const itemsMax = 6;
@@ -28,7 +29,7 @@ export function formatFinding(report: Report, finding: ReportedFinding): string 
     Fault: [plan.description],
     Story: formatStory(story),
     Result: firstOf(symptoms, formatSymptom),
-    Also: otherPlans.length === 0 ? [] : [`${counted(otherPlans.length, "more plan")}: ${tally(otherPlans.map(({ kind }) => kind))}`],
+    Also: otherPlans.length === 0 ? [] : [`${plural(otherPlans.length, "more plan")}: ${tally(otherPlans.map(({ kind }) => kind))}`],
     Remedy: remedy.split(/(?<=\.) /),
     Replay: [replay],
   };

@@ -1,8 +1,9 @@
 // How components read the cluster. Parameters are compared as JSON, so they need no memoization.
+import { messageOf } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import { createContext, type RefObject } from "preact";
 import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { messageOf, type Query, type Stream } from "../../protocol/calls.js";
+import type { Query, Stream } from "../../protocol/calls.js";
 import { type ObjectSelection, watchObjects } from "../../protocol/reads.js";
 import type { DataSource } from "../../protocol/source.js";
 import type { ClusterState } from "./cluster-state.js";

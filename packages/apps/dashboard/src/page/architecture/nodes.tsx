@@ -1,7 +1,8 @@
 // The cards of the nodes, with their pods and processes.
+import { groupBy } from "@lenj/base";
 import type { LabStatus } from "@lenj/lab";
 import { useComputed } from "@preact/signals";
-import { groupBy, nodeStatusOf } from "../../model/world.js";
+import { nodeStatusOf } from "../../model/world.js";
 import { useCluster } from "../app/hooks.js";
 import { Card } from "./card.js";
 import { Pods } from "./pods.js";

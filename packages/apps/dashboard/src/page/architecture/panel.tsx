@@ -1,11 +1,11 @@
 // The actions for the selected card or pod, each with its command, and the steps of a write or a pod.
+import { messageOf } from "@lenj/base";
 import { useEffect, useState } from "preact/hooks";
 import { type Action, actionsOn } from "../../model/actions.js";
 import { demonstrations } from "../../model/demonstrations.js";
 import { type LifeStep, lifeOfPod, lifeOfWrite } from "../../model/lives.js";
 import { nodeRef, podRef } from "../../model/object-ref.js";
 import { formatDistance } from "../../model/story.js";
-import { messageOf } from "../../protocol/calls.js";
 import { followWrite, runAction } from "../../protocol/commands.js";
 import { useCluster } from "../app/hooks.js";
 import { hrefToView } from "../app/router.js";

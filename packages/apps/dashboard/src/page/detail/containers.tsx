@@ -1,8 +1,8 @@
 // The log of a pod's container, and a terminal in it.
+import { messageOf } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Terminal as XTerm } from "@xterm/xterm";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { messageOf } from "../../protocol/calls.js";
 import { execInPod } from "../../protocol/commands.js";
 import { type ContainerRef, followLog, logLinesMax } from "../../protocol/reads.js";
 import type { TabProps } from "../app/extensions.js";

@@ -1,10 +1,11 @@
 // Small components that every view uses. All of them render users' text as text.
+
 import { formatHumanDuration } from "@lenj/apimachinery/time/human-duration";
+import { messageOf } from "@lenj/base";
 import { type ComponentChildren, type ComponentProps, createContext } from "preact";
 import { useContext, useErrorBoundary } from "preact/hooks";
 import { formatRef, type ObjectRef } from "../../model/object-ref.js";
 import type { Revision, Tone } from "../../model/workloads.js";
-import { messageOf } from "../../protocol/calls.js";
 import { useCluster } from "../app/hooks.js";
 import { hrefTo, route } from "../app/router.js";
 import { Icon, type IconName } from "./icon.js";

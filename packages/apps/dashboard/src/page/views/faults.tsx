@@ -1,4 +1,5 @@
 // The active faults, and a form for each fault. The forms derive from the fault descriptors and the lab's capabilities.
+import { capitalize } from "@lenj/base";
 import {
   describeFault,
   type FaultType,
@@ -25,7 +26,6 @@ import { toast } from "../ui/toasts.js";
 
 const scopeTitles = { lab: "Lab", pod: "Pods", "service account": "Service accounts" };
 const duration: Parameter = { name: "for", unit: "duration", example: "30s", help: "clear the fault after this time" };
-const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 export function Faults() {
   const capabilities = useCluster().capabilities.value;

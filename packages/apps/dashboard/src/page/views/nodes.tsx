@@ -1,7 +1,8 @@
 // Nodes, with the share of their resources that pods have requested.
+import { groupBy } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { NodeView, PodView } from "../../model/messages.js";
-import { groupBy, nodeStatusOf } from "../../model/world.js";
+import { nodeStatusOf } from "../../model/world.js";
 import { useCluster, useObjects } from "../app/hooks.js";
 import { filter } from "../app/router.js";
 import { Badge, Notice, Page } from "../ui/basics.js";

@@ -1,7 +1,8 @@
 // Views that list objects of any kind, with the columns that the API server gives to `kubectl get`.
+import { groupBy } from "@lenj/base";
 import type { KubeObject, ServedResource } from "@lenj/client";
 import { formatKind, parseKind, podRef } from "../../model/object-ref.js";
-import { compareNames, groupBy } from "../../model/world.js";
+import { compareNames } from "../../model/world.js";
 import { type ResourceTable, watchTable } from "../../protocol/reads.js";
 import { useCluster, useLatest } from "../app/hooks.js";
 import { filter, namespace, navigate, route } from "../app/router.js";

@@ -1,7 +1,7 @@
 // Services, each with the endpoints of its EndpointSlices.
+import { groupBy } from "@lenj/base";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { refOf, refTo } from "../../model/object-ref.js";
-import { groupBy } from "../../model/world.js";
 import { useObjects } from "../app/hooks.js";
 import { filter, namespace } from "../app/router.js";
 import { Badge, Notice, ObjectLink } from "../ui/basics.js";

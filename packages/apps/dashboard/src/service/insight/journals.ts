@@ -2,9 +2,8 @@
 //
 // J1. Entries that were read are kept when their process dies, whose journal is only in its memory.
 // J2. A process that does not respond does not delay the others.
-import { delay } from "@lenj/base";
+import { delay, messageOf } from "@lenj/base";
 import type { Timed } from "@lenj/base/journal";
-import { messageOf } from "../../protocol/calls.js";
 import type { CallContext } from "../../protocol/dispatcher.js";
 import { type JournalBatch, type JournalSelection, journalEntriesMax } from "../../protocol/insight.js";
 import type { ReadAccess } from "../access.js";

@@ -2,8 +2,8 @@
 //
 // S1. A tab keeps its session across reloads. A new tab continues the user's own session.
 // S2. A session from a link stays in its tab: it never replaces the user's own. It runs no JavaScript until the user allows that.
+import { messageOf } from "@lenj/base";
 import { navigate, route } from "@lenj/dashboard/page/app/router";
-import { messageOf } from "@lenj/dashboard/protocol/calls";
 import { effect, signal, untracked } from "@preact/signals";
 import { decodeLink } from "../../replay/link.js";
 import { readRecording } from "../../replay/recording.js";

@@ -3,6 +3,7 @@
 // M1. What was reached is in the status before the next step begins: a restart at any point goes on from there.
 // M2. One migration of a resource runs at a time, the oldest first.
 // No defineController: the objects that are written are read page by page, and are in no cache.
+import { messageOf } from "@lenj/base";
 import { type ApiClient, type KubeObject, resources } from "@lenj/client";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import type { CatalogEntry } from "../../core/resource-catalog.js";
@@ -78,7 +79,7 @@ export function createStorageVersionMigrator(context: ControllerContext): Contro
       await rewriteAll({ client, entry, checkpoint: migration.status?.resourceVersion ?? "", signal });
     } catch (error) {
       if (signal.aborted || isPassing(error)) throw error;
-      await fail(migration, `migration encountered unhandled error: ${error instanceof Error ? error.message : String(error)}`, signal);
+      await fail(migration, `migration encountered unhandled error: ${messageOf(error)}`, signal);
       return;
     }
     const succeeded = { type: "Succeeded", status: "True", reason: "StorageVersionMigrationSucceeded", message: "" } as const;

@@ -1,4 +1,5 @@
 // CRI errors, distinguished by gRPC code. An in-memory runtime uses the same codes.
+import { messageOf } from "@lenj/base";
 
 /** What of grpc-js' ServiceError matters here. */
 interface CodedError {
@@ -28,7 +29,7 @@ export function isRefusal(error: unknown): boolean {
 /** "rpc error: code = NotFound desc = ...", as Go clients format it in events. */
 export function describeCRIError(error: unknown): string {
   const code = criErrorCode(error);
-  if (code === undefined) return error instanceof Error ? error.message : String(error);
+  if (code === undefined) return messageOf(error);
   const { details, message } = error as CodedError;
   return `rpc error: code = ${codeNames[code] ?? `Code(${code})`} desc = ${details ?? message}`;
 }

@@ -1,6 +1,8 @@
 // Adapts plain functions to CRI handlers, and translates their errors to gRPC statuses.
+
 import { type handleUnaryCall, status } from "@grpc/grpc-js";
 import type { Logger } from "@lenj/base";
+import { messageOf } from "@lenj/base";
 import type { RpcCall, RpcStatus, UnaryHandler } from "@lenj/grpc";
 import { isRuntimeError, type RuntimeErrorCode } from "../../core/errors.js";
 
@@ -29,7 +31,7 @@ const grpcCodes: Readonly<Record<RuntimeErrorCode, status>> = {
 export function statusOf(error: unknown): RpcStatus {
   return {
     code: isRuntimeError(error) ? grpcCodes[error.code] : status.UNKNOWN,
-    details: error instanceof Error ? error.message : String(error),
+    details: messageOf(error),
   };
 }
 

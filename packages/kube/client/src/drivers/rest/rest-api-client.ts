@@ -1,6 +1,7 @@
 // ApiClient over the Kubernetes REST API in JSON: works against any conforming api-server.
 
 import type { Clock } from "@lenj/base";
+import { messageOf } from "@lenj/base";
 import type { metav1 } from "@lenj/proto/k8s";
 import type {
   ApiClient,
@@ -262,8 +263,4 @@ async function readBody(response: HttpResponse): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const chunk of response.body) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks).toString("utf8");
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,9 +1,10 @@
 // LabClient over lenj.lab.v1.
 
+import { messageOf } from "@lenj/base";
 import type { JournalPage } from "@lenj/base/journal";
 import { type Fault, toFault } from "@lenj/faults";
 import { LabServiceService as methods } from "@lenj/proto/lab";
-import { LabDownError, LabError, messageOf } from "../errors.js";
+import { LabDownError, LabError } from "../errors.js";
 import type { Capabilities, Injected, InjectOptions, LabClient, LabSession } from "../lab-client.js";
 import { decodeActiveFault, decodeStatus, defined, encodeFault } from "../messages.js";
 import { type LabChannel, supervisorMethods } from "./lab-channel.js";

@@ -1,4 +1,5 @@
 // Serves ts-proto service definitions with grpc-js, from handlers that are plain async functions.
+
 import { once } from "node:events";
 import type { Server as Listener, Socket } from "node:net";
 import {
@@ -11,7 +12,8 @@ import {
   status,
   type UntypedHandleCall,
 } from "@grpc/grpc-js";
-import { LabError, messageOf } from "../errors.js";
+import { messageOf } from "@lenj/base";
+import { LabError } from "../errors.js";
 
 /** `signal` aborts when the call ends, however that happens. The stream ends when the handler resolves. */
 type StreamHandler<Request, Response> = (request: Request, send: (response: Response) => void, signal: AbortSignal) => Promise<unknown>;

@@ -1,13 +1,15 @@
 // Reads the journal of a control plane process over the lab's network.
+
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
 import { json } from "node:stream/consumers";
 import { connect as connectTLS } from "node:tls";
+import { messageOf } from "@lenj/base";
 import { type JournalPage, journalPath } from "@lenj/base/journal";
 import { connectInside } from "../../api/drivers/tunnels.js";
-import { messageOf, unknownName } from "../../api/errors.js";
+import { unknownName } from "../../api/errors.js";
 import type { ServiceProxy } from "../../api/lab-client.js";
 import { apiserverPorts, controllerManagerAddress, schedulerAddress, storePorts } from "../../topology/addresses.js";
 import type { LabPaths } from "../../topology/config.js";

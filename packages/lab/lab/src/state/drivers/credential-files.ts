@@ -1,18 +1,12 @@
 // Reads, checks and writes the files of a lab's keys, certificates and kubeconfigs. Changes are collected and synced together.
 //
 // C1. A certificate counts only with the key that belongs to it, so a crash between the two renames is repaired like a missing file.
+
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { type DurableFile, writeAllDurably } from "@lenj/base/durable";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
-
-function attempt<T>(parse: () => T): T | undefined {
-  try {
-    return parse();
-  } catch {
-    return undefined;
-  }
-}
 
 export class CredentialFiles {
   /** The files that were found damaged and are replaced, relative to the directory. */

@@ -1,10 +1,11 @@
 // Asks the api-server whether the writes that start a pod would be admitted, and whether components have their permissions. No request stores anything.
 //
 // Owns:  the dry runs in flight, which a slow webhook can hold for longer than a status may take.
+
 import { setTimeout } from "node:timers/promises";
+import { messageOf } from "@lenj/base";
 import { type ApiClient, isApiError, isConflict, isNotFound, resources } from "@lenj/client";
 import type { authorizationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
-import { messageOf } from "../../api/errors.js";
 import { dryRunPendingText } from "../pod-obstacles.js";
 import { probeMsMax } from "./probes.js";
 

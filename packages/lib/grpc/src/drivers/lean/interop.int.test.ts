@@ -4,7 +4,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect as connectHttp2 } from "node:http2";
 import { tmpdir } from "node:os";
-import { silentLogger } from "@lenj/base";
+import { messageOf, silentLogger } from "@lenj/base";
 import { itNeeding } from "@lenj/base/testing";
 import { type TextHandlers, textService } from "../../testing/text-service.js";
 import { Listener, type ListenerTLS } from "../listener.js";
@@ -66,7 +66,7 @@ describe("other clients of the lean driver", () => {
   let listener: Listener;
   const driver = createLeanDriver({
     receiveBytesMax: 4 * 1_024 * 1_024,
-    toStatus: (error) => ({ code: 9, details: error instanceof Error ? error.message : String(error) }),
+    toStatus: (error) => ({ code: 9, details: messageOf(error) }),
     logger: silentLogger,
   });
   driver.addService(textService, handlers as Readonly<Record<string, (first: never, second: never) => unknown>>);

@@ -1,6 +1,6 @@
 // `lenj-store snapshot …` and `lenj-store restore`: what etcdctl and etcdutl do with snapshots, with their flags. The other commands have
 // files of their own.
-import { SystemClock } from "@lenj/base";
+import { messageOf, SystemClock } from "@lenj/base";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { parseList } from "../../commands/parse-list.js";
 import { formatStatus, type OutputForm, outputForms } from "../../commands/print-status.js";
@@ -38,7 +38,7 @@ export async function runStoreCommand(argv: readonly string[], signal: AbortSign
     await createProgram(signal).parseAsync(argv, { from: "user" });
     return 0;
   } catch (error) {
-    process.stderr.write(`Error: ${error instanceof Error ? error.message : String(error)}\n`);
+    process.stderr.write(`Error: ${messageOf(error)}\n`);
     return 1;
   }
 }

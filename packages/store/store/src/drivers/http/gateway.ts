@@ -10,6 +10,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createFileRegistry, type DescMessage, fromBinary, fromJsonString, toBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
+import { messageOf } from "@lenj/base";
 import { requestURL } from "@lenj/component-base";
 import type { DuplexHandler, RpcCall, RpcMethod, RpcStatus, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import { etcdDescriptorSet } from "@lenj/proto/etcd";
@@ -143,7 +144,7 @@ export class Gateway {
       const message = fromJsonString(route.input, text, { ignoreUnknownFields: true, registry: this.#registry });
       return { value: route.method.requestDeserialize(Buffer.from(toBinary(route.input, message))) };
     } catch (error) {
-      return { problem: error instanceof Error ? error.message : String(error) };
+      return { problem: messageOf(error) };
     }
   }
 

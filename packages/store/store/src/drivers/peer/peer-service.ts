@@ -1,7 +1,9 @@
 // What peers bring: messages, whole states, questions about leases.
 //
 // Not:   what messages mean (raft), when state is replaced (member), the ways to peers (peer-transport).
+
 import type { Logger } from "@lenj/base";
+import { messageOf } from "@lenj/base";
 import type { RpcDuplexStream, RpcHandlers, RpcServerStream, RpcService, RpcStatus } from "@lenj/grpc";
 import {
   type ClusterInfoReply,
@@ -87,7 +89,7 @@ export function peerService(receiver: PeerReceiver, states: StateReceiver, logge
           () => stream.end(),
           (error: unknown) => {
             logger.warn("Snapshot refused", { error });
-            stream.fail(new PeerRefused(grpcStatus.ABORTED, error instanceof Error ? error.message : String(error)));
+            stream.fail(new PeerRefused(grpcStatus.ABORTED, messageOf(error)));
           },
         );
     },

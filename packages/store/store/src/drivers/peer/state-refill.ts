@@ -5,7 +5,9 @@
 //     it waits, which for raft is a member that is down. The leader confirms that it leads before it sends, so that what it sends reaches
 //     at least as far as the log of the asking member had been cut.
 // F2. Who leads may have joined since this member last heard of anybody: peers that do not lead are asked who the members are now.
+
 import type { Clock, Logger } from "@lenj/base";
+import { messageOf } from "@lenj/base";
 import type { FetchStateRequest, SnapshotChunk } from "@lenj/proto/raft";
 import type { PeerAddress } from "../../replica/ports.js";
 import { IncomingState, type PartialStates } from "./incoming-state.js";
@@ -52,7 +54,7 @@ export async function fetchState(options: RefillOptions): Promise<void> {
           logger.info("Received the leader's state", { leader: id.toString(16), bytes });
           return;
         } catch (error) {
-          refusals.push(`${url}: ${error instanceof Error ? error.message : String(error)}`);
+          refusals.push(`${url}: ${messageOf(error)}`);
         }
         peers = withMembers(peers, await membersAt(url, options));
       }

@@ -1,3 +1,4 @@
+import { messageOf } from "@lenj/base";
 import type { RpcCall, RpcDuplexStream } from "@lenj/grpc";
 import { isMvccError } from "@lenj/mvcc";
 import { isStoreError } from "@lenj/store/core";
@@ -179,5 +180,5 @@ class ServerStream implements RpcDuplexStream<unknown, unknown> {
 
 function codeOf(error: unknown): string {
   if (isStoreError(error) || isMvccError(error)) return error.code;
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

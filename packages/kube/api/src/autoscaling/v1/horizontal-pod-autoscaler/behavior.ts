@@ -1,4 +1,5 @@
 // The annotation that carries an autoscaler's behavior names fields as Go does, with capitals, and shows absent ones as null.
+import { capitalize } from "@lenj/base";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
 
 type Behavior = autoscalingv2.HorizontalPodAutoscalerBehavior;
@@ -23,9 +24,9 @@ export function behaviorFromText(text: string | undefined): Behavior | undefined
 
 function rulesToGo(rules: autoscalingv2.HPAScalingRules | undefined): object | null {
   if (rules === undefined) return null;
-  const policies = rules.policies?.map((policy) => Object.fromEntries(policyFields.map((name) => [capitalized(name), policy[name]])));
+  const policies = rules.policies?.map((policy) => Object.fromEntries(policyFields.map((name) => [capitalize(name), policy[name]])));
   const all = { ...rules, policies };
-  return Object.fromEntries(rulesFields.map((name) => [capitalized(name), all[name] ?? null]));
+  return Object.fromEntries(rulesFields.map((name) => [capitalize(name), all[name] ?? null]));
 }
 
 /** Go reads field names in any case; absent values were written as null. */
@@ -34,8 +35,4 @@ function lowered(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   const entries = Object.entries(value).filter(([, field]) => field !== null);
   return Object.fromEntries(entries.map(([name, field]) => [name.charAt(0).toLowerCase() + name.slice(1), lowered(field)]));
-}
-
-function capitalized(name: string): string {
-  return name.charAt(0).toUpperCase() + name.slice(1);
 }

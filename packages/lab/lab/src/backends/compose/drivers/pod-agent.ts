@@ -3,10 +3,10 @@
 // A1. It clears its faults when its standard input closes, so they end even if the lab's server on the host is killed.
 import { hostname } from "node:os";
 import { createInterface } from "node:readline";
-import { SystemClock } from "@lenj/base";
+import { messageOf, SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import type { Fault, FaultType } from "@lenj/faults";
-import { LabError, type LabErrorCode, messageOf } from "../../../api/errors.js";
+import { LabError, type LabErrorCode } from "../../../api/errors.js";
 import { runtimeSocket } from "../../../topology/nodes.js";
 import type { ObjectFaultHandler } from "../../backend.js";
 import { podFaultHandlers } from "../../pods/drivers/injectors.js";

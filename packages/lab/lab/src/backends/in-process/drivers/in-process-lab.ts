@@ -1,9 +1,9 @@
 // A lab in this process: @lenj/cluster in real time, with fake nodes. It needs no root, and has no store processes and no Service network.
-import { SystemClock } from "@lenj/base";
+import { messageOf, SystemClock } from "@lenj/base";
 import { isNotFound, resources } from "@lenj/client";
 import { type Cluster, type ClusterOptions, startCluster } from "@lenj/cluster";
 import { apiFaultTypes, describeCleared, type Fault, type FaultType, settingOf } from "@lenj/faults";
-import { LabError, messageOf, unknownName } from "../../../api/errors.js";
+import { LabError, unknownName } from "../../../api/errors.js";
 import type { Change, LabClient, LabOperations, ObjectReference } from "../../../api/lab-client.js";
 import { LabService } from "../../../api/lab-service.js";
 import { EventFeed } from "../../../events/event-feed.js";

@@ -1,16 +1,14 @@
 // From started processes to a lab that is ready: waits for each part, and writes what the lab itself adds to the cluster.
 
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, delay, type Logger, messageOf, plural } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../../api/control.js";
-import { messageOf } from "../../../api/errors.js";
 import { recordRevision } from "../../../state/drivers/store-revision.js";
 import { type Component, isSinceStart } from "../../../status/component-flags.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
 import { requirementsOf } from "../../../status/problems.js";
-import { plural } from "../../../text/plural.js";
 import { chaosMeshAddress, chaosMeshPorts, ordinals } from "../../../topology/addresses.js";
 import { clusterObjects } from "../../../topology/cluster-objects.js";
 import type { LabConfig } from "../../../topology/config.js";

@@ -2,12 +2,14 @@
 //
 // C1. A child inherits the patch. execve maps a new vDSO, which is patched before the program starts.
 // C2. Running processes are stopped while their code changes.
+
 import { readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import { type Patch, planClockPatches } from "@lenj/syscalls/faults";
 import { LabError } from "../../../api/errors.js";
 import type { PodInjector } from "./pod-faults.js";
-import { attempt, confirm, type MainProcess, readMemory, stopProcesses, threadsOf, writeMemory } from "./processes.js";
+import { confirm, type MainProcess, readMemory, stopProcesses, threadsOf, writeMemory } from "./processes.js";
 import { followContainers, observe } from "./tracing.js";
 import { Undo } from "./undo.js";
 

@@ -4,9 +4,9 @@
 // P1. A fault belongs to one sandbox of one pod, and is undone when that ends. A new pod with the same name is not affected.
 // P2. An injection that fails is undone at once.
 import { isDeepStrictEqual } from "node:util";
-import { KeyedLock } from "@lenj/base";
+import { KeyedLock, messageOf } from "@lenj/base";
 import { type Fault, type FaultType, isLasting, settingOf } from "@lenj/faults";
-import { LabError, messageOf } from "../../../api/errors.js";
+import { LabError } from "../../../api/errors.js";
 import type { ObjectFaultHandler } from "../../backend.js";
 import { type PodHost, RunningPod, readPod } from "./running-pod.js";
 import { Undo } from "./undo.js";

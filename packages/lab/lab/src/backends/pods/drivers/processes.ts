@@ -1,20 +1,13 @@
 // The processes of containers, as the supervisor sees them in /proc. Any of them may exit at any time.
+
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, writeSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
+import { attempt } from "@lenj/base";
 import { threadStatesOf } from "../../../host/drivers/process-tree.js";
 import type { Undo } from "./undo.js";
 
 const confirmMsMax = 30_000;
 const pollMs = 5;
-
-/** Undefined if `read` fails. */
-export function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}
 
 /** Waits for a fault to take effect. */
 export async function confirm(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {

@@ -1,10 +1,12 @@
 // Kills and pauses the containers of a pod.
+
 import { randomUUID } from "node:crypto";
 import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { isConflict, isNotFound, resources } from "@lenj/client";
 import { holdDirectoryOf } from "@lenj/kubelet/holds";
 import type { PodInjector } from "./pod-faults.js";
-import { attempt, confirm, sendSignal, stopProcesses } from "./processes.js";
+import { confirm, sendSignal, stopProcesses } from "./processes.js";
 import { callMsMax, type RunningContainer, type RunningPod } from "./running-pod.js";
 import type { Undo } from "./undo.js";
 

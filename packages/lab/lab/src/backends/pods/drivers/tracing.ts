@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname } from "node:path";
-import { KeyedLock } from "@lenj/base";
+import { attempt, KeyedLock } from "@lenj/base";
 import { execGateOf } from "@lenj/runtime/faults";
 import { syscallNumber } from "@lenj/syscalls";
 import {
@@ -22,7 +22,7 @@ import {
 } from "@lenj/syscalls/faults";
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
 import { type FileCall, fileCalls } from "../file-calls.js";
-import { attempt, confirm, statusField, threadsOf } from "./processes.js";
+import { confirm, statusField, threadsOf } from "./processes.js";
 import type { RunningContainer, RunningPod } from "./running-pod.js";
 import { Undo } from "./undo.js";
 

@@ -1,6 +1,8 @@
 // Delays and fails a container's system calls on the files of its volumes. The volume itself is never changed.
+
 import { constants, existsSync, lstatSync, readlinkSync } from "node:fs";
 import { posix } from "node:path";
+import { attempt } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { resolveInRoot } from "@lenj/runtime/faults";
@@ -8,7 +10,7 @@ import { AT_FDCWD } from "@lenj/syscalls";
 import { LabError } from "../../../api/errors.js";
 import { compileGlob, type FileCall, fileMethods, methodsNeedingSpace } from "../file-calls.js";
 import type { PodInjector } from "./pod-faults.js";
-import { attempt, readMemory } from "./processes.js";
+import { readMemory } from "./processes.js";
 import { followContainers, type Observer, observe } from "./tracing.js";
 
 const errorNumbers = { full: 28, broken: 5 } as const;

@@ -1,8 +1,7 @@
 // Empties nodes, as `kubectl drain` does. A drain that does not finish leaves its nodes as schedulable as they were.
-import { type Clock, delay } from "@lenj/base";
+import { type Clock, delay, messageOf } from "@lenj/base";
 import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { messageOf } from "../../../../api/errors.js";
 
 const pollMs = 250;
 /** Without a pod that leaves. One that terminates may have a long grace period. */

@@ -1,6 +1,6 @@
 // More or fewer nodes for a lab that runs. Those that go are emptied first, as `kubectl drain` does.
 
-import { type Clock, delay } from "@lenj/base";
+import { type Clock, delay, plural } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { LabStatus } from "../../../../api/control.js";
@@ -9,7 +9,6 @@ import { updateLab } from "../../../../state/drivers/lab-state.js";
 import { ensureCredentials } from "../../../../state/drivers/pki.js";
 import { isReady } from "../../../../status/problems.js";
 import { StartWatch } from "../../../../status/start-problems.js";
-import { plural } from "../../../../text/plural.js";
 import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
 import { nodeName, nodesMax } from "../../../../topology/nodes.js";
 import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
