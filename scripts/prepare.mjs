@@ -2,7 +2,7 @@
 // Nobody reads type errors there, so the sources are only translated, in seconds.
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { isInstalled, setUpToRun, step, translateAll } from "./setup.mjs";
+import { isInstalled, setUpToRun, step, translateAndBundle } from "./setup.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const unpacked = `${root}dist/install`;
@@ -14,7 +14,7 @@ if (event === "prepack") {
   await setUpToRun();
   build();
 } else if (isPreparedAsDependency() && existsSync(`${root}node_modules/esbuild`)) {
-  await translateAll();
+  await translateAndBundle();
   build();
   // npm also prepares a directory of the user's that is installed by its path. Only npm's own temporary clone may be overwritten.
   if (/[\\/]_cacache[\\/]tmp[\\/]git-clone\w+[\\/]$/.test(root)) replaceSources();

@@ -47,7 +47,10 @@ export function setUp(only = []) {
   ]);
   for (const folder of packageDirectories()) if (projects.has(folder)) invalidateStaleOutput(`${root}${folder}`);
   step(process.execPath, [tsc, "-b", ...projects]);
-  if (only.length === 0) makePrograms();
+  if (only.length === 0) {
+    bundle();
+    linkPrograms();
+  }
   say(`generated and compiled (${secondsSince(startedMs)} s)`);
 }
 
@@ -69,14 +72,13 @@ export async function setUpToRun() {
   if (existsSync(translatedStamp) && readFileSync(translatedStamp, "utf8") === stateOfSources()) return;
   const startedMs = performance.now();
   say("generating and translating (some seconds)");
-  await translateAll();
-  rmSync(`${root}dist/programs/made`, { force: true });
-  makePrograms();
+  await translateAndBundle();
+  linkPrograms();
   writeFileSync(translatedStamp, stateOfSources());
   say(`generated and translated (${secondsSince(startedMs)} s)`);
 }
 
-export async function translateAll() {
+export async function translateAndBundle() {
   await translate("scripts");
   const generator = spawn(process.execPath, [`${root}scripts/dist/generate.js`], { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
   const generated = "packages/lib/proto";
@@ -86,6 +88,8 @@ export async function translateAll() {
   ]);
   if (code !== 0) process.exit(code ?? 1);
   await translate(generated);
+  rmSync(`${root}dist/programs/made`, { force: true });
+  bundle();
 }
 
 const isCompiled = () => existsSync(`${root}packages/lib/proto/dist/.tsbuildinfo`);
@@ -104,10 +108,7 @@ function stateOfSources() {
 /** esbuild is a Go program, which by default spends much of a large build on garbage collection. */
 const esbuildEnvironment = { GOGC: "off", GOMEMLIMIT: "800MiB" };
 
-function makePrograms() {
-  step(process.execPath, [`${root}scripts/dist/bundle.js`], { env: { ...esbuildEnvironment, ...process.env } });
-  linkPrograms();
-}
+const bundle = () => step(process.execPath, [`${root}scripts/dist/bundle.js`], { env: { ...esbuildEnvironment, ...process.env } });
 
 /** "to run" leaves out compiler, linters and tests: two thirds of the packages. */
 function install(extent) {

@@ -26,11 +26,12 @@ export function runCached(file: string, id: string): unknown {
   const warm = readIfThere(cache);
   const cachedData = warm ?? readIfThere(briefCache);
   const script = new Script(text.startsWith(moduleStart) ? text : moduleStart + text + moduleEnd, { filename: file, cachedData });
+  // Before it runs, because a program may exit at once.
+  if (script.cachedDataRejected === true) removeIfAllowed(warm === undefined ? briefCache : cache);
+  if (warm === undefined || script.cachedDataRejected === true) keepLater(script, cache, briefCache);
   const module = { exports: {} };
   const run = script.runInThisContext() as (...context: unknown[]) => void;
   run.call(module.exports, module.exports, createRequire(file), module, file, dirname(file));
-  if (script.cachedDataRejected === true) removeIfAllowed(warm === undefined ? briefCache : cache);
-  if (warm === undefined || script.cachedDataRejected === true) keepLater(script, cache, briefCache);
   return module.exports;
 }
 

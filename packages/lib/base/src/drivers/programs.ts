@@ -49,7 +49,9 @@ export const isBundle = (file: string): boolean => file.startsWith(bundles);
 export function areBundlesCurrent(): boolean {
   if (!existsSync(packages)) return true;
   const madeMs = changedMs(stamp);
-  return madeMs > 0 && readdirSync(packages).every((name) => changedMs(`${packages}${name}/dist/.tsbuildinfo`) <= madeMs);
+  // The bundler is in scripts.
+  const projects = [lenjPath("scripts"), ...readdirSync(packages).map((name) => packages + name)];
+  return madeMs > 0 && projects.every((project) => changedMs(`${project}/dist/.tsbuildinfo`) <= madeMs);
 }
 
 /** `begun`: what was compiled since is not in them. */
