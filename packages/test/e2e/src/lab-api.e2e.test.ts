@@ -48,7 +48,7 @@ describeLab("the lab API", () => {
       fault: { type: "bandwidth", target: node, rateBits: 1e6 },
       isInEffect: async () => (await onNode("tc", "qdisc", "show")).includes("rate 1Mbit"),
     },
-    { fault: { type: "stress", target: node, memoryBytes: 2 ** 24 }, isInEffect: () => runs("/stress.") },
+    { fault: { type: "stress", target: node, memoryBytes: 2 ** 24 }, isInEffect: () => runs("stress.js") },
     { fault: { type: "clock-skew", target: kubelet, skewMs: -5_000 }, isInEffect: () => runs("--clock-speed=") },
     {
       fault: { type: "io-fault", target: "store-1", delayMs: 5 },

@@ -201,7 +201,7 @@ describeLab("faults on pods", () => {
     await client.inject({ type: "kill", target: "pod/web-1", hold: true });
     await reader.type("lenj pause pod/web-0");
     const pids = labPids();
-    process.kill(pids.findLast((pid) => /\/supervise\./.test(procFile(pid, "cmdline"))) as number, "SIGKILL");
+    process.kill(pids.findLast((pid) => /\bsupervise\.js/.test(procFile(pid, "cmdline"))) as number, "SIGKILL");
     await eventually("the lab's processes to exit", async () => pids.every((pid) => procFile(pid, "cmdline") === ""));
     client.close();
     await lab.up();
