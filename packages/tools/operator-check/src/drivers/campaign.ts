@@ -228,7 +228,11 @@ class Campaign {
 
   async #judge(plan: Plan, learned: Reference): Promise<Verdict> {
     const known = (await this.#controlFields) ?? [];
-    const reference = { ...learned, unstableFields: [...learned.unstableFields, ...known] };
+    const reference = {
+      ...learned,
+      unstableFields: [...learned.unstableFields, ...known],
+      stages: learned.stages.map((stage) => ({ ...stage, varyingFields: [...stage.varyingFields, ...known] })),
+    };
     const first = await this.#attempt({ plan, reference, patience: 1 });
     if ("outcome" in first) return first;
     let { symptoms } = first;
