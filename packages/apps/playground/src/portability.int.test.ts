@@ -80,7 +80,7 @@ it("names a file that does", async () => {
 
 it("calls no method that only Buffer has", async () => {
   const compiled = (await bundle(worker)).map(([file]) => file).filter((file) => file.startsWith("packages/"));
-  const sources = [...new Set(compiled)].map((file) => root + file.replace("/dist/", "/src/").replace(/\.js$/, ".ts"));
+  const sources = [...new Set(compiled)].map((file) => root + file.replace("/dist/", "/src/").replace(/js$/, "ts"));
   expect(sources).toContain(`${root}packages/store/store/src/replica/replica.ts`);
   const sample = writeSample("methods.ts", "export const text = (key: Buffer) => key.toString();");
   expect(findBufferMethods([...sources, sample])).toEqual([`${sample}(1,38)`]);
