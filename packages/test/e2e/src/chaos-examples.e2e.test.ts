@@ -73,7 +73,7 @@ describeLab("the chaos examples", () => {
     for (const [name, text] of files) writeFileSync(`${reader.folder}/${name}`, text);
     const valid = await reader.type("lenj experiment validate mine.yaml", { "mine.yaml": "*.yaml" });
     expect(valid.match(/is valid/g)).toHaveLength(files.filter(([name]) => name.endsWith(".yaml")).length);
-    expect(await reader.type("lenj experiment schema > experiment.schema.json", {}, "cat experiment.schema.json")).toContain(
+    expect(await reader.type("lenj schema experiment > experiment.schema.json", {}, "cat experiment.schema.json")).toContain(
       '"Lenj experiment"',
     );
     await reader.type("python3 counter.py < /dev/null > history.jsonl");

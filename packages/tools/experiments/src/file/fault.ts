@@ -27,6 +27,7 @@ import { selection } from "./common-fields.js";
 import type { ExperimentFile } from "./file-problems.js";
 import {
   bitsPerSecond,
+  bufferBytes,
   bytes,
   type Declaration,
   duration,
@@ -60,7 +61,7 @@ const typeOfUnit: Readonly<Partial<Record<Unit, (parameter: Parameter) => Pick<V
   offset: () => signedDuration,
   percent: () => percent,
   bitrate: () => bitsPerSecond,
-  bytes: () => bytes,
+  bytes: ({ name }) => (name === "burst" || name === "queue" ? bufferBytes : bytes),
   count: ({ name }) => integer(1, name === "cpu" ? cpusMax : Number.MAX_SAFE_INTEGER),
   flag: () => flag,
   choice: ({ choices = [] }) => oneOf(choices),

@@ -90,3 +90,7 @@ it.each([
 ])("the reader refuses %s", (text, problem) => {
   expect(refusalOf(fileWith(text))).toContain(problem);
 });
+
+it("accepts a bandwidth fault's burst and queue of a few kibibytes", () => {
+  expect(refusalOf(fileWith("faults: [{ at: 1s, bandwidth: pod/a, rate: 1mbit, burst: 32Ki, queue: 64Ki }]"))).toBe("");
+});

@@ -96,6 +96,7 @@ export const signedDuration = quantity(
 );
 
 export const bytes = quantity({}, "a size from 1M to 1Ti, such as 512Mi or 1.5Gi", (given) => within(readBytes(given) ?? 0, 1e6, 2 ** 40));
+export const bufferBytes = quantity({}, "a size such as 32Ki or 1Mi", (given) => within(readBytes(given) ?? 0, 1, 2 ** 40));
 export const bitsPerSecond = quantity({}, "a rate such as 1.5mbit or 500kbit", readBitsPerSecond);
 
 const percentPattern = { pattern: "^[0-9.]+ ?%$" };
