@@ -1,4 +1,6 @@
 import type { GroupVersionResource } from "../../api-client.js";
+import { ApiError } from "../../errors.js";
+import { qualifiedResource } from "../../resources.js";
 
 export interface PathParts {
   readonly namespace?: string | undefined;
@@ -15,6 +17,12 @@ export function resourcePath(gvr: GroupVersionResource, parts: PathParts): strin
   if (parts.name !== undefined && parts.name !== "") segments.push(parts.name);
   if (parts.subresource !== undefined && parts.subresource !== "") segments.push(...parts.subresource.split("/"));
   return `/${segments.map(encodeURIComponent).join("/")}${queryOf(parts.query ?? {})}`;
+}
+
+/** Without a name, the path would be the collection's, and a DELETE would delete all of it. The error is the one that gRPC gives. */
+export function objectPath(gvr: GroupVersionResource, parts: PathParts): string {
+  if (parts.name) return resourcePath(gvr, parts);
+  throw new ApiError({ status: "Failure", code: 404, reason: "NotFound", message: `${qualifiedResource(gvr)} "" not found` });
 }
 
 function queryOf(query: NonNullable<PathParts["query"]>): string {

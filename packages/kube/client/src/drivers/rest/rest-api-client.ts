@@ -30,7 +30,7 @@ import { type Credentials, ExecCredentials } from "../exec-credentials.js";
 import { authorizationBy, createAuthorization, type TokenSource } from "../token-source.js";
 import { HttpConnection, type HttpResponse } from "./http-connection.js";
 import { readLines } from "./read-lines.js";
-import { resourcePath } from "./resource-path.js";
+import { objectPath, resourcePath } from "./resource-path.js";
 
 const AGGREGATED_DISCOVERY = ["v2", "v2beta1"]
   .map((version) => `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`)
@@ -82,10 +82,10 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     return new RestApiClient(this.#config, this.#clock, { http: this.#connection.http, token });
   }
 
-  get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, options?: GetOptions): Promise<T> {
+  async get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, options?: GetOptions): Promise<T> {
     return this.#json<T>({
       method: "GET",
-      path: resourcePath(gvr, { ...key, subresource: options?.subresource, query: options?.query ?? {} }),
+      path: objectPath(gvr, { ...key, subresource: options?.subresource, query: options?.query ?? {} }),
       signal: options?.signal,
     });
   }
@@ -138,9 +138,9 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     return this.#json<T>({ method: "PUT", path, body: encodeBody(object), cause: options.cause, signal: options.signal });
   }
 
-  patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options: WriteOptions = {}): Promise<T> {
+  async patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options: WriteOptions = {}): Promise<T> {
     const query = { ...queryOf(options), ...(patch.force === true && { force: true }) };
-    const path = resourcePath(gvr, { ...key, subresource: options.subresource, query });
+    const path = objectPath(gvr, { ...key, subresource: options.subresource, query });
     return this.#json<T>({
       method: "PATCH",
       path,
@@ -154,7 +154,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
   async delete(gvr: GroupVersionResource, key: ObjectKey, options: DeleteOptions = {}): Promise<void> {
     await this.#json({
       method: "DELETE",
-      path: resourcePath(gvr, key),
+      path: objectPath(gvr, key),
       body: encodeDeleteOptions(options),
       cause: options.cause,
       signal: options.signal,
