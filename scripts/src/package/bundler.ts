@@ -91,8 +91,9 @@ module.exports=cache.isMainWorld(globalThis)?cache.runCached(code,"${idOf(outdir
 
 /** Writes ES modules that share their common code. */
 export async function bundleModules(entries: Entries, outdir: string): Promise<Metafile[]> {
-  const require = 'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);';
-  const options = { format: "esm", splitting: true, banner: { js: require + spreadsBanner } } as const;
+  const commonJS = `import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url),
+__dirname=require("node:url").fileURLToPath(new URL(".",import.meta.url));`;
+  const options = { format: "esm", splitting: true, banner: { js: commonJS + spreadsBanner } } as const;
   return [(await build({ ...common, ...options, outdir, entryPoints: entries, plugins: [stableSpreads] })).metafile];
 }
 

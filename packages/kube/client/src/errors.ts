@@ -78,10 +78,12 @@ export function parseStatus(text: string): metav1.Status | undefined {
 }
 
 export function isApiError(error: unknown): error is ApiError {
-  return error instanceof ApiError;
+  // Each published package has its own copy of the class.
+  const { name, status, reason } = (error ?? {}) as Partial<ApiError>;
+  return name === "ApiError" && typeof status === "object" && typeof reason === "string";
 }
 
-const hasReason = (error: unknown, ...reasons: string[]): error is ApiError => error instanceof ApiError && reasons.includes(error.reason);
+const hasReason = (error: unknown, ...reasons: string[]): error is ApiError => isApiError(error) && reasons.includes(error.reason);
 
 export const isNotFound = (error: unknown): error is ApiError => hasReason(error, "NotFound");
 export const isAlreadyExists = (error: unknown): error is ApiError => hasReason(error, "AlreadyExists");
@@ -97,10 +99,10 @@ export const isUnavailable = (error: unknown): error is ApiError => hasReason(er
 
 /** The namespace is being deleted, so nothing can be created in it. */
 export function isNamespaceTerminating(error: unknown): boolean {
-  return error instanceof ApiError && (error.status.details?.causes ?? []).some((cause) => cause.reason === "NamespaceTerminating");
+  return isApiError(error) && (error.status.details?.causes ?? []).some((cause) => cause.reason === "NamespaceTerminating");
 }
 
 /** The resource belongs to an aggregated API server, which gRPC cannot reach. The request had no effect. */
 export function isServedOverREST(error: unknown): boolean {
-  return error instanceof ApiError && (error.status.details?.causes ?? []).some((cause) => cause.reason === "ServedOverREST");
+  return isApiError(error) && (error.status.details?.causes ?? []).some((cause) => cause.reason === "ServedOverREST");
 }

@@ -1,3 +1,4 @@
+export { type Clock, type Logger, type Random, SystemClock, SystemRandom } from "@lenj/base";
 export {
   createActingClients,
   createApiClient,

@@ -60,6 +60,21 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
     expect(run(process.execPath, "--test", "a.node.mjs")).toMatch(/pass 1/);
   }, 300_000);
 
+  it("loads every public entry from a module, and recognizes the errors of one package in another", () => {
+    writeFileSync(
+      `${folder}/entries.mjs`,
+      `import "@lenj/client/testing";
+      import * as client from "@lenj/client";
+      import * as sdk from "@lenj/sdk";
+      import { resources, startCluster } from "@lenj/cluster";
+      const cluster = await startCluster({ nodes: 0 });
+      const error = await cluster.client.get(resources.nodes, { name: "none" }).catch((error) => error);
+      await cluster.close();
+      console.log(client.isNotFound(error), sdk.isNotFound(error), sdk.isConflict(error), typeof sdk.Client.of);`,
+    );
+    expect(run(process.execPath, "entries.mjs")).toBe("true true false function\n");
+  }, 120_000);
+
   it("has the checkout's bundles, and keeps a code cache beside them", () => {
     const [own, installed] = [`${repository}dist/programs`, `${folder}/node_modules/lenj/dist/programs`];
     const bundles = readdirSync(own).filter((name) => /\.c?js$/.test(name));
