@@ -82,8 +82,13 @@ describeLab("the kubelet's port", () => {
     expect(text).toContain(`aggregator_unavailable_apiservice_total{name="${name}",reason="ServiceNotFound"} 1`);
     expect(text).toContain('aggregator_unavailable_apiservice{name="v1.apps"} 0');
     expect(text).toMatch(/^apiserver_request_sli_duration_seconds_bucket\{le="1",verb="POST".*resource="pods".*\} \d/m);
-    // The lab's certificates last a year.
-    expect(text).toMatch(/^apiserver_client_certificate_expiration_seconds_bucket\{le="604800"\} 0$/m);
-    expect(text).toMatch(/^apiserver_client_certificate_expiration_seconds_count [1-9]/m);
+    // The lab's certificates last a year. Earlier tests of a shared lab may have used shorter ones.
+    const later = await scrape();
+    const growthOf = (suffix: string): number => {
+      const series = new RegExp(`^apiserver_client_certificate_expiration_seconds_${suffix} (\\d+)$`, "m");
+      return Number(series.exec(later)?.[1]) - Number(series.exec(text)?.[1]);
+    };
+    expect(growthOf('bucket\\{le="604800"\\}')).toBe(0);
+    expect(growthOf("count")).toBeGreaterThan(0);
   }, 90_000);
 });

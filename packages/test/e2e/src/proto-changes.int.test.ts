@@ -1,5 +1,5 @@
 // `npm run verify` refuses what would break clients that were built with the released proto/lenj, and nothing else.
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { repository, run } from "./lab.js";
 
@@ -8,8 +8,7 @@ let folder: string;
 
 beforeAll(() => {
   folder = mkdtempSync(`${tmpdir()}/lenj-proto-`);
-  mkdirSync(`${folder}/proto/lenj/api/v1`, { recursive: true });
-  for (const part of ["buf.yaml", "proto/lenj/released.binpb"]) cpSync(`${repository}${part}`, `${folder}/${part}`);
+  for (const part of ["buf.yaml", "proto"]) cpSync(`${repository}${part}`, `${folder}/${part}`, { recursive: true });
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
