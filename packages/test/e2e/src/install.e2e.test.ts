@@ -64,9 +64,8 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
     writeFileSync(
       `${folder}/entries.mjs`,
       `import "@lenj/client/testing";
-      import * as client from "@lenj/client";
-      import * as sdk from "@lenj/sdk";
       import { resources, startCluster } from "@lenj/cluster";
+      const [client, sdk] = await Promise.all(["@lenj/client", "@lenj/sdk"].map((name) => import(name)));
       const cluster = await startCluster({ nodes: 0 });
       const error = await cluster.client.get(resources.nodes, { name: "none" }).catch((error) => error);
       await cluster.close();
